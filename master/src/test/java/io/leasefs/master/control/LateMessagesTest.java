@@ -4,12 +4,10 @@ import static io.leasefs.master.control.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.Heartbeat.ReplicaState;
-import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.control.World.Copy;
 import io.leasefs.master.control.World.FakeServer;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,7 +24,7 @@ class LateMessagesTest {
    */
   @Test
   void registrationThatIsLoggedTwiceForgetsNothingThatWasReportedInBetween() {
-    ChunkHandle chunk = closed("/f");
+    ChunkHandle chunk = world.closed("/f");
     server.reportsSeldom = true;
     server.kill();
     world.log.loseQuorum();
@@ -49,7 +47,7 @@ class LateMessagesTest {
    */
   @Test
   void fullReportFromBeforeThisReignIsNotTakenForAllThatThereIs() {
-    ChunkHandle chunk = closed("/f");
+    ChunkHandle chunk = world.closed("/f");
     Copy damaged = server.copy(chunk);
     server.sendsLate = true;
     server.sendInFull(); // it is sound
@@ -66,22 +64,5 @@ class LateMessagesTest {
   /** The copies of the server that the master knows of. */
   private List<ChunkHandle> known() {
     return world.get(world.loop.ask(desks -> desks.soft().replicas.at(server.id)));
-  }
-
-  /** The chunk of a file that was created and closed: sealed, with a copy at each server. */
-  private ChunkHandle closed(String path) {
-    OpenFile open = world.create(path, 3);
-    world.pass(SECOND);
-    var _ =
-        world.get(
-            world.client.close(
-                world.request(),
-                open.status().id(),
-                open.openNumber(),
-                Optional.empty(),
-                Optional.empty(),
-                false));
-    world.pass(3 * SECOND);
-    return open.last().orElseThrow().handle();
   }
 }

@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.Heartbeat.MendCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.Target;
-import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.master.control.World.FakeServer;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -19,7 +17,7 @@ import org.junit.jupiter.api.Test;
  */
 class MendingTest {
   private final World world = World.with("cs1", "cs2", "cs3", "cs4");
-  private final ChunkHandle chunk = closed();
+  private final ChunkHandle chunk = world.closed("/f");
   private final List<Member> members = world.chunk(chunk).active().members();
   private final FakeServer rotten = world.server(members.get(1).server().name());
 
@@ -81,21 +79,5 @@ class MendingTest {
             .filter(server -> server.copies.containsKey(chunk))
             .count()
         - members.size();
-  }
-
-  private ChunkHandle closed() {
-    OpenFile open = world.create("/f", 3);
-    world.pass(SECOND);
-    var _ =
-        world.get(
-            world.client.close(
-                world.request(),
-                open.status().id(),
-                open.openNumber(),
-                Optional.empty(),
-                Optional.empty(),
-                false));
-    world.pass(2 * SECOND);
-    return open.last().orElseThrow().handle();
   }
 }

@@ -225,6 +225,23 @@ final class World {
                 FilePath.parse(path), true, replication, 0, Durability.REPLICATED, 0644, true)));
   }
 
+  /** The chunk of a file that was created and closed: sealed, with three copies. */
+  ChunkHandle closed(String path) {
+    OpenFile open = create(path, 3);
+    pass(SECOND);
+    var _ =
+        get(
+            client.close(
+                request(),
+                open.status().id(),
+                open.openNumber(),
+                Optional.empty(),
+                Optional.empty(),
+                false));
+    pass(3 * SECOND);
+    return open.last().orElseThrow().handle();
+  }
+
   ChunkEntry chunk(ChunkHandle chunk) {
     return state.chunk(chunk).orElseThrow();
   }
