@@ -20,6 +20,7 @@ import java.util.List;
  * @param scrubBytesPerSecond what is read in the background to find damage; 0: nothing
  * @param scrubRoundNanos from the beginning of one look at everything to the next, at least
  * @param forgetNanos how long after their end clients' sessions are forgotten
+ * @param acceptsOldImage where its disk is an old image of itself, it goes on without the open copies
  */
 public record ChunkServerConfig(
     ServerId name,
@@ -34,7 +35,8 @@ public record ChunkServerConfig(
     long copyBytesPerSecond,
     long scrubBytesPerSecond,
     long scrubRoundNanos,
-    long forgetNanos) {
+    long forgetNanos,
+    boolean acceptsOldImage) {
   /** Nobody asks any more by then what became of what a session has sent. */
   private static final long FORGET_NANOS = 600_000_000_000L;
 
@@ -58,7 +60,8 @@ public record ChunkServerConfig(
         64L << 20,
         4L << 20,
         3_600_000_000_000L,
-        FORGET_NANOS);
+        FORGET_NANOS,
+ false);
   }
 
   /** The same, looking for damage at another rate. */
@@ -76,7 +79,7 @@ public record ChunkServerConfig(
         copyBytesPerSecond,
         bytesPerSecond,
         roundNanos,
-        forgetNanos);
+        forgetNanos, acceptsOldImage);
   }
 
   /** The same, forgetting sessions so long after their end. */
@@ -94,6 +97,11 @@ public record ChunkServerConfig(
         copyBytesPerSecond,
         scrubBytesPerSecond,
         scrubRoundNanos,
-        nanos);
+        nanos, acceptsOldImage);
+  }
+
+  /** The same, going on or not where its disk is an old image. */
+  public ChunkServerConfig acceptingOldImage(boolean accepts) {
+    return new ChunkServerConfig(name, rack, bootId, masters, flightBytes, peerQueueBytes, readThreads, openReads, copies, copyBytesPerSecond, scrubBytesPerSecond, scrubRoundNanos, forgetNanos, accepts);
   }
 }

@@ -73,6 +73,8 @@ public final class ChunkServerMain {
   private static final ConfigKey<Duration> SCRUB_EVERY =
       ConfigKey.duration("scrub.every", "look at everything once in this time, if the rate allows")
           .withDefault("1h");
+  private static final ConfigKey<Boolean> ACCEPT_OLD_IMAGE =
+      ConfigKey.onOff("accept-old-image", "of a folder that was put back, keep sealed chunks and give up open ones");
   private static final ConfigKey<ServerAddress> LISTEN = ServerKeys.listen(9810);
 
   private static final int CORE_THREADS = 8;
@@ -109,6 +111,7 @@ public final class ChunkServerMain {
         LISTEN,
         SCRUB_RATE,
         SCRUB_EVERY,
+        ACCEPT_OLD_IMAGE,
         ServerKeys.LISTEN_EXTERNAL,
         ServerKeys.ADVERTISE,
         ServerKeys.ADVERTISE_EXTERNAL,
@@ -183,6 +186,7 @@ public final class ChunkServerMain {
     ChunkServer server =
         new ChunkServer(
             ChunkServerConfig.of(name, config.get(RACK), bootId, config.get(MASTER))
+.acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
                 .withScrubbing(config.get(SCRUB_RATE).bytes(), config.get(SCRUB_EVERY).toNanos()),
             new ChunkServer.Edges(
                 clock,

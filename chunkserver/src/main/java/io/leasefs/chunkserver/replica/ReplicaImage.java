@@ -134,6 +134,15 @@ public record ReplicaImage(
       int payloadBytes,
       int payloadChecksum) {}
 
+  /** Whether its history ends in a seal, committed or not: its version takes no more bytes. */
+  public boolean endsInSeal() {
+    boolean sealed = snapshot.seal().isPresent();
+    for (Mutation mutation : tail) {
+      sealed = mutation.seals() || (sealed && !mutation.reopens());
+    }
+    return sealed;
+  }
+
   /** A chunk at its birth: version 1, empty, promised nothing else. */
   public static ReplicaImage newborn(ChunkSpec spec, Member self, Certainty certainty) {
     return new ReplicaImage(spec, self, 1, false, certainty, emptySnapshot(), 0, List.of());

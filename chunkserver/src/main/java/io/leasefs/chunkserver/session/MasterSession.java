@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.session;
 
+import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
@@ -31,17 +32,10 @@ import org.slf4j.event.Level;
 public final class MasterSession {
   private static final Logger logger = LoggerFactory.getLogger(MasterSession.class);
 
-  /** The incarnation on the disk. */
-  @FunctionalInterface
-  public interface Incarnations {
-    /** So much more, at least one; fsynced when it returns. Blocks on the disk. */
-    long raise(long by) throws IOException;
-  }
-
   private final ServerId self;
   private final SessionCore core;
   private final ServerRecord record;
-  private final Incarnations incarnations;
+  private final ChunkStore store;
   private final Executor executor;
   private final Executor diskExecutor;
   private final Scheduler scheduler;
@@ -66,6 +60,7 @@ public final class MasterSession {
   private volatile int heldLeases;
 
   /**
+   * @param store keeps the incarnation
    * @param executor serial, and for the session alone: nothing that waits may run on it
    * @param diskExecutor serial; writes the server's record
    */
@@ -73,7 +68,7 @@ public final class MasterSession {
       ServerId self,
       SessionCore core,
       ServerRecord record,
-      Incarnations incarnations,
+      ChunkStore store,
       Executor executor,
       Executor diskExecutor,
       Scheduler scheduler,
@@ -85,7 +80,7 @@ public final class MasterSession {
     this.self = self;
     this.core = core;
     this.record = record;
-    this.incarnations = incarnations;
+    this.store = store;
     this.executor = executor;
     this.diskExecutor = diskExecutor;
     this.scheduler = scheduler;
@@ -130,7 +125,7 @@ public final class MasterSession {
 
   private void carryOut(SessionAction action) {
     switch (action) {
-      case SessionAction.RaiseIncarnation raise -> raiseIncarnation(raise.by());
+      case SessionAction.RaiseIncarnation raise -> raiseIncarnation(raise);
       case SessionAction.StoreTerm store -> storeTerm(store.term());
       case SessionAction.StoreOrdinal store -> storeOrdinal(store.ordinal());
       case SessionAction.Register register -> register(register);
@@ -156,11 +151,15 @@ public final class MasterSession {
 
   // ---- disk ----------------------------------------------------------------------------------
 
-  private void raiseIncarnation(long by) {
+  private void raiseIncarnation(SessionAction.RaiseIncarnation raise) {
     diskExecutor.execute(
         () -> {
           try {
-            post(new SessionEvent.IncarnationRaised(incarnations.raise(by), nonce()));
+            if (raise.restoring()) {
+              store.giveUpOpenCopies();
+            }
+            long incarnation = store.raiseIncarnation(raise.by());
+            post(new SessionEvent.IncarnationRaised(incarnation, nonce(), store.lineage()));
           } catch (IOException e) {
             notStored(e);
           }
@@ -264,8 +263,9 @@ public final class MasterSession {
         () -> {
           try {
             record.storeCluster(joined.clusterId());
+            store.confirmIncarnation();
           } catch (IOException e) {
-            logger.error("the cluster's id cannot be written reason=\"{}\"", e.toString());
+            logger.error("the registration cannot be noted reason=\"{}\"", e.toString());
           }
         });
     listener.joined(joined.clusterId(), joined.session(), joined.terms());

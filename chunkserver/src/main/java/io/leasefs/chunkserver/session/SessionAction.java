@@ -12,8 +12,12 @@ import java.util.List;
 
 /** What a session wants done, in this order. */
 public sealed interface SessionAction {
-  /** Raise the incarnation on the disk by so much, fsynced; then tell, with a fresh nonce. */
-  record RaiseIncarnation(long by) implements SessionAction {}
+  /**
+   * Raise the incarnation on the disk by so much, fsynced; then tell, with a fresh nonce.
+   *
+   * @param restoring the disk is an old image: its open copies are given up first
+   */
+  record RaiseIncarnation(long by, boolean restoring) implements SessionAction {}
 
   /** Make this the highest term seen on disk, fsynced; then tell. */
   record StoreTerm(long term) implements SessionAction {}

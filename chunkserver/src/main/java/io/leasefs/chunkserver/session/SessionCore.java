@@ -13,6 +13,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -40,9 +41,9 @@ public final class SessionCore {
   /** A registration without answer counts as failed after this. */
   static final long REGISTRATION_TIMEOUT_NANOS = 2_000_000_000;
 
-  /** The longest pause between two tries, with all masters silent. */
   private static final long MOST_RAISED_BY = 1L << 20;
 
+  /** The longest pause between two tries, with all masters silent. */
   static final long MAX_BACKOFF_NANOS = 1_000_000_000;
 
   private static final long MIN_BACKOFF_NANOS = 20_000_000;
@@ -62,13 +63,18 @@ public final class SessionCore {
   /** A wake-up that is late by more than this was no accident of scheduling. */
   static final long PAUSE_NANOS = 200_000_000;
 
-  /** Who registers. */
+  /**
+   * Who registers.
+   *
+   * @param acceptsOldImage where its disk is one, it goes on without the open copies
+   */
   public record Identity(
       ServerId server,
       String rack,
       String bootId,
       List<DiskId> disks,
-      List<ServerAddress> masters) {
+      List<ServerAddress> masters,
+      boolean acceptsOldImage) {
     public Identity {
       disks = List.copyOf(disks);
       masters = List.copyOf(masters);
@@ -108,6 +114,11 @@ public final class SessionCore {
 
   /** Of the registration under way; 0 where the raised incarnation is not on the disk. */
   private long nonce;
+
+  private Lineage lineage = Lineage.UNKNOWN;
+
+  /** The masters have called the disk an old image, and have not taken it back yet. */
+  private boolean restoring;
 
   private boolean registered;
   private SessionId session = new SessionId(0);
@@ -239,12 +250,13 @@ public final class SessionCore {
     registered = false;
     nonce = 0;
     session = new SessionId(0);
-    actions.add(new SessionAction.RaiseIncarnation(raiseBy));
+    actions.add(new SessionAction.RaiseIncarnation(raiseBy, restoring && !lineage.restored()));
   }
 
   private void incarnationRaised(SessionEvent.IncarnationRaised raised, long now) {
     incarnation = raised.incarnation();
     nonce = raised.nonce();
+    lineage = restoring ? raised.lineage().asRestored() : raised.lineage();
     register(now);
   }
 
@@ -270,6 +282,7 @@ public final class SessionCore {
                 identity.rack,
                 incarnation,
                 nonce,
+                lineage,
                 identity.bootId,
                 identity.disks,
                 term,
@@ -306,6 +319,7 @@ public final class SessionCore {
     session = response.session();
     ordinal = Math.max(ordinal, session.value());
     registered = true;
+    restoring = false;
     raiseBy = 1;
     failuresInARow = 0;
     HeldLeases known = leases;
@@ -328,6 +342,10 @@ public final class SessionCore {
       follow(failed.leader(), now);
     } else if (failed.code() == ErrorCode.WRONG_CLUSTER) {
       wrongCluster(failed.why(), now);
+    } else if (failed.code() == ErrorCode.OLD_IMAGE) {
+      oldImage(failed.why());
+    } else if (failed.code() == ErrorCode.NAME_IN_USE) {
+      giveUp(failed.code(), failed.why(), "stop that one, or give this one another --name and an empty data folder");
     } else if (failed.code() == ErrorCode.UNKNOWN_SESSION) {
       // It was registered, that answer was late, and its session has ended since: a new life. Or
       // the disk was replaced, and the masters know the old one's incarnations: soon it is above.
@@ -351,12 +369,30 @@ public final class SessionCore {
       nextMaster(now);
       return;
     }
+    giveUp(ErrorCode.WRONG_CLUSTER, why, "start it with another data folder, or with its own cluster's master");
+  }
+
+  /**
+   * Only an operator knows that there is no newer folder: once this one is taken, that one is the old
+   * image. A process that was at work has been displaced, and must not displace the other in turn.
+   */
+  private void oldImage(String why) {
+    if (identity.acceptsOldImage && leases == null) {
+      restoring = true;
+      actions.add(new SessionAction.Complain(why + "; its open copies are given up"));
+      raiseIncarnation();
+    } else {
+      giveUp(
+          ErrorCode.OLD_IMAGE,
+          why,
+          "start it with the newest folder; where there is none, with an empty one, or with"
+              + " --accept-old-image, which keeps its sealed chunks and gives up the open ones");
+    }
+  }
+
+  private void giveUp(ErrorCode code, String why, String hint) {
     phase = Phase.STOPPED;
-    actions.add(
-        new SessionAction.GiveUp(
-            ErrorCode.WRONG_CLUSTER,
-            why,
-            "start it with another data folder, or with its own cluster's master"));
+    actions.add(new SessionAction.GiveUp(code, why, hint));
     actions.add(new SessionAction.Stopped(false));
   }
 

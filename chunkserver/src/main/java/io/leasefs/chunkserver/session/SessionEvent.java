@@ -4,6 +4,7 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.ServerAddress;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +18,7 @@ public sealed interface SessionEvent {
   record Collected(List<Heartbeat.ReplicaReport> replicas) implements SessionEvent {}
 
   /** The raised incarnation is fsynced; the nonce is fresh. */
-  record IncarnationRaised(long incarnation, long nonce) implements SessionEvent {}
+  record IncarnationRaised(long incarnation, long nonce, Lineage lineage) implements SessionEvent {}
 
   /** The incarnation, or the term, could not be stored. */
   record NotStored(String why) implements SessionEvent {}

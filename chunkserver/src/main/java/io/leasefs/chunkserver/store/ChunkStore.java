@@ -21,6 +21,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
@@ -149,7 +150,7 @@ public final class ChunkStore {
     }
     DiskState before =
         found.orElseGet(
-            () -> new DiskState(drawId(with.random()), 0, with.bootId(), true, List.of()));
+            () -> new DiskState(drawId(with.random()), 0, Lineage.UNKNOWN, with.bootId(), true, List.of()));
     boolean powerCut = !before.boot().equals(with.bootId()) && !before.clean();
     ChunkStore store = new ChunkStore(with, before, powerCut);
     store.prepareFolders();
@@ -183,11 +184,20 @@ public final class ChunkStore {
   }
 
   private synchronized void write(long raiseBy, boolean clean) throws IOException {
+    Lineage lineage = state.lineage();
+    if (raiseBy > 0 && lineage.confirmed() == state.incarnation()) {
+      lineage = new Lineage(lineage.confirmed(), with.random().nextLong() | 1, false);
+    }
+    write(raiseBy, lineage, clean);
+  }
+
+  private synchronized void write(long raiseBy, Lineage lineage, boolean clean) throws IOException {
     boolean settled = unsettled.isEmpty();
     DiskState next =
         new DiskState(
             state.id(),
             state.incarnation() + raiseBy,
+            lineage,
             settled ? with.bootId() : state.boot(),
             clean && settled,
             List.copyOf(unmarked));
@@ -459,6 +469,32 @@ public final class ChunkStore {
     }
     write(by, false);
     return state.incarnation();
+  }
+
+  /** What goes with the present incarnation into its registration. */
+  public synchronized Lineage lineage() {
+    return state.lineage();
+  }
+
+  /** The present incarnation has been registered; durable when this returns. */
+  public synchronized void confirmIncarnation() throws IOException {
+    write(0, new Lineage(state.incarnation(), state.lineage().mark(), false), state.clean());
+  }
+
+  /**
+   * The disk is an old image of itself: each copy that could have taken more since is damaged for
+   * ever, durably when this returns. Before any copy is put to work.
+   */
+  public void giveUpOpenCopies() throws IOException {
+    for (StoredChunk chunk : chunks()) {
+      if (chunk.queue().isFailed() || !chunk.image().endsInSeal()) {
+        LOG.warn("copy on an old image of the disk is given up chunk={}", chunk.handle());
+        distrust(chunk.handle());
+        var _ = reopen(chunk);
+      }
+    }
+    unreadable().forEach(lost -> distrust(lost.handle())); // another start might read them
+    write(0, false);
   }
 
   /**

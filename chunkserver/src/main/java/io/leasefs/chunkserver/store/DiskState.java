@@ -7,6 +7,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Lineage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -20,29 +21,32 @@ import java.util.Optional;
  * What a disk says of itself in its file {@code disk}, replaced as a whole, in lines:
  *
  * <pre>
- * format 1
+ * format 3
  * id 6f1d0c2b7a5e4d3c9b8a7f6e5d4c3b2a
  * incarnation 7
+ * confirmed 5
+ * mark 9c41d2e07ab3f658
  * boot 4f2c1f5e-8f0e-4a52-9c5d-0c3a3c2b1a00
  * clean no
  * failed 51c 77
  * crc 1e1c5ce2
  * </pre>
  *
- * The line {@code failed} is there only where it names something, and then the format is 2: a
- * program that does not know the line must not start, for it would trust those copies.
+ * The line {@code failed}, new in format 2, is there only where it names something. Formats 1 and 2
+ * have no lineage: their incarnation counts as confirmed.
  *
  * @param id drawn when the disk was first used
  * @param incarnation raised at each start and before each new registration
+ * @param lineage which incarnations have registered; never {@code restored}
  * @param boot the kernel's boot id, as of the last start that has settled what a power cut had done
  *     to each copy
  * @param clean true where everything was flushed before the last stop
  * @param failed copies that are not to be trusted, and beside which no mark of that could be left
  */
 record DiskState(
-    DiskId id, long incarnation, String boot, boolean clean, List<ChunkHandle> failed) {
+    DiskId id, long incarnation, Lineage lineage, String boot, boolean clean, List<ChunkHandle> failed) {
   static final String NAME = "disk";
-  static final int FORMAT = 2;
+  static final int FORMAT = 3;
 
   DiskState {
     failed = List.copyOf(failed);
@@ -71,11 +75,15 @@ record DiskState(
   private String text() {
     String body =
         "format "
-            + (failed.isEmpty() ? 1 : FORMAT)
+            + FORMAT
             + "\nid "
             + id
             + "\nincarnation "
             + incarnation
+            + "\nconfirmed "
++ lineage.confirmed()
++ "\nmark "
++ Long.toHexString(lineage.mark())
             + "\nboot "
             + boot
             + "\nclean "
@@ -131,9 +139,11 @@ record DiskState(
             "the disk's format " + format + " is newer than this server, which reads " + FORMAT,
             "start the LeaseFS version that wrote it, or a newer one");
       }
+      String incarnation = values.getOrDefault("incarnation", "");
       return new DiskState(
           new DiskId(values.getOrDefault("id", "")),
-          Long.parseLong(values.getOrDefault("incarnation", "")),
+          Long.parseLong(incarnation),
+ new Lineage(Long.parseLong(values.getOrDefault("confirmed", incarnation)), Long.parseUnsignedLong(values.getOrDefault("mark", "0"), 16), false),
           values.getOrDefault("boot", ""),
           values.getOrDefault("clean", "").equals("yes"),
           handles(values.getOrDefault("failed", "")));

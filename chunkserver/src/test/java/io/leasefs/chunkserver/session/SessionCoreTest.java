@@ -18,6 +18,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
 class SessionCoreTest {
   private static final long MILLI = 1_000_000;
   private static final LeaseTerms TERMS = LeaseTerms.ofTtl(2_000 * MILLI);
+  private static final Lineage LINEAGE = new Lineage(5, 77, false);
   private static final ServerId SELF = new ServerId("cs1");
   private static final ServerAddress M1 = ServerAddress.parse("m1:1");
   private static final ServerAddress M2 = ServerAddress.parse("m2:1");
@@ -51,7 +53,7 @@ class SessionCoreTest {
 
   private static SessionCore coreFor(long term, ServerAddress... masters) {
     return new SessionCore(
-        new SessionCore.Identity(SELF, "r1", "boot", List.of(new DiskId("d1")), List.of(masters)),
+        new SessionCore.Identity(SELF, "r1", "boot", List.of(new DiskId("d1")), List.of(masters), false),
         "",
         term,
         0);
@@ -81,7 +83,7 @@ class SessionCoreTest {
 
   private void connect() {
     step(new SessionEvent.Start(HERE, List.of()));
-    step(new SessionEvent.IncarnationRaised(7, 99));
+    step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
     step(new SessionEvent.Registered(last(SessionAction.Register.class).attempt(), registered()));
     step(new SessionEvent.Collected(List.of()));
     pass(3);
@@ -141,17 +143,17 @@ class SessionCoreTest {
   @Test
   void registersOnlyWithAnIncarnationThatIsOnTheDisk() {
     step(new SessionEvent.Start(HERE, List.of()));
-    assertThat(done).contains(new SessionAction.RaiseIncarnation(1));
+    assertThat(done).contains(new SessionAction.RaiseIncarnation(1, false));
     assertThat(all(SessionAction.Register.class)).isEmpty();
 
-    step(new SessionEvent.IncarnationRaised(7, 99));
+    step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
     assertThat(last(SessionAction.Register.class).request().incarnation()).isEqualTo(7);
   }
 
   @Test
   void retryOfARegistrationRepeatsIncarnationAndNonceAtTheNextMaster() {
     step(new SessionEvent.Start(HERE, List.of()));
-    step(new SessionEvent.IncarnationRaised(7, 99));
+    step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
     SessionAction.Register first = last(SessionAction.Register.class);
     step(
         new SessionEvent.RegistrationFailed(
@@ -164,7 +166,7 @@ class SessionCoreTest {
   @Test
   void registrationWhoseSessionHasEndedMeanwhileIsMadeInANewIncarnation() {
     step(new SessionEvent.Start(HERE, List.of()));
-    step(new SessionEvent.IncarnationRaised(7, 99));
+    step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
     int raised = all(SessionAction.RaiseIncarnation.class).size();
     step(
         new SessionEvent.RegistrationFailed(
@@ -174,7 +176,7 @@ class SessionCoreTest {
             "the session of incarnation 7 has ended"));
     assertThat(all(SessionAction.RaiseIncarnation.class)).hasSize(raised + 1);
 
-    step(new SessionEvent.IncarnationRaised(8, 100));
+    step(new SessionEvent.IncarnationRaised(8, 100, LINEAGE));
     assertThat(last(SessionAction.Register.class).request().incarnation()).isEqualTo(8);
   }
 
@@ -184,7 +186,7 @@ class SessionCoreTest {
     long incarnation = 1;
     long tries = 0;
     while (incarnation <= 1_000) {
-      step(new SessionEvent.IncarnationRaised(incarnation, 99));
+      step(new SessionEvent.IncarnationRaised(incarnation, 99, LINEAGE));
       step(
           new SessionEvent.RegistrationFailed(
               last(SessionAction.Register.class).attempt(),
@@ -201,7 +203,7 @@ class SessionCoreTest {
   @Test
   void pausesGrowAfterARoundOfSilentMasters() {
     step(new SessionEvent.Start(HERE, List.of()));
-    step(new SessionEvent.IncarnationRaised(7, 99));
+    step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
     for (int i = 0; i < 2; i++) {
       step(
           new SessionEvent.RegistrationFailed(
@@ -352,7 +354,7 @@ class SessionCoreTest {
       core = coreFor(5, M1, M2);
       done.clear();
       step(new SessionEvent.Start(HERE, List.of()));
-      step(new SessionEvent.IncarnationRaised(7, 99));
+      step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
       step(new SessionEvent.Registered(last(SessionAction.Register.class).attempt(), registered()));
       step(new SessionEvent.Collected(List.of()));
       pass(3);
@@ -530,7 +532,7 @@ class SessionCoreTest {
   @Tag("F52")
   void serverOfAnotherClusterGivesUpAtOnceAndSaysWhy() {
     step(new SessionEvent.Start(HERE, List.of()));
-    step(new SessionEvent.IncarnationRaised(7, 99));
+    step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
     step(
         new SessionEvent.RegistrationFailed(
             last(SessionAction.Register.class).attempt(),
@@ -550,7 +552,7 @@ class SessionCoreTest {
   void serverThatHasJoinedGoesOnLookingForItsOwnMaster() {
     connect();
     answer(Status.UNKNOWN_SESSION);
-    step(new SessionEvent.IncarnationRaised(8, 100));
+    step(new SessionEvent.IncarnationRaised(8, 100, LINEAGE));
     step(
         new SessionEvent.RegistrationFailed(
             last(SessionAction.Register.class).attempt(),
@@ -596,12 +598,12 @@ class SessionCoreTest {
   void registersAndBeatsWithTheHighestOrdinalThatItHasHeardOf() {
     core =
         new SessionCore(
-            new SessionCore.Identity(SELF, "r1", "boot", List.of(new DiskId("d1")), List.of(M1)),
+            new SessionCore.Identity(SELF, "r1", "boot", List.of(new DiskId("d1")), List.of(M1), false),
             "cluster",
             3,
             700);
     step(new SessionEvent.Start(HERE, List.of()));
-    step(new SessionEvent.IncarnationRaised(7, 99));
+    step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
     Registration.Request request = last(SessionAction.Register.class).request();
     assertThat(request.highestOrdinal()).isEqualTo(700);
     assertThat(request.highestTerm()).isEqualTo(3);

@@ -89,6 +89,8 @@ final class ErrorReport {
           INVALID_ARGUMENT,
           RECORD_TOO_LARGE,
           WRONG_CLUSTER,
+          OLD_IMAGE,
+          NAME_IN_USE,
           NOT_A_DIRECTORY,
           IS_A_DIRECTORY,
           NOT_EMPTY,

@@ -622,6 +622,8 @@ public final class WriteCore<T> {
           INVALID_ARGUMENT,
           RECORD_TOO_LARGE,
           WRONG_CLUSTER,
+          OLD_IMAGE,
+          NAME_IN_USE,
           NOT_A_DIRECTORY,
           IS_A_DIRECTORY,
           NOT_EMPTY,

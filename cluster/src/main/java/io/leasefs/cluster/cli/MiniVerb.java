@@ -176,6 +176,7 @@ public final class MiniVerb extends Verb {
         }
         child.get().stop(STOP_SECONDS);
         cluster.restart(child.get());
+        cluster.awaitRegistered(child.get());
       }
       return "";
     } catch (LeaseFsException e) {

@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,13 +134,18 @@ public final class MiniCluster implements AutoCloseable {
 
   /** A server that listens is of no use before the master has heard of it. */
   private void awaitNodes(int wanted) {
+    await("not all of " + wanted + " chunkservers have registered", chunkServers(), client -> registered(client) >= wanted);
+  }
+
+  private void await(String otherwise, List<ServerChild> needed, Predicate<LeaseFs> done) {
     long deadline = System.nanoTime() + START_LIMIT_NANOS;
     try (LeaseFs client = LeaseFs.connect(LeaseFsConfig.of(List.of(masterAddress)))) {
-      while (registered(client) < wanted) {
+      while (!done.test(client)) {
+        needed.forEach(ServerChild::checkAlive);
         if (System.nanoTime() - deadline > 0) {
           throw new LeaseFsException(
               ErrorCode.TIMED_OUT,
-              "not all of " + wanted + " chunkservers have registered after 60 s",
+              otherwise + " after 60 s",
               "their logs are in " + config.folder().resolve("log"));
         }
         LockSupport.parkNanos(LOOK_NANOS);
@@ -172,6 +178,23 @@ public final class MiniCluster implements AutoCloseable {
   public void restart(ServerChild chunkServer) {
     launch(chunkServer);
     chunkServer.awaitReady(START_LIMIT_NANOS);
+  }
+
+  /**
+   * Waits until the master has registered a chunkserver that listens; not where no master runs.
+   *
+   * @throws LeaseFsException it was refused, in its own words; TIMED_OUT
+   */
+  public void awaitRegistered(ServerChild chunkServer) {
+    if (master.isAlive()) {
+      await(chunkServer.name() + " has not registered", List.of(chunkServer), client -> isRegistered(client, chunkServer));
+    }
+  }
+
+  /** Each start listens on a port of its own. */
+  private static boolean isRegistered(LeaseFs client, ServerChild chunkServer) {
+    return LeaseFs.join(client.admin().nodes()).stream()
+        .anyMatch(node -> node.endpoints().internal().equals(chunkServer.address()));
   }
 
   /** The cluster's id, as its master tells it. */

@@ -81,12 +81,22 @@ public final class ServerChild {
     } catch (IOException e) {
       // the process has ended: told below
     }
+    fresh.completeExceptionally(ended(started));
+  }
+
+  /** Throws why it has ended, where it has. */
+  void checkAlive() {
+    if (!isAlive()) {
+      throw ended(Objects.requireNonNull(process));
+    }
+  }
+
+  private LeaseFsException ended(Process started) {
     boolean refused = awaitEnd(started, 10) && started.exitValue() == REFUSED;
-    fresh.completeExceptionally(
-        new LeaseFsException(
+    return new LeaseFsException(
             refused ? ErrorCode.INVALID_ARGUMENT : ErrorCode.UNREACHABLE,
             name + " ended before it served: " + lastLogLine(),
-            "its log is " + log));
+            "its log is " + log);
   }
 
   private static Map<String, String> facts(String line) {

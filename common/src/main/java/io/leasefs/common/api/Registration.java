@@ -2,6 +2,7 @@ package io.leasefs.common.api;
 
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
@@ -16,6 +17,7 @@ public final class Registration {
    * @param clusterId empty where the server has never joined a cluster
    * @param incarnation raised and fsynced before every new registration
    * @param nonce random, the same in a retry of the same registration
+   * @param lineage of its disk
    * @param bootId the kernel's
    * @param highestTerm seen
    * @param highestOrdinal of the masters' log that it has heard of
@@ -27,6 +29,7 @@ public final class Registration {
       String rack,
       long incarnation,
       long nonce,
+      Lineage lineage,
       String bootId,
       List<DiskId> disks,
       long highestTerm,

@@ -30,6 +30,10 @@ public enum ErrorCode {
   BUSY(Reaction.BACK_OFF, 9),
   /** The masters' log ends before what its servers have heard of: an operator has to decide. */
   LOG_SHORT(Reaction.TELL, 7),
+  /** A chunkserver's folder is older than the one with which it has registered before. */
+  OLD_IMAGE(Reaction.TELL, 7),
+  /** Another process is at work under a chunkserver's name. */
+  NAME_IN_USE(Reaction.TELL, 2),
   INTERNAL(Reaction.TELL, 1);
 
   /** What a client does with an error. */

@@ -57,6 +57,7 @@ final class ClusterCodec {
         .setRack(value.rack())
         .setIncarnation(value.incarnation())
         .setNonce(value.nonce())
+        .setLineage(ProtoCodec.toProto(value.lineage()))
         .setBootId(value.bootId())
         .addAllDisks(each(value.disks(), DiskId::text))
         .setHighestTerm(value.highestTerm())
@@ -72,6 +73,7 @@ final class ClusterCodec {
         value.getRack(),
         value.getIncarnation(),
         value.getNonce(),
+        ProtoCodec.toModel(value.getLineage()),
         value.getBootId(),
         each(value.getDisksList(), DiskId::new),
         value.getHighestTerm(),

@@ -18,6 +18,7 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
@@ -38,6 +39,7 @@ import io.leasefs.proto.v1.EventKindProto;
 import io.leasefs.proto.v1.FileLayoutProto;
 import io.leasefs.proto.v1.FileStatusProto;
 import io.leasefs.proto.v1.LeaseGrantProto;
+import io.leasefs.proto.v1.LineageProto;
 import io.leasefs.proto.v1.LocationProto;
 import io.leasefs.proto.v1.MemberProto;
 import io.leasefs.proto.v1.PeerAddressProto;
@@ -104,6 +106,18 @@ public final class ProtoCodec {
 
   public static ServerAddress toModel(ServerAddressProto value) {
     return new ServerAddress(value.getHost(), value.getPort());
+  }
+
+  public static LineageProto toProto(Lineage lineage) {
+    return LineageProto.newBuilder()
+        .setConfirmed(lineage.confirmed())
+        .setMark(lineage.mark())
+        .setRestored(lineage.restored())
+        .build();
+  }
+
+  public static Lineage toModel(LineageProto lineage) {
+    return new Lineage(lineage.getConfirmed(), lineage.getMark(), lineage.getRestored());
   }
 
   public static EndpointsProto toProto(Endpoints value) {

@@ -1,6 +1,9 @@
 package io.leasefs.master.cluster;
 
 import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerId;
@@ -22,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class ServerRegistry {
   private static final long RECENT_NANOS = 60_000_000_000L;
 
+  /** A process that wants the name of another, and since when. */
+  private record Rival(long nonce, long sinceNanos) {}
+
   /** One chunkserver. */
   public static final class Server {
     private ServerEntry logged;
@@ -30,6 +36,7 @@ public final class ServerRegistry {
     private boolean everLinked;
     private boolean reportedInFull;
     private long openChunks;
+    private @Nullable Rival rival;
     private List<DiskReport> disks = List.of();
 
     /** Creations of the last minute, by when. */
@@ -176,6 +183,34 @@ public final class ServerRegistry {
 
   public List<Server> all() {
     return List.copyOf(servers.values());
+  }
+
+  /**
+   * A process wants to register under this name. That proves the one before it dead only where both
+   * have the same folder, and a copy of the folder looks the same: so it waits while the other is
+   * heard. One that is still heard a lease later has not ended.
+   *
+   * @param nonce of the registration
+   * @return why it may not, BUSY or NAME_IN_USE; empty where it may
+   */
+  public Optional<LeaseFsException> claim(ServerId id, long nonce, LeaseTerms terms, long now) {
+    Server server = servers.get(id);
+    if (server == null
+        || server.logged.nonce() == nonce
+        || !server.linked
+        || !isReachable(id, terms.evidenceNanos(), now)) {
+      return Optional.empty();
+    }
+    Rival rival = server.rival;
+    if (rival == null || rival.nonce != nonce) {
+      rival = new Rival(nonce, now);
+      server.rival = rival;
+    }
+    boolean stays = server.heardNanos - rival.sinceNanos > terms.grantorValidityNanos();
+    return Optional.of(
+        new LeaseFsException(
+            stays ? ErrorCode.NAME_IN_USE : ErrorCode.BUSY,
+            id + ": another process is at work under this name, at " + server.endpoints().internal()));
   }
 
   /** The stream of its heartbeats was opened or ended. */

@@ -536,6 +536,12 @@ public final class ControlLoop {
       Registration.Request request,
       CompletableFuture<Registration.Response> answer,
       String cluster) {
+    Optional<LeaseFsException> taken =
+        soft.servers.claim(request.server(), request.nonce(), settings.terms(), clock.nanos());
+    if (taken.isPresent()) {
+      answer.completeExceptionally(taken.get());
+      return;
+    }
     Optional<SessionId> older =
         soft.read(view -> view.server(request.server())).flatMap(ServerEntry::session);
     List<ChunkHandle> held =
@@ -548,6 +554,7 @@ public final class ControlLoop {
             request.rack(),
             request.incarnation(),
             request.nonce(),
+            request.lineage(),
             request.bootId(),
             terms.ttlNanos(),
             request.disks(),
@@ -560,13 +567,7 @@ public final class ControlLoop {
           }
           if (committed.result() instanceof OperationResult.Rejected rejected) {
             answer.completeExceptionally(
-                new LeaseFsException(
-                    rejected.code(),
-                    rejected.message(),
-                    rejected.code() == ErrorCode.BUSY
-                        ? "it is tried again; stop the other process where there is one"
-                        : "an old copy of its data folder is in use: start it with the newest"
-                            + " one, or with an empty one"));
+                new LeaseFsException(rejected.code(), rejected.message()));
             return;
           }
           SessionId session = ((Registered) committed.result().valueOrThrow()).session();

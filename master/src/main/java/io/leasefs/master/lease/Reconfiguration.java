@@ -331,7 +331,8 @@ public final class Reconfiguration {
     }
     List<Answered> usable = new ArrayList<>();
     for (Answered candidate : useUncertain ? uncertain : certain) {
-      if (candidate.answer.lastSerial() >= committed) {
+      boolean started = useUncertain || candidate.answer.accepted() >= chunk.active().version();
+      if (started && candidate.answer.lastSerial() >= committed) {
         usable.add(candidate);
       }
     }
@@ -346,8 +347,7 @@ public final class Reconfiguration {
     awaited.addAll(awaitedLearners(chunk, servers, settings));
     List<Participant> able = ableToJoin(chunk, best.server, servers, settings);
     if (able.size() < settings.minReplicas()) {
-      boolean hasAll = !useUncertain && best.answer.accepted() >= chunk.active().version();
-      loneSeed = hasAll ? best.server : null;
+      loneSeed = useUncertain ? null : best.server;
       return waiting(
           commands,
           new Waiting(

@@ -8,6 +8,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
@@ -85,7 +86,7 @@ public sealed interface Operation {
 
   /**
    * A chunkserver's incarnation. A newer one ends the older session and all its leases in this
-   * entry (proof of death). A lower one, or the same with another nonce, is rejected; the same with
+   * entry (proof of death). A lower one, the same with another nonce, or one whose lineage lacks the logged one, is rejected; the same with
    * the same nonce gets the same session again, while that lives.
    */
   record RegisterServer(
@@ -94,6 +95,7 @@ public sealed interface Operation {
       String rack,
       long incarnation,
       long nonce,
+      Lineage lineage,
       String bootId,
       long ttlNanos,
       List<DiskId> disks,

@@ -147,6 +147,7 @@ public final class OperationCodec {
         .setRack(o.rack())
         .setIncarnation(o.incarnation())
         .setNonce(o.nonce())
+        .setLineage(ProtoCodec.toProto(o.lineage()))
         .setBootId(o.bootId())
         .setTtlNanos(o.ttlNanos())
         .addAllDisks(each(o.disks(), DiskId::text))
@@ -161,6 +162,7 @@ public final class OperationCodec {
         from.getRack(),
         from.getIncarnation(),
         from.getNonce(),
+        ProtoCodec.toModel(from.getLineage()),
         from.getBootId(),
         from.getTtlNanos(),
         each(from.getDisksList(), DiskId::new),

@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
 /** Writes and reads checkpoints; the format is in this package's description. */
 public final class Checkpoint {
   /** The format that is written, and the newest that is read. */
-  public static final int FORMAT = 1;
+  public static final int FORMAT = 2;
 
   private static final byte[] MAGIC = "LEASEFSC".getBytes(StandardCharsets.US_ASCII);
   private static final int BLOCK = 1 << 16;
@@ -55,10 +55,10 @@ public final class Checkpoint {
         throw damaged("it does not begin as one");
       }
       int format = file.readInt();
-      if (format != FORMAT) {
+      if (format < 1 || format > FORMAT) {
         throw damaged("format " + format + ", this version reads " + FORMAT);
       }
-      Content content = new Content(file);
+      Content content = new Content(file, format);
       MetadataState state = MetadataState.read(content);
       content.end();
       return state;
@@ -157,13 +157,20 @@ public final class Checkpoint {
 
   private static final class Content implements StateSource {
     private final DataInputStream file;
+    private final int format;
     private final byte[] block = new byte[BLOCK];
     private int at;
     private int length;
     private long total;
 
-    Content(DataInputStream file) {
+    Content(DataInputStream file, int format) {
       this.file = file;
+      this.format = format;
+    }
+
+    @Override
+    public int format() {
+      return format;
     }
 
     @Override

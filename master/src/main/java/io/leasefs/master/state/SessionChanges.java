@@ -63,26 +63,11 @@ final class SessionChanges {
     ServerEntry old = sessions.server(operation.server());
     if (old != null && isReplaced(old.disks(), operation.disks())) {
       checkReplacement(operation, old);
-    }
-    if (old != null && operation.incarnation() < old.incarnation()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          operation.server()
-              + ": incarnation "
-              + operation.incarnation()
-              + " is below the logged "
-              + old.incarnation()
-              + ": an old disk image or a clone");
+    } else if (old != null && !follows(operation, old)) {
+      checkRestored(operation, old);
+      checkReplacement(operation, old);
     }
     if (old != null && operation.incarnation() == old.incarnation()) {
-      if (operation.nonce() != old.nonce()) {
-        throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT,
-            operation.server()
-                + ": another process registered incarnation "
-                + old.incarnation()
-                + ": a clone");
-      }
       return new Registered(
           old.session()
               .orElseThrow(
@@ -113,6 +98,7 @@ final class SessionChanges {
             operation.rack(),
             operation.incarnation(),
             operation.nonce(),
+            operation.lineage().mark(),
             operation.bootId(),
             operation.disks(),
             Optional.of(session),
@@ -121,13 +107,33 @@ final class SessionChanges {
     return new Registered(session);
   }
 
+  /** The logged registration once more, or a later one of the disk that has been through it. */
+  private static boolean follows(RegisterServer operation, ServerEntry old) {
+    return operation.incarnation() == old.incarnation()
+        ? operation.nonce() == old.nonce()
+        : operation.incarnation() > old.incarnation()
+            && operation.lineage().includes(old.incarnation(), old.mark());
+  }
+
+  /** An old image takes itself for certain of what it lacks: it must have given that up. */
+  private static void checkRestored(RegisterServer operation, ServerEntry old) {
+    if (!operation.lineage().restored()) {
+      throw new LeaseFsException(
+          ErrorCode.OLD_IMAGE,
+          operation.server()
+              + ": its data folder is an old image or a clone: it knows nothing of incarnation "
+              + old.incarnation()
+              + ", which has registered, and may lack what that has acknowledged");
+    }
+  }
+
   private static boolean isReplaced(List<DiskId> before, List<DiskId> now) {
     return !before.isEmpty() && !now.isEmpty() && Collections.disjoint(before, now);
   }
 
   /**
-   * A server whose disk was replaced counts its incarnations from the start again. That is no old
-   * image, for nothing is on it; but no proof either that the process with the old disk is dead:
+   * A server whose disk was replaced or restored counts its incarnations from further back. That is
+   * no proof that the process with the old disk is dead:
    * two folders can be in use at once. So it waits for the end of that session, and then raises its
    * own count until it is above.
    */

@@ -63,6 +63,7 @@ final class SessionTable {
       sink.text(server.rack());
       sink.number(server.incarnation());
       sink.number(server.nonce());
+      sink.number(server.mark());
       sink.text(server.bootId());
       ChunkEntryCodec.writeList(sink, server.disks(), disk -> sink.text(disk.text()));
       ChunkEntryCodec.writeOptional(
@@ -105,6 +106,7 @@ final class SessionTable {
               source.text(),
               source.number(),
               source.number(),
+              source.format() >= 2 ? source.number() : 0,
               source.text(),
               ChunkEntryCodec.readList(source, from -> new DiskId(from.text())),
               ChunkEntryCodec.readOptional(source, from -> new SessionId(from.number())),

@@ -4,6 +4,9 @@ import java.nio.charset.StandardCharsets;
 
 /** Where the state reads itself from: the parts that a {@link StateSink} was given, in order. */
 public interface StateSource {
+  /** In which format of checkpoints the parts were written. */
+  int format();
+
   long number();
 
   byte[] bytes();

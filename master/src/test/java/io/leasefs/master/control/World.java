@@ -37,6 +37,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ReplicaId;
@@ -519,6 +520,7 @@ final class World {
           rack,
           incarnation,
           incarnation * 31,
+ Lineage.UNKNOWN,
           "boot",
           List.of(disk),
           highestTerm,

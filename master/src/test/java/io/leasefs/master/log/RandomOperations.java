@@ -9,6 +9,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
@@ -121,6 +122,7 @@ public final class RandomOperations {
         "rack" + random.nextInt(3),
         incarnation,
         random.nextInt(20) == 0 ? 7 : incarnation * 31,
+ new Lineage(known - random.nextInt(2), random.nextInt(3), random.nextInt(4) == 0),
         "boot" + random.nextInt(2),
         10_000_000_000L,
         List.of(disk(server), new DiskId(server.name() + "-second")),

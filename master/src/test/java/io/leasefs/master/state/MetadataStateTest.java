@@ -16,6 +16,7 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ReplicaId;
@@ -94,12 +95,18 @@ class MetadataStateTest {
 
   private static Operation registration(
       ServerId server, String disk, long incarnation, long nonce) {
+    return registration(server, disk, incarnation, nonce, Lineage.UNKNOWN);
+  }
+
+  private static Operation registration(
+      ServerId server, String disk, long incarnation, long nonce, Lineage lineage) {
     return new Operation.RegisterServer(
         server,
         Endpoints.of(new ServerAddress("127.0.0.1", 7001)),
         "rack",
         incarnation,
         nonce,
+ lineage,
         "boot",
         10,
         List.of(new DiskId(disk)),
@@ -247,11 +254,24 @@ class MetadataStateTest {
   void olderIncarnationAndCloneAreRefusedAndARetryGetsTheSameSession() {
     register(A, 5, 50);
     SessionId session = session(A);
-    refused(ErrorCode.INVALID_ARGUMENT, registration(A, "a-disk", 4, 40));
-    refused(ErrorCode.INVALID_ARGUMENT, registration(A, "a-disk", 5, 51));
+    refused(ErrorCode.OLD_IMAGE, registration(A, "a-disk", 4, 40));
+    refused(ErrorCode.OLD_IMAGE, registration(A, "a-disk", 5, 51));
     assertThat(register(A, 5, 50).valueOrThrow()).isEqualTo(new Registered(session));
     done(new Operation.EndSessions(TERM, List.of(session), 0));
     refused(ErrorCode.UNKNOWN_SESSION, registration(A, "a-disk", 5, 50));
+  }
+
+  @Test
+  void diskThatMissedTheAnswerToItsRegistrationIsNoOldImageButOneFromBeforeIs() {
+    done(registration(A, "a-disk", 5, 50, new Lineage(3, 111, false)));
+    done(registration(A, "a-disk", 7, 70, new Lineage(3, 111, false)));
+    done(registration(A, "a-disk", 9, 90, new Lineage(7, 222, false)));
+
+    Lineage image = new Lineage(7, 333, false);
+    refused(ErrorCode.OLD_IMAGE, registration(A, "a-disk", 99, 1, image));
+    refused(ErrorCode.BUSY, registration(A, "a-disk", 99, 1, image.asRestored()));
+    done(new Operation.EndSessions(TERM, List.of(session(A)), 0));
+    done(registration(A, "a-disk", 99, 1, image.asRestored()));
   }
 
   @Test
