@@ -270,6 +270,7 @@ public final class SimulateVerb extends Verb {
                         ? null
                         : outcome.earlyHandOverNanos(),
                 "histories", outcome.histories(),
+                "unavailable", outcome.unavailable(),
                 "faults", outcome.faultsByKind(),
                 "stoppedInside", outcome.stops(),
                 "invariant", outcome.violation().map(Violation::invariant).orElse(null),
@@ -294,6 +295,7 @@ public final class SimulateVerb extends Verb {
 
     private long histories;
     private long undecided;
+    private long unavailable;
     private final Map<String, Integer> faults = new TreeMap<>();
     private final Map<String, Integer> stops = new TreeMap<>();
     private long digest;
@@ -314,6 +316,7 @@ public final class SimulateVerb extends Verb {
       failovers += outcome.failovers();
       histories += outcome.histories();
       undecided += outcome.undecided();
+      unavailable += outcome.unavailable() ? 1 : 0;
       outcome.faultsByKind().forEach((kind, count) -> faults.merge(kind, count, Integer::sum));
       outcome.stops().forEach((point, count) -> stops.merge(point, count, Integer::sum));
       digest = 31 * digest + outcome.digest();
@@ -336,6 +339,7 @@ public final class SimulateVerb extends Verb {
           "earlyHandOverNanos", earlyHandOverNanos == Outcome.NONE ? null : earlyHandOverNanos,
           "histories", histories,
           "historiesUndecided", undecided,
+          "unavailable", unavailable,
           "faults", faults,
           "stoppedInside", stops,
           "digest", String.format("%016x", digest));
@@ -357,6 +361,7 @@ public final class SimulateVerb extends Verb {
           "%d schedules, %d failed; events %d acknowledged %d grants %d failovers %d digest %016x"
               + "%nsmallest hand-over gap: %s after a lease ran out, %s after one ended earlier"
               + "%nhistories checked for linearizability: %d, undecided within the budget: %d"
+              + "%nschedules that left a chunk without a good copy, checked for safety only: %d"
               + "%nfaults:%s",
           runs,
           failed,
@@ -369,6 +374,7 @@ public final class SimulateVerb extends Verb {
           gap(earlyHandOverNanos),
           histories,
           undecided,
+          unavailable,
           kinds);
     }
   }

@@ -95,11 +95,8 @@ final class Chaos {
     world.hosts().forEach(host -> host.setAim(null));
     loop.goOn();
     world.chunkNodes().forEach(ChunkNode::spare);
+    world.chunkNodes().forEach(ChunkNode::acceptOldImage);
     world.startAll();
-    if (world.refusesDisks()) {
-      // An old image of a disk, started only now: the operator finds out a moment later.
-      loop.post(1_000 * MILLI, "old disks are replaced", world::startAll);
-    }
     // Twice: an order to empty one may still be on its way.
     world.chunkNodes().forEach(this::undrain);
     loop.post(1_000 * MILLI, "undrain", () -> world.chunkNodes().forEach(this::undrain));

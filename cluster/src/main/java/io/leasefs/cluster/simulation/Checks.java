@@ -14,6 +14,7 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.VersionStart;
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
@@ -107,6 +108,7 @@ final class Checks implements Watch {
   /** How long before its end a holder stops what cannot be checked again. */
   private final long guardNanos;
 
+  private final SessionRules sessions;
   private final int minReplicas;
   private final boolean clocksInBound;
 
@@ -184,16 +186,21 @@ final class Checks implements Watch {
   private long earlyHandOverNanos = NONE;
 
   /**
-   * @param guardNanos how long before its end a holder stops what cannot be checked again
    * @param minReplicas fewest copies with which anything is acknowledged
    * @param clocksInBound leases exclude one another; else writes must be safe without
    */
-  Checks(EventLoop loop, long guardNanos, int minReplicas, boolean clocksInBound) {
+  Checks(EventLoop loop, LeaseTerms terms, int minReplicas, boolean clocksInBound) {
     this.loop = loop;
-    this.guardNanos = guardNanos;
+    this.guardNanos = terms.guardNanos();
+    this.sessions = new SessionRules(loop, terms);
     this.minReplicas = minReplicas;
     this.clocksInBound = clocksInBound;
     this.reads = new ReadRules(loop, clocksInBound);
+  }
+
+  @Override
+  public SessionRules sessions() {
+    return sessions;
   }
 
   /** The servers that got the newest lease of some chunk. */
@@ -283,6 +290,7 @@ final class Checks implements Watch {
       return;
     }
     Standing now = new Standing(server.leaseEndNanos(), server.validLeases());
+    sessions.holds(id, requireNonNull(hosts.get(id)), now.leaseEnd());
     Standing before = standing.put(id, now);
     if (!now.equals(before)) {
       onePrimary();
@@ -439,7 +447,10 @@ final class Checks implements Watch {
           haveStarted(activate.chunk(), activate.version(), activate.members(), now);
       case Operation.SealChunk seal ->
           haveStarted(seal.chunk(), seal.version(), seal.members(), now);
-      case Operation.EndSessions ends -> leasesEnd = true;
+      case Operation.EndSessions ends -> {
+ leasesEnd = true;
+ ends.sessions().forEach(sessions::expired);
+}
       case Operation.EndLeases ends -> leasesEnd = true;
       case Operation.ExpireRevocation ends -> leasesEnd = true;
       default -> {}

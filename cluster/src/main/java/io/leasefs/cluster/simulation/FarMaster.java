@@ -45,7 +45,7 @@ final class FarMaster implements ClusterApi {
 
   /** A heartbeat that a master has got, when, and what the log gave its server then. */
   private record Came(
-      ServerId server, long incarnation, long nanos, @Nullable Set<ChunkHandle> given) {}
+      Heartbeat.Request request, long sentBootNanos, long nanos, @Nullable Set<ChunkHandle> given) {}
 
   MasterApi clients() {
     return clients;
@@ -129,31 +129,7 @@ final class FarMaster implements ClusterApi {
                       services
                           .chunkservers()
                           .heartbeat(
-                              response -> {
-                                if (wires.isEnding()) {
-                                  return;
-                                }
-                                Came came = received.get(response.answersSequence());
-                                if (came == null) {
-                                  throw new IllegalStateException("answers nothing: " + response);
-                                }
-                                watch.answered(came.server(), came.incarnation(), response);
-                                boolean renews = response.ttlNanos() > 0;
-                                if (renews) {
-                                  watch.renews(response, came.nanos());
-                                }
-                                // A change that is logged meanwhile is a task of the control loop
-                                // later.
-                                Set<ChunkHandle> given =
-                                    renews ? both(came.given(), watch.given(came.server())) : null;
-                                line.up(
-                                    "answer",
-                                    () -> {
-                                      watch.heard(
-                                          came.server(), came.incarnation(), response, given);
-                                      responses.accept(response);
-                                    });
-                              },
+response -> respond(line, received.get(response.answersSequence()), response, responses),
                               line::cut);
                   return new Wires.Accepted<>(end, end::close);
                 });
@@ -163,6 +139,7 @@ final class FarMaster implements ClusterApi {
         if (wires.isEnding()) {
           return;
         }
+        long sentBootNanos = from.host().bootNanos();
         watch.sent(request);
         if (request.heldInFull().isPresent()) {
           wires.listsLeases(stream.line());
@@ -173,8 +150,7 @@ final class FarMaster implements ClusterApi {
               received.put(
                   request.sequence(),
                   new Came(
-                      request.server(),
-                      request.incarnation(),
+request, sentBootNanos,
                       wires.now(),
                       watch.given(request.server())));
               end.send(request);
@@ -186,5 +162,34 @@ final class FarMaster implements ClusterApi {
         stream.line().close();
       }
     };
+  }
+
+  /** A response leaves its master. */
+  private void respond(Wires.Line line, @Nullable Came came, Heartbeat.Response response, Consumer<Heartbeat.Response> responses) {
+    if (wires.isEnding()) {
+      return;
+    }
+    if (came == null) {
+      throw new IllegalStateException("answers nothing: " + response);
+    }
+    ServerId server = came.request().server();
+    long incarnation = came.request().incarnation();
+    watch.answered(server, incarnation, response);
+    boolean renews = response.ttlNanos() > 0;
+    if (renews) {
+      watch.renews(response, came.nanos());
+      watch.sessions().renewalLeaves(came.request().session(), came.nanos());
+    }
+    // A change that is logged meanwhile is a task of the control loop later.
+    Set<ChunkHandle> given = renews ? both(came.given(), watch.given(server)) : null;
+    line.up(
+        "answer",
+        () -> {
+          if (renews) {
+            watch.sessions().renewalArrives(server, came.sentBootNanos());
+          }
+          watch.heard(server, incarnation, response, given);
+          responses.accept(response);
+        });
   }
 }

@@ -29,6 +29,7 @@ import java.util.TreeMap;
  * @param histories files whose history was checked for linearizability
  * @param undecided histories of which it was not found out within the budget
  * @param convergeNanos from the end of faults until all clients had written and closed
+ * @param unavailable a chunk was left without a good copy: the run has ended before all was at rest
  * @param violation what must not have been, if anything
  * @param newest the last that happened, where something was violated
  * @param drawn the sizes, terms and kinds of faults of this seed
@@ -53,6 +54,7 @@ public record Outcome(
     long histories,
     long undecided,
     long convergeNanos,
+    boolean unavailable,
     Optional<Violation> violation,
     List<String> newest,
     String drawn) {

@@ -10,6 +10,7 @@ import io.leasefs.client.edge.Network;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
@@ -114,11 +115,10 @@ final class SimulatedWorld {
     private SimulatedDisk.@Nullable Image image;
     private long imageIncarnation;
 
-    /** The disk is an old image, and no server has been started on it yet. */
-    private boolean restored;
+    /** The disk has been put back at some time: masters may refuse it. */
+    private boolean putBack;
 
-    /** Masters refuse what is on the disk: an operator puts another one in. */
-    private boolean refused;
+    private boolean acceptsOldImage;
 
     private ChunkNode(ServerId id, Host host, SimulatedDisk disk) {
       this.id = id;
@@ -136,6 +136,11 @@ final class SimulatedWorld {
 
     SimulatedDisk disk() {
       return disk;
+    }
+
+    /** Its operator says so, from its next start on. */
+    void acceptOldImage() {
+      acceptsOldImage = true;
     }
 
     /** It does not die of itself any more, and its disk works. */
@@ -208,7 +213,7 @@ final class SimulatedWorld {
     this.terms = swarm.terms();
     this.checks =
         new Checks(
-            loop, terms.guardNanos(), Math.min(2, swarm.replication()), swarm.clocksInBound());
+            loop, terms, Math.min(2, swarm.replication()), swarm.clocksInBound());
     checks.newestLogIs(this::state);
     addMaster(1);
     for (int i = 1; i <= swarm.chunkServers(); i++) {
@@ -254,7 +259,9 @@ final class SimulatedWorld {
 
   private void addMaster(int number) {
     ServerId id = new ServerId("m" + number);
-    masterNodes.put(id.name(), new MasterNode(id, host(id.name(), Host.Role.MASTER)));
+    Host host = host(id.name(), Host.Role.MASTER);
+    masterNodes.put(id.name(), new MasterNode(id, host));
+    checks.sessions().addGrantor(host);
   }
 
   private Host host(String name, Host.Role role) {
@@ -463,7 +470,7 @@ final class SimulatedWorld {
             ? new SimulatedLog(kept, fresh, self, life, loop, swarm.slowLogNanos())
             : null;
     OperationLog itsLog = alone == null ? requireNonNull(group).start(life, fresh) : alone;
-    OperationLog newLog = new WatchedLog(itsLog, operation -> proposed.accept(host, operation));
+    OperationLog newLog = new WatchedLog(itsLog, operation -> proposed.accept(host, operation), role -> checks.sessions().told(self, role));
     ControlSettings settings =
         new ControlSettings(
             self,
@@ -557,7 +564,7 @@ final class SimulatedWorld {
   void startChunkServer(ChunkNode node) {
     Life life = node.host.begin(node);
     node.dieIn = -1;
-    lookAtOldDisk(node);
+    takeImage(node);
     String boot = boot(node);
     Executor diskPool = life.diskPool();
     ServerAddress address = new ServerAddress(node.id.name(), 9810);
@@ -596,6 +603,7 @@ final class SimulatedWorld {
               Optional.empty());
       life.offer(server);
       checks.started(node.id, server, node.host);
+      var _ = server.refused().thenAccept(why -> loop.post(0, "refused", () -> refused(node, life, why)));
       server.start(Endpoints.of(address));
     } catch (IOException | LeaseFsException e) {
       if (!node.troubled) {
@@ -603,6 +611,21 @@ final class SimulatedWorld {
         return;
       }
       loop.note("NO START of " + node.id + ": " + e.getMessage());
+      kill(node.host);
+      loop.post(RESTART_NANOS, "starts again", () -> restart(node));
+    }
+  }
+
+  /**
+   * The process ends, and its supervisor starts it again. Its name may seem to be in use: heartbeats
+   * of the process before can be longer on their way than a lease lasts.
+   */
+  private void refused(ChunkNode node, Life life, LeaseFsException why) {
+    if (why.code() != ErrorCode.NAME_IN_USE && !node.putBack) {
+      loop.violated("START", node.id + " is refused: " + why.getMessage());
+    }
+    if (life.isAlive()) {
+      loop.note("REFUSED " + why.getMessage());
       kill(node.host);
       loop.post(RESTART_NANOS, "starts again", () -> restart(node));
     }
@@ -653,7 +676,7 @@ final class SimulatedWorld {
   }
 
   private ChunkServerConfig config(ChunkNode node, String boot) {
-    ChunkServerConfig usual = ChunkServerConfig.of(node.id, "rack-" + node.id, boot, masters());
+    ChunkServerConfig usual = ChunkServerConfig.of(node.id, "rack-" + node.id, boot, masters()).acceptingOldImage(node.acceptsOldImage);
     if (forgetNanos > 0) {
       usual = usual.withForgetting(forgetNanos);
     }
@@ -669,6 +692,9 @@ final class SimulatedWorld {
     }
     loop.mix(event.chunk().map(ChunkHandle::value).orElse(0L));
     loop.mix(event.version());
+    if (event.kind() == EventKind.MASTER_READY) {
+      checks.sessions().leads(event.recorder(), Long.parseLong(requireNonNull(event.fields().get("term"))));
+    }
     loop.remember(
         () ->
             event.recorder()
@@ -811,57 +837,59 @@ final class SimulatedWorld {
   void wipe(ChunkNode node) {
     node.boot++;
     end(node.host, false);
-    replaceDisk(node);
+    loop.note("EMPTY DISK in " + node.host);
+    node.disk.wipe();
+    node.image = null;
+    checks.lostDisk(node.id);
     node.host.setPowered(false);
   }
 
-  /** The machine comes back with an image of its disk that is older than its registration. */
+  /**
+   * The machine comes back with an image of its disk that is older than its registration; where
+   * there is none yet, it only loses power.
+   */
   void rollBack(ChunkNode node) {
     long registered =
         state().read(view -> view.server(node.id)).map(ServerEntry::incarnation).orElse(0L);
+    if (node.image == null || node.imageIncarnation >= registered) {
+      cutPower(node);
+      return;
+    }
+    putBack(node, node.image);
+    node.acceptsOldImage = loop.random().nextBoolean();
+  }
+
+  /** The machine is switched off, and its disk is as it was. */
+  void putBack(ChunkNode node, SimulatedDisk.Image image) {
     node.boot++;
     end(node.host, false);
     node.host.setPowered(false);
-    if (node.image == null || node.imageIncarnation >= registered || node.refused) {
-      node.disk.cutPower();
-      checks.forgets(node.id);
-      return;
-    }
-    loop.note("ROLL BACK of " + node.host + " to " + node.imageIncarnation + " of " + registered);
-    node.disk.restore(node.image);
-    node.restored = true;
+    loop.note("ROLL BACK of " + node.host);
+    node.disk.restore(image);
+    node.putBack = true;
     checks.lostDisk(node.id);
   }
 
-  private void replaceDisk(ChunkNode node) {
-    loop.note("EMPTY DISK in " + node.host);
-    node.disk.wipe();
-    node.restored = false;
-    node.refused = false;
-    node.image = null;
-    checks.lostDisk(node.id);
-  }
-
-  /** To be called before a server is started. */
-  private void lookAtOldDisk(ChunkNode node) {
-    if (node.refused) {
-      replaceDisk(node);
-    } else if (node.restored) {
-      node.restored = false;
-      node.refused = true;
-    } else if (swarm.faults().contains(Swarm.Fault.ROLL_BACK)
+  /**
+   * Before a server is started; not in the middle of a registration, for that image would belong to
+   * the coming life, and nothing tells an image of the last life from the disk itself.
+   */
+  private void takeImage(ChunkNode node) {
+    if (swarm.faults().contains(Swarm.Fault.ROLL_BACK)
         && node == unlucky()
         && node.disk.exists(DISK_FILE)
-        && loop.random().nextBoolean()) {
+        && number(node.disk, "incarnation") == number(node.disk, "confirmed")
+        && (node.image == null || loop.random().nextBoolean())) {
       node.image = node.disk.image();
-      node.imageIncarnation = incarnation(node.disk);
+      node.imageIncarnation = number(node.disk, "incarnation");
     }
   }
 
-  private static long incarnation(SimulatedDisk disk) {
+  /** Of a line of the disk's own file. */
+  private static long number(SimulatedDisk disk, String name) {
     try {
       String text = new String(disk.bytes(DISK_FILE), StandardCharsets.UTF_8);
-      return Long.parseLong(text.split("incarnation ", 2)[1].split("\n", 2)[0]);
+      return Long.parseLong(text.split(name + " ", 2)[1].split("\n", 2)[0]);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -966,12 +994,7 @@ final class SimulatedWorld {
     loop.abandon(host);
   }
 
-  /** Whether some server was started on an old image of its disk, and will never be taken back. */
-  boolean refusesDisks() {
-    return chunkNodes.values().stream().anyMatch(node -> node.refused);
-  }
-
-  /** Starts what does not run, with another disk where masters refuse the one; not clients. */
+  /** Starts what does not run; not clients. */
   void startAll() {
     for (Host host : masterHosts()) {
       if (host.life() == null) {
@@ -979,12 +1002,7 @@ final class SimulatedWorld {
       }
     }
     leadAgain();
-    for (ChunkNode node : chunkNodes.values()) {
-      if (node.refused) {
-        kill(node.host);
-      }
-      restart(node);
-    }
+    chunkNodes.values().forEach(this::restart);
   }
 
   // ---- for clients -------------------------------------------------------------------------

@@ -646,6 +646,7 @@ public final class Simulation {
         histories,
         undecided,
         converged,
+        hopeless,
         violation,
         violation.isPresent() ? loop.newest() : List.of(),
         swarm + (masters == 1 ? "" : ", " + masters + " masters"));

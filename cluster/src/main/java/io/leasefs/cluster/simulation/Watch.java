@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Told of what leaves a process and binds it. */
 interface Watch {
+  /** Who is told of the times of renewals. */
+  SessionRules sessions();
+
   /** A heartbeat leaves a chunkserver. */
   void sent(Heartbeat.Request request);
 

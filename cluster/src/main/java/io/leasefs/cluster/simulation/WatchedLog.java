@@ -5,14 +5,16 @@ import io.leasefs.master.log.OperationLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** A log of which somebody is told what it is asked for, in the task that asks. */
+/** A log of which somebody is told what it is asked for, in the task that asks, and its roles. */
 final class WatchedLog implements OperationLog {
   private final OperationLog log;
   private final Consumer<Operation> asked;
+  private final RoleListener roles;
 
-  WatchedLog(OperationLog log, Consumer<Operation> asked) {
+  WatchedLog(OperationLog log, Consumer<Operation> asked, RoleListener roles) {
     this.log = log;
     this.asked = asked;
+    this.roles = roles;
   }
 
   @Override
@@ -33,7 +35,10 @@ final class WatchedLog implements OperationLog {
 
   @Override
   public void onRole(RoleListener listener) {
-    log.onRole(listener);
+    log.onRole(role -> {
+roles.changed(role);
+listener.changed(role);
+});
   }
 
   @Override

@@ -25,17 +25,15 @@ import javax.tools.ToolProvider;
  * classes on a class path of its own. A text that has changed, or is there twice, is an error: so
  * no planted bug rots unseen.
  *
- * <p>Its file: lines {@code rule:} (section of the protocol), {@code bug:} (what is wrong), {@code
- * from:} (the first seed to try), then, once or more, {@code in:} (the class), {@code was:} and
+ * <p>Its file: lines {@code rule:} (section of the protocol), {@code bug:} (what is wrong), then, once or more, {@code in:} (the class), {@code was:} and
  * {@code is:}, each of these two followed by lines of source.
  *
  * @param name of the file
  * @param rule the section of the protocol that is broken
  * @param bug what is wrong, in a sentence
- * @param from the first seed to try
  * @param changes to production classes
  */
-record PlantedBug(String name, String rule, String bug, long from, List<Change> changes) {
+record PlantedBug(String name, String rule, String bug, List<Change> changes) {
   /** One change; {@code type} is a class's full name. */
   record Change(String type, String was, String is) {}
 
@@ -91,7 +89,7 @@ record PlantedBug(String name, String rule, String bug, long from, List<Change> 
           int colon = line.indexOf(':');
           if (colon < 0) {
             throw new IllegalArgumentException(
-                file + ": no 'rule:', 'bug:', 'from:' or 'in:': " + line);
+                file + ": no 'rule:', 'bug:' or 'in:': " + line);
           }
           head.put(line.substring(0, colon), line.substring(colon + 1).trim());
         } else {
@@ -107,7 +105,6 @@ record PlantedBug(String name, String rule, String bug, long from, List<Change> 
         name,
         head.getOrDefault("rule", ""),
         head.getOrDefault("bug", ""),
-        Long.parseLong(head.getOrDefault("from", "1")),
         changes);
   }
 
@@ -226,14 +223,13 @@ record PlantedBug(String name, String rule, String bug, long from, List<Change> 
             io.leasefs.chunkserver.ChunkServer.class,
             io.leasefs.client.LeaseFs.class,
             io.leasefs.server.events.EventLog.class,
-            io.leasefs.common.lease.LeaseTerms.class,
-            io.leasefs.proto.v1.OperationProto.class)) {
+            io.leasefs.common.lease.LeaseTerms.class)) {
       locations.add(known.getProtectionDomain().getCodeSource().getLocation());
     }
     return locations;
   }
 
-  /** Defines all of the project's classes anew, the changed ones first; others are its parent's. */
+  /** Defines the project's classes anew, the changed ones first; generated ones and others are its parent's. */
   private static final class Planted extends URLClassLoader {
     Planted(Path classes, List<URL> locations) {
       super(urls(classes, locations), PlantedBug.class.getClassLoader());
@@ -252,7 +248,7 @@ record PlantedBug(String name, String rule, String bug, long from, List<Change> 
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-      if (!name.startsWith("io.leasefs.")) {
+      if (!name.startsWith("io.leasefs.") || name.startsWith("io.leasefs.proto.")) {
         return super.loadClass(name, resolve);
       }
       synchronized (getClassLoadingLock(name)) {

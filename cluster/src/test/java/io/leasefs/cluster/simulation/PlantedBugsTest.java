@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * How strong the simulator is: bugs planted in production classes, one at a time, each of which it
- * must find. Minutes of work: not part of every build, {@code mvn -Pplanted -pl cluster -am test}
+ * must find. Minutes of work: not part of every build, {@code mvn -Pplanted verify}
  * runs it.
  */
 @Tag("planted")
@@ -73,7 +73,7 @@ class PlantedBugsTest {
     } finally {
       ((Logger) LoggerFactory.getLogger("io.leasefs")).setLevel(null);
     }
-    System.out.println("planted bug, section, seed that shows it, invariant");
+    System.out.println("planted bug, section, seeds needed, invariant");
     all.forEach(System.out::println);
     assertThat(missed).isEmpty();
     if (System.getProperty("planted.name") == null
@@ -87,7 +87,7 @@ class PlantedBugsTest {
     LongFunction<Optional<String>> world = bug.plant(folder);
     int most = Integer.getInteger("planted.seeds", MOST_SEEDS);
     Optional<String> violation = Optional.empty();
-    long seed = bug.from() - 1;
+    long seed = 0;
     while (violation.isEmpty() && seed < most) {
       seed++;
       violation = world.apply(seed);
