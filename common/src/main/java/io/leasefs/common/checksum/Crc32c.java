@@ -52,11 +52,10 @@ public final class Crc32c {
   private static int multiply(int a, int b) {
     int product = 0;
     int factor = b;
-    for (int bit = 1 << 31; bit != 0; bit >>>= 1) {
-      if ((a & bit) != 0) {
-        product ^= factor;
-      }
-      factor = (factor & 1) != 0 ? (factor >>> 1) ^ POLYNOMIAL : factor >>> 1;
+    // Masks instead of branches: the bits of a checksum cannot be predicted.
+    for (int left = a; left != 0; left <<= 1) {
+      product ^= factor & (left >> 31);
+      factor = (factor >>> 1) ^ (POLYNOMIAL & -(factor & 1));
     }
     return product;
   }
