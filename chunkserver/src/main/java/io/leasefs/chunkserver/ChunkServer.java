@@ -220,7 +220,7 @@ public final class ChunkServer implements ChunkApi {
                     config.bootId(),
                     List.of(store.diskId()),
                     config.masters(),
- config.acceptsOldImage()),
+                    config.acceptsOldImage()),
                 record.clusterId(),
                 record.term(),
                 record.ordinal()),
@@ -277,7 +277,8 @@ public final class ChunkServer implements ChunkApi {
               0,
               0,
               Optional.empty(),
-              false));
+              false,
+              true));
     }
     return reports;
   }
@@ -454,7 +455,11 @@ public final class ChunkServer implements ChunkApi {
     terms = newTerms;
     if (!joined) {
       for (StoredChunk stored : store.chunks()) {
-        table.put(loop(stored, ReplicaCore.restarted(stored.image(), newTerms)));
+        ReplicaCore core =
+            stored.queue().waitsForRoom()
+                ? ReplicaCore.withoutRoom(stored.image(), newTerms)
+                : ReplicaCore.restarted(stored.image(), newTerms);
+        table.put(loop(stored, core));
       }
       table.livesSince(id.value());
       joined = true;

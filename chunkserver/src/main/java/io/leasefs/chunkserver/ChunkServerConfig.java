@@ -20,7 +20,8 @@ import java.util.List;
  * @param scrubBytesPerSecond what is read in the background to find damage; 0: nothing
  * @param scrubRoundNanos from the beginning of one look at everything to the next, at least
  * @param forgetNanos how long after their end clients' sessions are forgotten
- * @param acceptsOldImage where its disk is an old image of itself, it goes on without the open copies
+ * @param acceptsOldImage where its disk is an old image of itself, it goes on without the open
+ *     copies
  */
 public record ChunkServerConfig(
     ServerId name,
@@ -61,7 +62,7 @@ public record ChunkServerConfig(
         4L << 20,
         3_600_000_000_000L,
         FORGET_NANOS,
- false);
+        false);
   }
 
   /** The same, looking for damage at another rate. */
@@ -79,7 +80,8 @@ public record ChunkServerConfig(
         copyBytesPerSecond,
         bytesPerSecond,
         roundNanos,
-        forgetNanos, acceptsOldImage);
+        forgetNanos,
+        acceptsOldImage);
   }
 
   /** The same, forgetting sessions so long after their end. */
@@ -97,11 +99,26 @@ public record ChunkServerConfig(
         copyBytesPerSecond,
         scrubBytesPerSecond,
         scrubRoundNanos,
-        nanos, acceptsOldImage);
+        nanos,
+        acceptsOldImage);
   }
 
   /** The same, going on or not where its disk is an old image. */
   public ChunkServerConfig acceptingOldImage(boolean accepts) {
-    return new ChunkServerConfig(name, rack, bootId, masters, flightBytes, peerQueueBytes, readThreads, openReads, copies, copyBytesPerSecond, scrubBytesPerSecond, scrubRoundNanos, forgetNanos, accepts);
+    return new ChunkServerConfig(
+        name,
+        rack,
+        bootId,
+        masters,
+        flightBytes,
+        peerQueueBytes,
+        readThreads,
+        openReads,
+        copies,
+        copyBytesPerSecond,
+        scrubBytesPerSecond,
+        scrubRoundNanos,
+        forgetNanos,
+        accepts);
   }
 }

@@ -74,7 +74,9 @@ public final class ChunkServerMain {
       ConfigKey.duration("scrub.every", "look at everything once in this time, if the rate allows")
           .withDefault("1h");
   private static final ConfigKey<Boolean> ACCEPT_OLD_IMAGE =
-      ConfigKey.onOff("accept-old-image", "of a folder that was put back, keep sealed chunks and give up open ones");
+      ConfigKey.onOff(
+          "accept-old-image",
+          "of a folder that was put back, keep sealed chunks and give up open ones");
   private static final ConfigKey<ServerAddress> LISTEN = ServerKeys.listen(9810);
 
   private static final int CORE_THREADS = 8;
@@ -186,7 +188,7 @@ public final class ChunkServerMain {
     ChunkServer server =
         new ChunkServer(
             ChunkServerConfig.of(name, config.get(RACK), bootId, config.get(MASTER))
-.acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
+                .acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
                 .withScrubbing(config.get(SCRUB_RATE).bytes(), config.get(SCRUB_EVERY).toNanos()),
             new ChunkServer.Edges(
                 clock,

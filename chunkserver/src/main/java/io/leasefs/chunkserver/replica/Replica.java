@@ -46,6 +46,8 @@ final class Replica {
   /** Damaged as a whole; else, where it is damaged, only blocks of its content are. */
   private boolean unreadable;
 
+  private boolean waitsForRoom;
+
   private boolean nearlyFull;
   private boolean sealTold;
   private long checksumId;
@@ -176,6 +178,13 @@ final class Replica {
     if (worse) {
       emit(new ReplicaAction.ReportReplica(report()));
     }
+  }
+
+  /**
+   * Its disk is full: it is as after a crash, and another core goes on with it once there is room.
+   */
+  void waitForRoom() {
+    waitsForRoom = true;
   }
 
   /** The disk has failed: nothing is tried again. */
@@ -317,7 +326,8 @@ final class Replica {
         log.committedSerial(),
         log.committedLength(),
         seal == null ? Optional.empty() : seal.seal(),
-        isMendable());
+        isMendable(),
+        unreadable && !waitsForRoom);
   }
 
   /** The accepted version: that of the last version start that is durable. */

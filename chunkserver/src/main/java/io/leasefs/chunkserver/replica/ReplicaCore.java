@@ -92,6 +92,13 @@ public final class ReplicaCore {
     return new ReplicaCore(image, terms, 0);
   }
 
+  /** The core of a copy that counts as damaged only because there was no room to recover it. */
+  public static ReplicaCore withoutRoom(ReplicaImage image, LeaseTerms terms) {
+    ReplicaCore core = restarted(image, terms);
+    core.replica.waitForRoom();
+    return core;
+  }
+
   /**
    * Takes in one event.
    *
@@ -113,7 +120,7 @@ public final class ReplicaCore {
       case ReplicaEvent.Commanded(Heartbeat.Command command) -> command(command);
       case ReplicaEvent.SessionsDead dead -> sessionsDead(dead);
       case ReplicaEvent.DiskDone(long throughId) -> diskDone(throughId);
-      case ReplicaEvent.DiskFailed(String why) -> diskFailed(why);
+      case ReplicaEvent.DiskFailed(String why, boolean full) -> diskFailed(why, full);
       case ReplicaEvent.SpaceChanged(boolean nearlyFull) -> replica.nearlyFull(nearlyFull);
       case ReplicaEvent.RecordsRead read -> {
         if (seed != null) {
@@ -578,7 +585,10 @@ public final class ReplicaCore {
     }
   }
 
-  private void diskFailed(String why) {
+  private void diskFailed(String why, boolean full) {
+    if (full) {
+      replica.waitForRoom();
+    }
     replica.fail(why);
     damaged();
   }

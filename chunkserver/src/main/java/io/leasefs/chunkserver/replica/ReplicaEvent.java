@@ -68,8 +68,16 @@ public sealed interface ReplicaEvent {
   /** The disk has turned nearly full, or is that no more: chunks should not grow while it is. */
   record SpaceChanged(boolean nearlyFull) implements ReplicaEvent {}
 
-  /** A disk action failed: this copy is damaged from now on; nothing is tried again. */
-  record DiskFailed(String why) implements ReplicaEvent {}
+  /**
+   * A disk action failed: this copy is damaged from now on; nothing is tried again.
+   *
+   * @param full only for want of room: nothing that was stored is lost
+   */
+  record DiskFailed(String why, boolean full) implements ReplicaEvent {
+    public DiskFailed(String why) {
+      this(why, false);
+    }
+  }
 
   /**
    * Answers {@link ReplicaAction.ReadBack}.

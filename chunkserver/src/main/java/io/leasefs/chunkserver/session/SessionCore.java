@@ -345,7 +345,10 @@ public final class SessionCore {
     } else if (failed.code() == ErrorCode.OLD_IMAGE) {
       oldImage(failed.why());
     } else if (failed.code() == ErrorCode.NAME_IN_USE) {
-      giveUp(failed.code(), failed.why(), "stop that one, or give this one another --name and an empty data folder");
+      giveUp(
+          failed.code(),
+          failed.why(),
+          "stop that one, or give this one another --name and an empty data folder");
     } else if (failed.code() == ErrorCode.UNKNOWN_SESSION) {
       // It was registered, that answer was late, and its session has ended since: a new life. Or
       // the disk was replaced, and the masters know the old one's incarnations: soon it is above.
@@ -369,12 +372,16 @@ public final class SessionCore {
       nextMaster(now);
       return;
     }
-    giveUp(ErrorCode.WRONG_CLUSTER, why, "start it with another data folder, or with its own cluster's master");
+    giveUp(
+        ErrorCode.WRONG_CLUSTER,
+        why,
+        "start it with another data folder, or with its own cluster's master");
   }
 
   /**
-   * Only an operator knows that there is no newer folder: once this one is taken, that one is the old
-   * image. A process that was at work has been displaced, and must not displace the other in turn.
+   * Only an operator knows that there is no newer folder: once this one is taken, that one is the
+   * old image. A process that was at work has been displaced, and must not displace the other in
+   * turn.
    */
   private void oldImage(String why) {
     if (identity.acceptsOldImage && leases == null) {

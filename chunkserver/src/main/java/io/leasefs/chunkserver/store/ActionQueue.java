@@ -204,6 +204,11 @@ public final class ActionQueue {
     }
   }
 
+  /** True where it stands still for want of room alone. */
+  public boolean waitsForRoom() {
+    return outOfSpace;
+  }
+
   /** It could not be opened whole for want of room; before the first action. */
   void awaitRoom() {
     outOfSpace = true;
@@ -721,6 +726,6 @@ public final class ActionQueue {
       distrust.run();
     }
     groups.clear();
-    events.accept(new ReplicaEvent.DiskFailed(String.valueOf(cause.getMessage())));
+    events.accept(new ReplicaEvent.DiskFailed(String.valueOf(cause.getMessage()), outOfSpace));
   }
 }

@@ -150,7 +150,9 @@ public final class ChunkStore {
     }
     DiskState before =
         found.orElseGet(
-            () -> new DiskState(drawId(with.random()), 0, Lineage.UNKNOWN, with.bootId(), true, List.of()));
+            () ->
+                new DiskState(
+                    drawId(with.random()), 0, Lineage.UNKNOWN, with.bootId(), true, List.of()));
     boolean powerCut = !before.boot().equals(with.bootId()) && !before.clean();
     ChunkStore store = new ChunkStore(with, before, powerCut);
     store.prepareFolders();

@@ -44,7 +44,12 @@ import java.util.Optional;
  * @param failed copies that are not to be trusted, and beside which no mark of that could be left
  */
 record DiskState(
-    DiskId id, long incarnation, Lineage lineage, String boot, boolean clean, List<ChunkHandle> failed) {
+    DiskId id,
+    long incarnation,
+    Lineage lineage,
+    String boot,
+    boolean clean,
+    List<ChunkHandle> failed) {
   static final String NAME = "disk";
   static final int FORMAT = 3;
 
@@ -81,9 +86,9 @@ record DiskState(
             + "\nincarnation "
             + incarnation
             + "\nconfirmed "
-+ lineage.confirmed()
-+ "\nmark "
-+ Long.toHexString(lineage.mark())
+            + lineage.confirmed()
+            + "\nmark "
+            + Long.toHexString(lineage.mark())
             + "\nboot "
             + boot
             + "\nclean "
@@ -143,7 +148,10 @@ record DiskState(
       return new DiskState(
           new DiskId(values.getOrDefault("id", "")),
           Long.parseLong(incarnation),
- new Lineage(Long.parseLong(values.getOrDefault("confirmed", incarnation)), Long.parseUnsignedLong(values.getOrDefault("mark", "0"), 16), false),
+          new Lineage(
+              Long.parseLong(values.getOrDefault("confirmed", incarnation)),
+              Long.parseUnsignedLong(values.getOrDefault("mark", "0"), 16),
+              false),
           values.getOrDefault("boot", ""),
           values.getOrDefault("clean", "").equals("yes"),
           handles(values.getOrDefault("failed", "")));

@@ -176,6 +176,16 @@ class ReadsTest {
   }
 
   @Test
+  void onlyACopyThatNeitherBlocksNorRoomBringBackIsCondemned() {
+    a.step(new ReplicaEvent.DamageFound("block 0 does not match"));
+    b.step(new ReplicaEvent.DiskFailed("No space left on device", true));
+    c.step(new ReplicaEvent.DiskFailed("force: Input/output error"));
+    assertThat(a.core.report().condemned()).isFalse();
+    assertThat(b.core.report().condemned()).isFalse();
+    assertThat(c.core.report().condemned()).isTrue();
+  }
+
+  @Test
   void copyWhoseDiskHasFailedServesNothing() {
     b.step(new ReplicaEvent.DamageFound("block 0 does not match"));
     b.step(new ReplicaEvent.DiskFailed("cannot write"));

@@ -53,7 +53,8 @@ class SessionCoreTest {
 
   private static SessionCore coreFor(long term, ServerAddress... masters) {
     return new SessionCore(
-        new SessionCore.Identity(SELF, "r1", "boot", List.of(new DiskId("d1")), List.of(masters), false),
+        new SessionCore.Identity(
+            SELF, "r1", "boot", List.of(new DiskId("d1")), List.of(masters), false),
         "",
         term,
         0);
@@ -598,7 +599,8 @@ class SessionCoreTest {
   void registersAndBeatsWithTheHighestOrdinalThatItHasHeardOf() {
     core =
         new SessionCore(
-            new SessionCore.Identity(SELF, "r1", "boot", List.of(new DiskId("d1")), List.of(M1), false),
+            new SessionCore.Identity(
+                SELF, "r1", "boot", List.of(new DiskId("d1")), List.of(M1), false),
             "cluster",
             3,
             700);
@@ -675,6 +677,7 @@ class SessionCoreTest {
         1,
         1,
         Optional.empty(),
+        false,
         false);
   }
 }

@@ -21,6 +21,7 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.server.disk.simulated.SimulatedDisk.Operation;
 import java.io.IOException;
@@ -78,6 +79,20 @@ class ChunkStoreTest {
     ChunkStore again = fixture.open();
     assertThat(again.diskId()).isEqualTo(id);
     assertThat(again.incarnation()).isEqualTo(3);
+  }
+
+  @Test
+  void aDiskKeepsItsMarkUntilARegistrationIsConfirmed() throws IOException {
+    Lineage first = fixture.open().lineage();
+    fixture.cutPower();
+    ChunkStore again = fixture.open();
+    assertThat(again.lineage()).isEqualTo(first);
+
+    again.confirmIncarnation();
+    fixture.cutPower();
+    Lineage next = fixture.open().lineage();
+    assertThat(next.confirmed()).isEqualTo(2);
+    assertThat(next.mark()).isNotIn(0L, first.mark());
   }
 
   @Test
@@ -288,7 +303,7 @@ class ChunkStoreTest {
     assertThat(certainty(store, FIRST)).isEqualTo(Certainty.DAMAGED);
     assertThat(certainty(store, SECOND)).isEqualTo(Certainty.CERTAIN);
     String state = new String(fixture.disk.bytes("disk"), StandardCharsets.UTF_8);
-    assertThat(state).startsWith("format 2\n").contains("\nfailed 51c\n");
+    assertThat(state).startsWith("format 3\n").contains("\nfailed 51c\n");
 
     // The kernel has forgotten what it could not write: a force would succeed now.
     fixture.disk.killProcess();
@@ -299,7 +314,7 @@ class ChunkStoreTest {
 
     again.delete(FIRST);
     state = new String(fixture.disk.bytes("disk"), StandardCharsets.UTF_8);
-    assertThat(state).startsWith("format 1\n").doesNotContain("failed");
+    assertThat(state).startsWith("format 3\n").doesNotContain("failed");
     var _ = fill(create(again, FIRST.value()), 1000);
     fixture.disk.killProcess();
     assertThat(certainty(fixture.open(), FIRST)).isEqualTo(Certainty.CERTAIN);
@@ -592,7 +607,7 @@ class ChunkStoreTest {
   void aDiskOfANewerFormatIsRefusedInOneClearLine() throws IOException {
     var _ = fixture.open();
     fixture.disk.killProcess();
-    ByteBuffer body = ByteBuffer.wrap("format 3\nnews of it\n".getBytes(StandardCharsets.UTF_8));
+    ByteBuffer body = ByteBuffer.wrap("format 4\nnews of it\n".getBytes(StandardCharsets.UTF_8));
     String crc = "crc " + Integer.toHexString(Crc32c.of(body.duplicate())) + "\n";
     try (DiskFile file = fixture.disk.open("disk", false)) {
       file.truncate(0);
@@ -601,7 +616,7 @@ class ChunkStoreTest {
     }
     assertThatThrownBy(fixture::open)
         .isInstanceOf(LeaseFsException.class)
-        .hasMessage("the disk's format 3 is newer than this server, which reads 2");
+        .hasMessage("the disk's format 4 is newer than this server, which reads 3");
   }
 
   @Test
@@ -609,7 +624,7 @@ class ChunkStoreTest {
     var _ = fixture.open();
     fixture.disk.killProcess();
     try (DiskFile file = fixture.disk.open("disk", false)) {
-      file.write(ByteBuffer.wrap("format 3".getBytes(StandardCharsets.UTF_8)), 0);
+      file.write(ByteBuffer.wrap("format 7".getBytes(StandardCharsets.UTF_8)), 0);
     }
     assertThatThrownBy(fixture::open)
         .isInstanceOf(LeaseFsException.class)

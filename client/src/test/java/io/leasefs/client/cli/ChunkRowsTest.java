@@ -102,6 +102,7 @@ class ChunkRowsTest {
             4,
             100_000,
             Optional.of(seal),
+            false,
             false);
     for (List<Long> bad : List.of(List.<Long>of(), List.of(1L))) {
       ChecksumVerb.Copy copy =

@@ -6,9 +6,9 @@ import java.util.function.Consumer;
 /** What a chunkserver asks the master. */
 public interface ClusterApi {
   /**
-   * Registers an incarnation. Fails with WRONG_CLUSTER, OLD_IMAGE, NAME_IN_USE, all final; with BUSY
-   * while another process may be at work under its name; with UNKNOWN_SESSION where it takes a higher
-   * incarnation; with NOT_LEADER, UNREACHABLE.
+   * Registers an incarnation. Fails with WRONG_CLUSTER, OLD_IMAGE, NAME_IN_USE, all final; with
+   * BUSY while another process may be at work under its name; with UNKNOWN_SESSION where it takes a
+   * higher incarnation; with NOT_LEADER, UNREACHABLE.
    */
   CompletableFuture<Registration.Response> register(Registration.Request request);
 

@@ -115,6 +115,7 @@ public final class Heartbeat {
    *
    * @param mendable damaged, but only in blocks of its content: the others are served, and those
    *     can be fetched from other replicas
+   * @param condemned damaged for good: neither blocks of others nor room on its disk bring it back
    */
   public record ReplicaReport(
       ChunkSpec spec,
@@ -127,7 +128,8 @@ public final class Heartbeat {
       long committedSerial,
       long lengthBytes,
       Optional<ChunkSeal> seal,
-      boolean mendable) {
+      boolean mendable,
+      boolean condemned) {
     /** No replica has this id: what is on the disk does not tell which one it was. */
     public static final ReplicaId UNKNOWN = new ReplicaId(0);
   }

@@ -294,7 +294,8 @@ final class ClusterCodec {
             .setLastSerial(value.lastSerial())
             .setCommittedSerial(value.committedSerial())
             .setLengthBytes(value.lengthBytes())
-            .setMendable(value.mendable());
+            .setMendable(value.mendable())
+            .setCondemned(value.condemned());
     value.seal().ifPresent(seal -> builder.setSeal(ProtoCodec.toProto(seal)));
     return builder.build();
   }
@@ -311,7 +312,8 @@ final class ClusterCodec {
         value.getCommittedSerial(),
         value.getLengthBytes(),
         value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty(),
-        value.getMendable());
+        value.getMendable(),
+        value.getCondemned());
   }
 
   static DiskReportProto toProto(Heartbeat.DiskReport value) {

@@ -210,7 +210,9 @@ public final class ServerRegistry {
     return Optional.of(
         new LeaseFsException(
             stays ? ErrorCode.NAME_IN_USE : ErrorCode.BUSY,
-            id + ": another process is at work under this name, at " + server.endpoints().internal()));
+            id
+                + ": another process is at work under this name, at "
+                + server.endpoints().internal()));
   }
 
   /** The stream of its heartbeats was opened or ended. */

@@ -839,7 +839,10 @@ final class ChangeDesk {
     if (isPaused(chunk)) {
       return;
     }
-    if (plan.proposal().isPresent()) {
+    if (entry.isSealed() && isDoomed(entry)) {
+      // It is not opened again, and the log would refuse each further step towards that.
+      propose(chunk, new AbandonChange(chunk, change.version()), () -> {});
+    } else if (plan.proposal().isPresent()) {
       Operation operation = withWallTime(plan.proposal().get());
       propose(chunk, operation, () -> recovering(operation));
     }
@@ -1041,14 +1044,10 @@ final class ChangeDesk {
     }
   }
 
-  /** A deleted file's sealed chunk is not opened again. */
-  void abandon(ChunkEntry entry) {
-    if (entry.pending().isPresent() && !isPaused(entry.handle())) {
-      propose(
-          entry.handle(),
-          new AbandonChange(entry.handle(), entry.pending().get().version()),
-          () -> {});
-    }
+  /** Its file is deleted for good, or gone. */
+  boolean isDoomed(ChunkEntry entry) {
+    Optional<FileEntry> file = soft.read(view -> view.file(entry.spec().file()));
+    return file.isEmpty() || file.get().place() == FileEntry.Place.DOOMED;
   }
 
   /**

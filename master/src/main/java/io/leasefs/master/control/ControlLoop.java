@@ -566,8 +566,7 @@ public final class ControlLoop {
             return;
           }
           if (committed.result() instanceof OperationResult.Rejected rejected) {
-            answer.completeExceptionally(
-                new LeaseFsException(rejected.code(), rejected.message()));
+            answer.completeExceptionally(new LeaseFsException(rejected.code(), rejected.message()));
             return;
           }
           SessionId session = ((Registered) committed.result().valueOrThrow()).session();

@@ -273,7 +273,7 @@ final class Upkeep {
   /** Those of one chunk; whoever has nothing to copy, or nobody to copy from, is told no more. */
   private void learners(ChunkEntry entry) {
     Map<ServerId, Command> orders = new TreeMap<>();
-    if (!isDoomed(entry)) {
+    if (!changes.isDoomed(entry)) {
       for (Learner learner : entry.learners()) {
         CopyCommand order = learner(entry, learner);
         if (order != null) {
@@ -409,7 +409,7 @@ final class Upkeep {
   private void look(ChunkEntry entry, long now) {
     ChunkHandle chunk = entry.handle();
     needed.remove(chunk);
-    if (!isDoomed(entry)) {
+    if (!changes.isDoomed(entry)) {
       mending.look(entry, now);
     }
     Facts facts = facts(entry, now);
@@ -473,14 +473,9 @@ final class Upkeep {
     }
   }
 
-  private boolean isDoomed(ChunkEntry entry) {
-    Optional<FileEntry> file = soft.read(view -> view.file(entry.spec().file()));
-    return file.isEmpty() || file.get().place() == FileEntry.Place.DOOMED;
-  }
-
   /** Null where the chunk is about to go anyway. */
   private @Nullable Facts facts(ChunkEntry entry, long now) {
-    if (isDoomed(entry)) {
+    if (changes.isDoomed(entry)) {
       return null;
     }
     FileEntry file = soft.read(view -> view.file(entry.spec().file())).orElseThrow();
@@ -627,7 +622,6 @@ final class Upkeep {
     return now - lacking.sinceNanos() > soft.settings.terms().ttlNanos();
   }
 
-  /** Orders copies, the most urgent first, as long as there is room for more under way. */
   private Optional<Candidate> taker(ChunkEntry entry, Set<ServerId> without) {
     return taker(entry, clients.candidates(without));
   }
@@ -715,6 +709,7 @@ final class Upkeep {
             -1));
   }
 
+  /** Orders copies, the most urgent first, as long as there is room for more under way. */
   private void order(long now) {
     if (needed.isEmpty()) {
       return;
@@ -784,11 +779,12 @@ final class Upkeep {
   }
 
   /**
-   * Where no other server is left, a member whose copy is gone, or lacks what only a whole copy can
-   * give it, makes room for a new one: two of three servers may have lost power before a young
-   * chunk was first flushed, or after the third was copied anew, or have been given empty disks.
-   * Never a damaged one, which may be the last that outlives the keeper; and only while the keeper
-   * of all that was acknowledged is heard (see {@link #hasKeeper}).
+   * Where no other server is left, a member whose copy is gone, is damaged for good, or lacks what
+   * only a whole copy can give it, makes room for a new one: two of three servers may have lost
+   * power before a young chunk was first flushed, or after the third was copied anew, or have been
+   * given empty disks. Never one that waits for room or for blocks, which may be the last that
+   * outlives the keeper; and only while the keeper of all that was acknowledged is heard (see
+   * {@link #hasKeeper}).
    */
   private Optional<Member> toReplace(ChunkEntry entry) {
     if (entry.pending().isEmpty() || entry.seal().isPresent() || !needsRoom(entry)) {
@@ -797,8 +793,15 @@ final class Upkeep {
     return entry.active().members().stream()
         .filter(member -> roomy.contains(member.server()))
         .filter(member -> !soft.suspect(member.server()) && !entry.isReplaced(member))
-        .filter(member -> changes.isLost(entry.handle(), member))
+        .filter(member -> changes.isLost(entry.handle(), member) || isCondemned(entry, member))
         .findFirst();
+  }
+
+  private boolean isCondemned(ChunkEntry entry, Member member) {
+    return soft.replicas
+        .find(entry.handle(), member.server())
+        .filter(report -> report.condemned() && isMember(entry, member.server(), report.replica()))
+        .isPresent();
   }
 
   /**
@@ -1140,7 +1143,7 @@ final class Upkeep {
       }
       // What would make it writable again may never have enough copies: it is not waited for.
       if (entry.pending().isPresent() && entry.seal().isPresent()) {
-        changes.abandon(entry);
+        changes.sync(chunk); // abandons the reopening
       } else if (entry.pending().isPresent()) {
         changes.want(chunk, ChangeReason.DELETE, true, true, Set.of());
       } else {

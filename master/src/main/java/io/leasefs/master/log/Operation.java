@@ -86,8 +86,9 @@ public sealed interface Operation {
 
   /**
    * A chunkserver's incarnation. A newer one ends the older session and all its leases in this
-   * entry (proof of death). A lower one, the same with another nonce, or one whose lineage lacks the logged one, is rejected; the same with
-   * the same nonce gets the same session again, while that lives.
+   * entry (proof of death). A lower one, the same with another nonce, or one whose lineage lacks
+   * the logged one, is rejected; the same with the same nonce gets the same session again, while
+   * that lives.
    */
   record RegisterServer(
       ServerId server,

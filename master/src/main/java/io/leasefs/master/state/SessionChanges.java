@@ -133,9 +133,8 @@ final class SessionChanges {
 
   /**
    * A server whose disk was replaced or restored counts its incarnations from further back. That is
-   * no proof that the process with the old disk is dead:
-   * two folders can be in use at once. So it waits for the end of that session, and then raises its
-   * own count until it is above.
+   * no proof that the process with the old disk is dead: two folders can be in use at once. So it
+   * waits for the end of that session, and then raises its own count until it is above.
    */
   private static void checkReplacement(RegisterServer operation, ServerEntry old) {
     if (old.session().isPresent()) {

@@ -601,6 +601,26 @@ class ControlLoopTest {
     assertThat(world.state.chunk(chunk)).isEmpty();
   }
 
+  /** No later version of the reopening can begin, and trying that left no turn to abandon it. */
+  @Test
+  void deletedFileIsPurgedThoughItsReopeningHasLostItsSeed() {
+    World world = World.with("cs1", "cs2", "cs3");
+    ChunkHandle chunk = closed(world, "/f");
+    world.servers.values().forEach(server -> server.answersRecover = false);
+    var _ = world.client.openForWrite(world.request(), FilePath.parse("/f"), 0);
+    world.pass(SECOND / 5);
+    ServerId seed = world.chunk(chunk).pending().orElseThrow().seed().orElseThrow().server();
+
+    world.log.loseQuorum();
+    var _ = world.client.delete(world.request(), FilePath.parse("/f"), false, true);
+    world.servers.values().forEach(FakeServer::kill);
+    world.server(seed.name()).start();
+    world.log.regainQuorum();
+    world.pass(15 * SECOND);
+
+    assertThat(world.state.chunk(chunk)).isEmpty();
+  }
+
   @Test
   void copyThatNobodyCanBeCopiedFromIsOrderedNoMore() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");

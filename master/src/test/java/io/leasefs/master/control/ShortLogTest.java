@@ -12,7 +12,6 @@ import io.leasefs.common.api.AdminApi.QuarantinedCopy;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
@@ -26,8 +25,6 @@ import io.leasefs.master.control.World.FakeServer;
 import io.leasefs.master.state.ChunkEntry;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
 /** A master on an older log, and copies that its log does not know. */
@@ -60,15 +57,6 @@ class ShortLogTest {
     return open.last().orElseThrow().handle();
   }
 
-  private static ErrorCode refusal(World world, CompletableFuture<?> future) {
-    try {
-      world.get(future);
-      throw new AssertionError("not refused");
-    } catch (CompletionException e) {
-      return ((LeaseFsException) requireNonNull(e.getCause())).code();
-    }
-  }
-
   /** As if the end of the log were gone: its servers have heard of so many entries more. */
   private static void loseTheEnd(World world, long entries) {
     for (FakeServer server : world.servers.values()) {
@@ -87,9 +75,9 @@ class ShortLogTest {
     loseTheEnd(world, 100);
     long end = world.state.lastApplied();
 
-    assertThat(refusal(world, world.client.mkdir(world.request(), new FilePath("/d"), false, 0755)))
+    assertThat(world.refusal(world.client.mkdir(world.request(), new FilePath("/d"), false, 0755)))
         .isEqualTo(ErrorCode.LOG_SHORT);
-    assertThat(refusal(world, world.operator.status())).isEqualTo(ErrorCode.LOG_SHORT);
+    assertThat(world.refusal(world.operator.status())).isEqualTo(ErrorCode.LOG_SHORT);
     assertThat(world.loop.shortage().orElseThrow())
         .contains("it ends at entry " + end, " has heard of entry ");
     first.start(); // registers anew
@@ -122,11 +110,11 @@ class ShortLogTest {
   @Test
   void generationIsRaisedOnlyOnceNoLostLeaseCanBeHeld() {
     World world = World.with("cs1", "cs2", "cs3");
-    assertThat(refusal(world, world.operator.raiseGeneration()))
+    assertThat(world.refusal(world.operator.raiseGeneration()))
         .as("nothing is missing")
         .isEqualTo(ErrorCode.INVALID_ARGUMENT);
     loseTheEnd(world, 100);
-    assertThat(refusal(world, world.operator.raiseGeneration())).isEqualTo(ErrorCode.BUSY);
+    assertThat(world.refusal(world.operator.raiseGeneration())).isEqualTo(ErrorCode.BUSY);
     world.pass(world.terms.grantorValidityNanos());
     assertThat(world.get(world.operator.raiseGeneration())).isEqualTo(1);
     assertThat(world.loop.shortage()).isEmpty();
@@ -219,8 +207,8 @@ class ShortLogTest {
     assertThat(first.copies).doesNotContainKey(lost);
     assertThat(outside.copies).doesNotContainKey(known);
     assertThat(
-            refusal(
-                world, world.operator.deleteQuarantined(all.get(0).name(), all.get(0).replica())))
+            world.refusal(
+                world.operator.deleteQuarantined(all.get(0).name(), all.get(0).replica())))
         .isEqualTo(ErrorCode.NOT_FOUND);
   }
 

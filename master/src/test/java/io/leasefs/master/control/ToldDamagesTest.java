@@ -33,6 +33,7 @@ class ToldDamagesTest {
             0,
             0,
             Optional.empty(),
+            false,
             false));
   }
 

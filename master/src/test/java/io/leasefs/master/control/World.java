@@ -1,5 +1,7 @@
 package io.leasefs.master.control;
 
+import static java.util.Objects.requireNonNull;
+
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
 import io.leasefs.common.api.Heartbeat;
@@ -25,6 +27,8 @@ import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseDigest;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
@@ -62,6 +66,7 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -211,6 +216,16 @@ final class World {
       pass(10 * MILLIS);
     }
     return future.join();
+  }
+
+  /** With what this fails. */
+  ErrorCode refusal(CompletableFuture<?> future) {
+    try {
+      get(future);
+      throw new AssertionError("not refused");
+    } catch (CompletionException e) {
+      return ((LeaseFsException) requireNonNull(e.getCause())).code();
+    }
   }
 
   RequestId request() {
@@ -400,7 +415,8 @@ final class World {
           committedSerial,
           length,
           seal,
-          mendable);
+          mendable,
+          false);
     }
   }
 
@@ -520,7 +536,7 @@ final class World {
           rack,
           incarnation,
           incarnation * 31,
- Lineage.UNKNOWN,
+          Lineage.UNKNOWN,
           "boot",
           List.of(disk),
           highestTerm,

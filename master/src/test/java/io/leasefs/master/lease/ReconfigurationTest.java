@@ -285,6 +285,15 @@ class ReconfigurationTest {
     assertThat(recover(plan(chunk, 10 * PATIENCE)).seed().server()).isEqualTo(id("p"));
   }
 
+  @Test
+  void whoLacksTheActiveVersionDoesNotSeedHoweverLongItsHistoryIs() {
+    servers.suspects.add(id("p"));
+    sealed("x", 3, 99);
+    sealed("y", 3, 99);
+
+    assertThat(plan(begun(ChangeReason.PRIMARY_LOST), 10 * PATIENCE).proposal()).isEmpty();
+  }
+
   /** What its policy allows to be lost with all its copies' memory keeps no chunk from going on. */
   @Test
   void uncertainMembersMayAllHaveLessThanTheLogKnows() {

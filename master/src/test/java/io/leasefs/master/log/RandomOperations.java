@@ -122,7 +122,7 @@ public final class RandomOperations {
         "rack" + random.nextInt(3),
         incarnation,
         random.nextInt(20) == 0 ? 7 : incarnation * 31,
- new Lineage(known - random.nextInt(2), random.nextInt(3), random.nextInt(4) == 0),
+        new Lineage(known - random.nextInt(2), random.nextInt(3), random.nextInt(4) == 0),
         "boot" + random.nextInt(2),
         10_000_000_000L,
         List.of(disk(server), new DiskId(server.name() + "-second")),

@@ -106,7 +106,7 @@ class MetadataStateTest {
         "rack",
         incarnation,
         nonce,
- lineage,
+        lineage,
         "boot",
         10,
         List.of(new DiskId(disk)),

@@ -11,6 +11,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -72,6 +73,20 @@ class RandomStateTest {
           .isEqualTo(run.results.get(step));
     }
     assertThat(bytes(replayed)).isEqualTo(bytes(run.state));
+  }
+
+  /** As written by the last program of that format: a cluster with one server. */
+  @Test
+  void checkpointOfFormatOneIsStillRead() throws IOException {
+    String written =
+        "4c4541534546534300000001000000337b8e645404046331000002026102680202680202720a6408"
+            + "626f6f74020264020400000204140202610a00000000da070000000000000000000000af9b08cf0000000000000033";
+    MetadataState state =
+        Checkpoint.read(new ByteArrayInputStream(HexFormat.of().parseHex(written)));
+    assertThat(state.servers())
+        .singleElement()
+        .extracting(ServerEntry::nonce, ServerEntry::mark, ServerEntry::bootId)
+        .containsExactly(50L, 0L, "boot");
   }
 
   @Test

@@ -1,0 +1,43 @@
+package io.leasefs.master.control;
+
+import static io.leasefs.master.control.World.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.api.Registration;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.master.control.World.FakeServer;
+import org.junit.jupiter.api.Test;
+
+/** A second process starts on a copy of the folder of cs1, and so as its next incarnation. */
+class ClonesTest {
+  private final World world = World.with("cs1");
+  private final FakeServer original = world.server("cs1");
+  private final Registration.Request clone = nextIncarnation();
+
+  @Test
+  void cloneDisplacesNoServerThatIsHeardAndIsToldToEndAfterALease() {
+    assertThat(world.refusal(world.loop.register(clone))).isEqualTo(ErrorCode.BUSY);
+    world.pass(5 * SECOND);
+    assertThat(world.refusal(world.loop.register(clone))).isEqualTo(ErrorCode.BUSY);
+    world.pass(7 * SECOND);
+    assertThat(world.refusal(world.loop.register(clone))).isEqualTo(ErrorCode.NAME_IN_USE);
+    assertThat(world.state.server(original.id).orElseThrow().session()).isEqualTo(original.session);
+  }
+
+  /** As after a power cut, which resets no connection. */
+  @Test
+  void nextIncarnationOfASilentServerWaitsForEvidenceAndNotForTheLease() {
+    original.freeze();
+    assertThat(world.refusal(world.loop.register(clone))).isEqualTo(ErrorCode.BUSY);
+    world.pass(2 * SECOND);
+    assertThat(world.get(world.loop.register(clone)).session())
+        .isNotEqualTo(original.session.orElseThrow());
+  }
+
+  private Registration.Request nextIncarnation() {
+    original.incarnation++;
+    Registration.Request next = original.registration();
+    original.incarnation--;
+    return next;
+  }
+}
