@@ -51,7 +51,7 @@ public final class SimulateVerb extends Verb {
   private static final int MOST_SHORTENED = 3;
 
   /** Runs begun before the oldest is printed, for each of those side by side. */
-  private static final int AHEAD = 4;
+  private static final int AHEAD = 64;
 
   /** Each run has a whole cluster in memory. */
   private static final int MOST_JOBS = 1_024;

@@ -134,7 +134,10 @@ public final class MiniCluster implements AutoCloseable {
 
   /** A server that listens is of no use before the master has heard of it. */
   private void awaitNodes(int wanted) {
-    await("not all of " + wanted + " chunkservers have registered", chunkServers(), client -> registered(client) >= wanted);
+    await(
+        "not all of " + wanted + " chunkservers have registered",
+        chunkServers(),
+        client -> registered(client) >= wanted);
   }
 
   private void await(String otherwise, List<ServerChild> needed, Predicate<LeaseFs> done) {
@@ -187,7 +190,10 @@ public final class MiniCluster implements AutoCloseable {
    */
   public void awaitRegistered(ServerChild chunkServer) {
     if (master.isAlive()) {
-      await(chunkServer.name() + " has not registered", List.of(chunkServer), client -> isRegistered(client, chunkServer));
+      await(
+          chunkServer.name() + " has not registered",
+          List.of(chunkServer),
+          client -> isRegistered(client, chunkServer));
     }
   }
 

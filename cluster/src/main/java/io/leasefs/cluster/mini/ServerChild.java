@@ -94,9 +94,9 @@ public final class ServerChild {
   private LeaseFsException ended(Process started) {
     boolean refused = awaitEnd(started, 10) && started.exitValue() == REFUSED;
     return new LeaseFsException(
-            refused ? ErrorCode.INVALID_ARGUMENT : ErrorCode.UNREACHABLE,
-            name + " ended before it served: " + lastLogLine(),
-            "its log is " + log);
+        refused ? ErrorCode.INVALID_ARGUMENT : ErrorCode.UNREACHABLE,
+        name + " ended before it served: " + lastLogLine(),
+        "its log is " + log);
   }
 
   private static Map<String, String> facts(String line) {

@@ -168,6 +168,9 @@ final class Checks implements Watch {
   /** Copies that a process has told to be gone: it must not bear them again. */
   private final Map<ServerId, Set<ChunkHandle>> gone = new TreeMap<>();
 
+  /** Which copy of a chunk a server had last: an old image of its disk has an earlier one. */
+  private final Map<ServerId, Map<ChunkHandle, ReplicaId>> lastCopies = new TreeMap<>();
+
   private @Nullable CommittedSince committedSince;
   private @Nullable Supplier<ReplicatedState> log;
 
@@ -448,9 +451,9 @@ final class Checks implements Watch {
       case Operation.SealChunk seal ->
           haveStarted(seal.chunk(), seal.version(), seal.members(), now);
       case Operation.EndSessions ends -> {
- leasesEnd = true;
- ends.sessions().forEach(sessions::expired);
-}
+        leasesEnd = true;
+        ends.sessions().forEach(sessions::expired);
+      }
       case Operation.EndLeases ends -> leasesEnd = true;
       case Operation.ExpireRevocation ends -> leasesEnd = true;
       default -> {}
@@ -719,9 +722,11 @@ final class Checks implements Watch {
       return; // it has got another one since
     }
     gone.computeIfAbsent(server, s -> new HashSet<>()).add(chunk);
+    ReplicaId deleted = lastCopies.getOrDefault(server, Map.of()).get(chunk);
     // Who is replaced at its own server has nothing that counts any more.
     logged(chunk)
         .flatMap(entry -> entry.active().memberAt(server).filter(m -> !entry.isReplaced(m)))
+        .filter(member -> deleted == null || member.replica().equals(deleted))
         .ifPresent(
             member ->
                 loop.violated("I19", member + " is a member of " + chunk + " and is deleted"));
@@ -802,6 +807,7 @@ final class Checks implements Watch {
   /** Section 8: never a handle that this incarnation has deleted. */
   private void isNew(ServerId id, ReplicaCore core) {
     ChunkHandle chunk = core.report().spec().handle();
+    lastCopies.computeIfAbsent(id, s -> new HashMap<>()).put(chunk, core.self().replica());
     boolean born = core.self().replica().value() == chunk.value();
     if (born && gone.getOrDefault(id, Set.of()).contains(chunk)) {
       loop.violated("I3", id + " bears chunk " + chunk + " again, which it has deleted");

@@ -45,7 +45,10 @@ final class FarMaster implements ClusterApi {
 
   /** A heartbeat that a master has got, when, and what the log gave its server then. */
   private record Came(
-      Heartbeat.Request request, long sentBootNanos, long nanos, @Nullable Set<ChunkHandle> given) {}
+      Heartbeat.Request request,
+      long sentBootNanos,
+      long nanos,
+      @Nullable Set<ChunkHandle> given) {}
 
   MasterApi clients() {
     return clients;
@@ -129,7 +132,12 @@ final class FarMaster implements ClusterApi {
                       services
                           .chunkservers()
                           .heartbeat(
-response -> respond(line, received.get(response.answersSequence()), response, responses),
+                              response ->
+                                  respond(
+                                      line,
+                                      received.get(response.answersSequence()),
+                                      response,
+                                      responses),
                               line::cut);
                   return new Wires.Accepted<>(end, end::close);
                 });
@@ -149,10 +157,7 @@ response -> respond(line, received.get(response.answersSequence()), response, re
             end -> {
               received.put(
                   request.sequence(),
-                  new Came(
-request, sentBootNanos,
-                      wires.now(),
-                      watch.given(request.server())));
+                  new Came(request, sentBootNanos, wires.now(), watch.given(request.server())));
               end.send(request);
             });
       }
@@ -165,7 +170,11 @@ request, sentBootNanos,
   }
 
   /** A response leaves its master. */
-  private void respond(Wires.Line line, @Nullable Came came, Heartbeat.Response response, Consumer<Heartbeat.Response> responses) {
+  private void respond(
+      Wires.Line line,
+      @Nullable Came came,
+      Heartbeat.Response response,
+      Consumer<Heartbeat.Response> responses) {
     if (wires.isEnding()) {
       return;
     }

@@ -12,8 +12,8 @@ import java.util.Map;
  *
  * <p>Two leases overlap only where a mistake is larger than all margins together and the next grant
  * follows at once, which takes hundreds of seeds. Here each side is held to its own inequality, on
- * its machine's clocks, whether they keep their bound or not. The arithmetic is not production's, so
- * a mistake in that shows, too.
+ * its machine's clocks, whether they keep their bound or not. The arithmetic is not production's,
+ * so a mistake in that shows, too.
  */
 final class SessionRules {
   /** For the rounding of simulated clocks. */

@@ -48,7 +48,13 @@ final class SimulatedClient {
   private static final int READ_AHEAD = 1 << 14;
 
   /** Who has written since the faults ended lets so many turns pass between two. */
-  private static final int REST_TURNS = 4;
+  private static final int REST_TURNS = 6;
+
+  /** One turn in so many follows the one before at once: frames meet in every queue. */
+  private static final int BURST_ONE_IN = 4;
+
+  /** A longer load has more faults, and no more records than one of this length. */
+  private static final long LOAD_MILLIS = 3_500;
 
   /** A file that this process appends to. */
   private static final class Work {
@@ -170,7 +176,8 @@ final class SimulatedClient {
     this.readsOneIn = swarm.clocksInBound() ? seldom : Math.min(seldom, 4);
     // In a wide world many clients are no more work than a few.
     long share = swarm.files() == 0 ? 3 : Math.max(3, swarm.clients());
-    this.thinkNanos = (20 + random.nextInt(150)) * MILLI * share / 3;
+    long unit = Math.max(MILLI, swarm.loadNanos() / LOAD_MILLIS);
+    this.thinkNanos = (20 + random.nextInt(150)) * unit * share / 3;
     this.spares =
         shared == null
             ? null
@@ -310,7 +317,8 @@ final class SimulatedClient {
       read(work.path, mode, false, () -> {});
     }
     long turns = work.submittedOfNewest >= easesOffFrom ? REST_TURNS : 1;
-    long pause = (long) (loop.random().nextDouble() * 2 * thinkNanos * turns);
+    long mean = loop.random().nextInt(BURST_ONE_IN) == 0 ? swarm.wireNanos() : thinkNanos * turns;
+    long pause = (long) (loop.random().nextDouble() * 2 * mean);
     var _ = life.after(pause, () -> next(work));
   }
 

@@ -122,6 +122,9 @@ final class SimulatedGroup {
   /** When the newest committed entry of each term was proposed. */
   private final Map<Long, Long> newestProposed = new HashMap<>();
 
+  /** The first state that was seen after so many entries. */
+  private final Map<Integer, byte[]> statesAfter = new HashMap<>();
+
   private long term;
   private int elections;
 
@@ -304,24 +307,28 @@ final class SimulatedGroup {
     return newest == null ? Optional.empty() : Optional.of(newest.state);
   }
 
-  /**
-   * What is different between the states of masters that run, once each has applied all that is
-   * agreed on; null where nothing is.
-   */
-  @Nullable String difference() {
-    byte[] first = null;
-    Member by = null;
+  /** At the end of a run: each master applies all that is agreed on. */
+  void catchUp() {
     for (Member member : members()) {
       while (member.applied < entries.size()) {
         member.applyNext();
       }
-      member.state.invariant();
-      byte[] here = member.checkpoint();
-      if (first == null) {
-        first = here;
-        by = member;
-      } else if (!Arrays.equals(first, here)) {
-        return "the states of " + by + " and " + member + " differ";
+    }
+  }
+
+  /**
+   * What is different between states after the same entry, of now and of earlier looks; null where
+   * nothing is. Nobody catches up for it: a master that is cut off must stay behind.
+   */
+  @Nullable String difference() {
+    for (Member member : members()) {
+      if (member.lookedAt != member.applied) {
+        member.lookedAt = member.applied;
+        member.state.invariant();
+        byte[] here = member.checkpoint();
+        if (!Arrays.equals(statesAfter.computeIfAbsent(member.applied, count -> here), here)) {
+          return "after " + member.applied + " entries " + member + " has a state of its own";
+        }
       }
     }
     return null;
@@ -464,6 +471,7 @@ final class SimulatedGroup {
     private final BarrierBatch barriers = new BarrierBatch(() -> append(new Operation.Barrier()));
     private Role role;
     private int applied;
+    private int lookedAt = -1;
     private long leadsTerm;
     private boolean committing;
     private boolean following;

@@ -211,9 +211,7 @@ final class SimulatedWorld {
     this.swarm = swarm;
     this.wires = new Wires(loop, swarm.wireNanos());
     this.terms = swarm.terms();
-    this.checks =
-        new Checks(
-            loop, terms, Math.min(2, swarm.replication()), swarm.clocksInBound());
+    this.checks = new Checks(loop, terms, Math.min(2, swarm.replication()), swarm.clocksInBound());
     checks.newestLogIs(this::state);
     addMaster(1);
     for (int i = 1; i <= swarm.chunkServers(); i++) {
@@ -317,7 +315,7 @@ final class SimulatedWorld {
     line.holdDown(nanos);
     long first = (long) (random.nextDouble() * nanos);
     loop.post(first, "list held", this::stepDown);
-    loop.post(first + random.nextInt(20) * MILLI, "list held", this::leadAgain);
+    loop.post(first + (1 + random.nextInt(20)) * MILLI, "list held", this::leadAgain);
   }
 
   /** Masters' proposals without an outcome may be in the log in a later term. */
@@ -441,7 +439,7 @@ final class SimulatedWorld {
   }
 
   /**
-   * What is different between masters at rest; null where nothing is.
+   * What is different between masters; null where nothing is.
    *
    * @throws IllegalStateException what is wrong with the state of one
    */
@@ -451,6 +449,13 @@ final class SimulatedWorld {
     }
     state().invariant();
     return null;
+  }
+
+  /** The run is over: masters that are behind catch up, so that all can be compared. */
+  void catchUp() {
+    if (group != null) {
+      group.catchUp();
+    }
   }
 
   // ---- masters -----------------------------------------------------------------------------
@@ -470,7 +475,11 @@ final class SimulatedWorld {
             ? new SimulatedLog(kept, fresh, self, life, loop, swarm.slowLogNanos())
             : null;
     OperationLog itsLog = alone == null ? requireNonNull(group).start(life, fresh) : alone;
-    OperationLog newLog = new WatchedLog(itsLog, operation -> proposed.accept(host, operation), role -> checks.sessions().told(self, role));
+    OperationLog newLog =
+        new WatchedLog(
+            itsLog,
+            operation -> proposed.accept(host, operation),
+            role -> checks.sessions().told(self, role));
     ControlSettings settings =
         new ControlSettings(
             self,
@@ -603,7 +612,10 @@ final class SimulatedWorld {
               Optional.empty());
       life.offer(server);
       checks.started(node.id, server, node.host);
-      var _ = server.refused().thenAccept(why -> loop.post(0, "refused", () -> refused(node, life, why)));
+      var _ =
+          server
+              .refused()
+              .thenAccept(why -> loop.post(0, "refused", () -> refused(node, life, why)));
       server.start(Endpoints.of(address));
     } catch (IOException | LeaseFsException e) {
       if (!node.troubled) {
@@ -617,8 +629,8 @@ final class SimulatedWorld {
   }
 
   /**
-   * The process ends, and its supervisor starts it again. Its name may seem to be in use: heartbeats
-   * of the process before can be longer on their way than a lease lasts.
+   * The process ends, and its supervisor starts it again. Its name may seem to be in use:
+   * heartbeats of the process before can be longer on their way than a lease lasts.
    */
   private void refused(ChunkNode node, Life life, LeaseFsException why) {
     if (why.code() != ErrorCode.NAME_IN_USE && !node.putBack) {
@@ -676,7 +688,9 @@ final class SimulatedWorld {
   }
 
   private ChunkServerConfig config(ChunkNode node, String boot) {
-    ChunkServerConfig usual = ChunkServerConfig.of(node.id, "rack-" + node.id, boot, masters()).acceptingOldImage(node.acceptsOldImage);
+    ChunkServerConfig usual =
+        ChunkServerConfig.of(node.id, "rack-" + node.id, boot, masters())
+            .acceptingOldImage(node.acceptsOldImage);
     if (forgetNanos > 0) {
       usual = usual.withForgetting(forgetNanos);
     }
@@ -693,7 +707,9 @@ final class SimulatedWorld {
     loop.mix(event.chunk().map(ChunkHandle::value).orElse(0L));
     loop.mix(event.version());
     if (event.kind() == EventKind.MASTER_READY) {
-      checks.sessions().leads(event.recorder(), Long.parseLong(requireNonNull(event.fields().get("term"))));
+      checks
+          .sessions()
+          .leads(event.recorder(), Long.parseLong(requireNonNull(event.fields().get("term"))));
     }
     loop.remember(
         () ->

@@ -524,6 +524,7 @@ public final class Simulation {
       loop.violated("I10", difference);
     }
     if (!loop.isOver()) {
+      world.catchUp();
       check();
       linearizable();
     }

@@ -107,7 +107,10 @@ record Swarm(
     LOST_WRITE,
     /** A machine comes back with another, empty disk. */
     WIPE,
-    /** A machine comes back with an old image of its disk; it is started again and again, and accepted in the end. */
+    /**
+     * A machine comes back with an old image of its disk; it is started again and again, and
+     * accepted in the end.
+     */
     ROLL_BACK,
     /** Somebody sets the wall clock of a machine, by up to a day, forwards or back. */
     WALL_STEP,

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Three servers have a closed and an open file, both synced. (1) The disks of the open one's
  * secondaries are copied; (2) more records are acknowledged; (3) all are killed; (4) the
- * secondaries register once more, each alone, so no new version comes of it; (5) their
- * disks are put back.
+ * secondaries register once more, each alone, so no new version comes of it; (5) their disks are
+ * put back.
  */
 class OldImageTest {
   private final Script script = new Script(49, 3, Durability.SYNCED, false, 120 * SECOND);

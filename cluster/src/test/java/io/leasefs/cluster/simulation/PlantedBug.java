@@ -25,8 +25,9 @@ import javax.tools.ToolProvider;
  * classes on a class path of its own. A text that has changed, or is there twice, is an error: so
  * no planted bug rots unseen.
  *
- * <p>Its file: lines {@code rule:} (section of the protocol), {@code bug:} (what is wrong), then, once or more, {@code in:} (the class), {@code was:} and
- * {@code is:}, each of these two followed by lines of source.
+ * <p>Its file: lines {@code rule:} (section of the protocol), {@code bug:} (what is wrong), then,
+ * once or more, {@code in:} (the class), {@code was:} and {@code is:}, each of these two followed
+ * by lines of source.
  *
  * @param name of the file
  * @param rule the section of the protocol that is broken
@@ -88,8 +89,7 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
         } else if (type.isEmpty()) {
           int colon = line.indexOf(':');
           if (colon < 0) {
-            throw new IllegalArgumentException(
-                file + ": no 'rule:', 'bug:' or 'in:': " + line);
+            throw new IllegalArgumentException(file + ": no 'rule:', 'bug:' or 'in:': " + line);
           }
           head.put(line.substring(0, colon), line.substring(colon + 1).trim());
         } else {
@@ -102,10 +102,7 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
     add(changes, type, was, is);
     String name = file.getFileName().toString().replace(".bug", "");
     return new PlantedBug(
-        name,
-        head.getOrDefault("rule", ""),
-        head.getOrDefault("bug", ""),
-        changes);
+        name, head.getOrDefault("rule", ""), head.getOrDefault("bug", ""), changes);
   }
 
   private static void add(List<Change> changes, String type, StringBuilder was, StringBuilder is) {
@@ -229,7 +226,10 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
     return locations;
   }
 
-  /** Defines the project's classes anew, the changed ones first; generated ones and others are its parent's. */
+  /**
+   * Defines the project's classes anew, the changed ones first; generated ones and others are its
+   * parent's.
+   */
   private static final class Planted extends URLClassLoader {
     Planted(Path classes, List<URL> locations) {
       super(urls(classes, locations), PlantedBug.class.getClassLoader());

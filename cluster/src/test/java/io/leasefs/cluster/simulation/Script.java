@@ -466,6 +466,7 @@ final class Script implements AutoCloseable {
       readWhole(path, ReadMode.DEFAULT, true);
     }
     long limit = loop.now() + 30 * SECOND;
+    world.catchUp();
     assertThat(world.masterDifference()).isNull();
     String difference = difference();
     while (difference != null && loop.now() < limit) {

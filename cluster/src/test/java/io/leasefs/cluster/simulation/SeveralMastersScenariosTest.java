@@ -227,6 +227,18 @@ class SeveralMastersScenariosTest {
     }
   }
 
+  /** It used to have all of them catch up, every 500 events. */
+  @Test
+  void lookAtTheMastersStatesLeavesOneThatIsCutOffBehind() {
+    try (Script script = Script.withThreeMasters(3, 3)) {
+      Host old = leader(script);
+      script.world.masterHosts().forEach(other -> script.cut(old, other));
+      script.pass(3 * SECOND);
+      assertThat(script.world.masterDifference()).isNull();
+      assertThat(script.world.group().behind(old)).isPositive();
+    }
+  }
+
   private static void assertEachVersionAndTokenIsGivenOnce(Script script) {
     Pattern granted =
         Pattern.compile("LEASE_GRANTED (\\S+) chunk (\\S+) version (\\d+) \\{token=(\\d+)\\}");
