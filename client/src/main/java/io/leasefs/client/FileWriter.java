@@ -2,6 +2,7 @@ package io.leasefs.client;
 
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.BufferPool;
+import io.leasefs.client.data.WriteCore;
 import io.leasefs.client.data.Written;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.Publication;
@@ -43,6 +44,7 @@ public final class FileWriter extends OutputStream {
   private boolean publishing;
   private long written;
   private long acknowledged;
+  private long inDoubt;
 
   private record UnderWay(CompletableFuture<Written> future, @Nullable ByteBuffer buffer) {}
 
@@ -77,6 +79,11 @@ public final class FileWriter extends OutputStream {
   /** Bytes of this writer that are known to be in the file. */
   public synchronized long acknowledged() {
     return acknowledged;
+  }
+
+  /** Once closed: bytes behind the acknowledged ones, of which a beginning may be in the file. */
+  public synchronized long inDoubt() {
+    return inDoubt;
   }
 
   @Override
@@ -162,6 +169,11 @@ public final class FileWriter extends OutputStream {
         }
       }
     } catch (LeaseFsException failed) {
+      ByteBuffer buffer = first.buffer();
+      if (buffer != null
+          && (Thread.currentThread().isInterrupted() || WriteCore.leavesDoubt(failed.code()))) {
+        inDoubt += buffer.limit();
+      }
       if (failure == null) {
         failure = failed;
       }

@@ -2,6 +2,7 @@ package io.leasefs.client.cli;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
+import io.leasefs.client.cli.Fates.Fate;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -32,12 +34,15 @@ final class AppendVerb extends Verb {
   @Parameters(index = "1", paramLabel = "DST", description = "A file of the cluster.")
   private String target = "";
 
+  private @Nullable FileWriter opened;
+
   @Override
-  protected int run() throws IOException {
+  protected int run() {
     boolean piped = source.equals("-");
     try (InputStream in = piped ? streams().in() : Files.newInputStream(Path.of(source));
         Progress progress = progress("append " + target, piped ? -1 : Files.size(Path.of(source)));
         FileWriter writer = open()) {
+      opened = writer;
       long written = Puts.copy(in, writer, progress::add);
       writer.flush();
       progress.finish("");
@@ -47,8 +52,21 @@ final class AppendVerb extends Verb {
     } catch (NoSuchFileException e) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, source + ": no such local file", "check the name", e);
+    } catch (IOException e) {
+      throw LocalFailure.of(e);
     }
     return ExitCode.DONE;
+  }
+
+  @Override
+  LeaseFsException withOutcome(LeaseFsException failure) {
+    if (opened == null) {
+      return failure;
+    }
+    Fates fates = new Fates("bytes");
+    fates.add(Fate.IN, opened.acknowledged());
+    fates.add(Fate.UNKNOWN, opened.inDoubt());
+    return fates.toldWith(failure);
   }
 
   private FileWriter open() {

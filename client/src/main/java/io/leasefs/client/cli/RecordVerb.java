@@ -2,6 +2,9 @@ package io.leasefs.client.cli;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.RecordAppender;
+import io.leasefs.client.cli.Fates.Fate;
+import io.leasefs.client.data.WriteCore;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
@@ -15,6 +18,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -47,33 +51,58 @@ final class RecordVerb extends Verb {
   private record Sent(int length, CompletableFuture<AppendResult> result) {}
 
   private final ArrayDeque<Sent> underWay = new ArrayDeque<>();
-  private long number;
+  private final Fates fates = new Fates("records");
+
+  /** Of the first record that has failed: no more are sent. */
+  private @Nullable LeaseFsException failure;
 
   @Override
-  protected int run() throws IOException {
+  protected int run() {
     try (InputStream in =
             source.equals("-") ? streams().in() : Files.newInputStream(Path.of(source));
         RecordAppender appender = open()) {
-      for (byte @Nullable [] record = next(in); record != null; record = next(in)) {
-        if (record.length > RecordAppender.MAX_RECORD_BYTES) {
-          throw new LeaseFsException(
-              ErrorCode.RECORD_TOO_LARGE,
-              "a record of more than 1 MiB",
-              "split it, or use 'leasefs append'");
-        }
-        if (underWay.size() >= UNDER_WAY) {
-          tellFirst();
-        }
-        underWay.add(new Sent(record.length, appender.appendAsync(ByteBuffer.wrap(record))));
+      try {
+        send(in, appender);
+      } finally {
+        tellAll();
       }
-      while (!underWay.isEmpty()) {
-        tellFirst();
-      }
+      throwFailure();
     } catch (NoSuchFileException e) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, source + ": no such local file", "check the name", e);
+    } catch (IOException e) {
+      throw LocalFailure.of(e);
     }
     return ExitCode.DONE;
+  }
+
+  @Override
+  LeaseFsException withOutcome(LeaseFsException why) {
+    fates.add(Fate.UNKNOWN, underWay.size()); // left where standard output has failed
+    return fates.count() == 0 ? why : fates.toldWith(why);
+  }
+
+  private void send(InputStream in, RecordAppender appender) throws IOException {
+    for (byte @Nullable [] record = next(in); record != null; record = next(in)) {
+      if (record.length > RecordAppender.MAX_RECORD_BYTES) {
+        throw new LeaseFsException(
+            ErrorCode.RECORD_TOO_LARGE,
+            "a record of more than 1 MiB",
+            "split it, or use 'leasefs append'");
+      }
+      while (underWay.size() >= UNDER_WAY
+          || (!underWay.isEmpty() && underWay.element().result().isDone())) {
+        tellFirst();
+      }
+      throwFailure();
+      underWay.add(new Sent(record.length, appender.appendAsync(ByteBuffer.wrap(record))));
+    }
+  }
+
+  private void throwFailure() {
+    if (failure != null) {
+      throw failure;
+    }
   }
 
   private RecordAppender open() {
@@ -93,7 +122,7 @@ final class RecordVerb extends Verb {
   /** The next record; null at the end. */
   private byte @Nullable [] next(InputStream in) throws IOException {
     if (!perLine) {
-      if (number > 0 || !underWay.isEmpty()) {
+      if (fates.count() > 0 || !underWay.isEmpty()) {
         return null;
       }
       return in.readNBytes(RecordAppender.MAX_RECORD_BYTES + 1);
@@ -109,9 +138,28 @@ final class RecordVerb extends Verb {
     return line.size() == 0 ? null : line.toByteArray();
   }
 
+  private void tellAll() {
+    while (!underWay.isEmpty()) {
+      tellFirst();
+    }
+  }
+
+  /** No time limit here: the library has one, and it alone knows the outcome when that is over. */
   private void tellFirst() {
     Sent sent = underWay.remove();
-    AppendResult result = await(sent.result());
+    AppendResult result;
+    try {
+      result = sent.result().join();
+    } catch (CompletionException e) {
+      LeaseFsException why = Futures.failureOf(e);
+      fates.add(WriteCore.leavesDoubt(why.code()) ? Fate.UNKNOWN : Fate.NOT_IN, 1);
+      if (failure == null) {
+        failure = why;
+      }
+      return;
+    }
+    long number = fates.count();
+    fates.add(Fate.IN, 1);
     out()
         .event(
             Json.object(
@@ -132,6 +180,5 @@ final class RecordVerb extends Verb {
                 result.fileOffset(),
                 sent.length(),
                 result.sequence()));
-    number++;
   }
 }

@@ -40,15 +40,18 @@ public abstract class Verb implements Callable<Integer> {
       long deadline = settings().deadlineNanos();
       return deadline == 0 ? run() : runWithin(deadline);
     } catch (LeaseFsException e) {
-      if (!MasterRouter.isUnanswered(e)) {
-        throw e;
-      }
-      throw settings().contextHint().map(e::hinting).orElse(e);
+      throw withOutcome(
+          MasterRouter.isUnanswered(e) ? settings().contextHint().map(e::hinting).orElse(e) : e);
     } finally {
       if (client != null) {
         client.close();
       }
     }
+  }
+
+  /** The failure as it is told: a verb that cannot simply be run again adds what it has done. */
+  LeaseFsException withOutcome(LeaseFsException failure) {
+    return failure;
   }
 
   /** Runs; whatever it waits for is interrupted when the time for the whole command is over. */

@@ -820,6 +820,16 @@ public final class WriteCore<T> {
     }
   }
 
+  /**
+   * False where a write that has failed so is certainly not in the file: its time ran out while no
+   * sending of it was unanswered. Any other failure may have overtaken an answer.
+   */
+  public static boolean leavesDoubt(ErrorCode failure) {
+    return failure != ErrorCode.TIMED_OUT
+        && failure != ErrorCode.NO_SPACE
+        && failure != ErrorCode.TOO_FEW_SERVERS;
+  }
+
   private LeaseFsException lateFailure(Write<T> write) {
     String waited =
         addAsked

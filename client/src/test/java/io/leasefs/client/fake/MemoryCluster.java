@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** A master and one chunkserver in memory, that do what they promise and nothing goes wrong. */
@@ -52,6 +53,9 @@ public final class MemoryCluster {
   private final Map<FilePath, MemoryFile> files = new TreeMap<>();
   private final List<MemoryChunk> chunks = new ArrayList<>();
   private long nextId = 1;
+
+  /** Frames that take effect, and whose answers are lost. */
+  public volatile Predicate<Frame> unanswered = frame -> false;
 
   public MemoryCluster(int chunkBytes) {
     this.chunkBytes = chunkBytes;
@@ -359,9 +363,11 @@ public final class MemoryCluster {
       return new FrameStream() {
         @Override
         public void send(Frame frame) {
-          answers.accept(
-              new NamedAnswer(
-                  frame.chunk(), frame.session().value(), frame.sequence(), handle(frame)));
+          FrameAnswer answer = handle(frame);
+          if (!unanswered.test(frame)) {
+            answers.accept(
+                new NamedAnswer(frame.chunk(), frame.session().value(), frame.sequence(), answer));
+          }
         }
 
         @Override
