@@ -25,6 +25,9 @@ import picocli.CommandLine.Parameters;
       "  tail -f web.log | leasefs append - /logs/web.log"
     })
 final class AppendVerb extends Verb {
+  /** What a slow input has brought waits so long at most. */
+  private static final long FLUSH_GAP_NANOS = 100_000_000;
+
   @Option(names = "--create", description = "Make the file where there is none.")
   private boolean create;
 
@@ -43,7 +46,8 @@ final class AppendVerb extends Verb {
         Progress progress = progress("append " + target, piped ? -1 : Files.size(Path.of(source)));
         FileWriter writer = open()) {
       opened = writer;
-      long written = Puts.copy(in, writer, progress::add);
+      InputStream flushing = new PausingInput(in, FLUSH_GAP_NANOS, writer::flush);
+      long written = Puts.copy(flushing, writer, progress::add);
       writer.flush();
       progress.finish("");
       if (out().isJson()) {

@@ -9,6 +9,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.FileStatus;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -62,7 +63,7 @@ final class RecordVerb extends Verb {
             source.equals("-") ? streams().in() : Files.newInputStream(Path.of(source));
         RecordAppender appender = open()) {
       try {
-        send(in, appender);
+        send(new BufferedInputStream(new PausingInput(in, 0, this::settle)), appender);
       } finally {
         tellAll();
       }
@@ -97,6 +98,11 @@ final class RecordVerb extends Verb {
       throwFailure();
       underWay.add(new Sent(record.length, appender.appendAsync(ByteBuffer.wrap(record))));
     }
+  }
+
+  private void settle() {
+    tellAll();
+    throwFailure();
   }
 
   private void throwFailure() {

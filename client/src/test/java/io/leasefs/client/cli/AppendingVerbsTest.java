@@ -11,8 +11,10 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.io.SequenceInputStream;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,6 +63,38 @@ class AppendingVerbsTest {
     assertThat(err.toString(UTF_8))
         .contains("0..1048575 in the file, 1048576..1048580 unknown")
         .doesNotContain("again");
+  }
+
+  @Test
+  void recordIsToldBeforeTheNextLineIsWaitedFor() {
+    AtomicInteger told = new AtomicInteger();
+    assertThat(run(lineThen(() -> told.set(out.size())), "record --per-line")).isZero();
+    assertThat(told).hasPositiveValue();
+  }
+
+  @Test
+  void appendWritesWhatItHasBeforeItWaitsForMore() {
+    AtomicInteger arrived = new AtomicInteger();
+    AtomicInteger atThePause = new AtomicInteger();
+    cluster.unanswered =
+        frame -> {
+          arrived.addAndGet(frame.payload().remaining());
+          return false;
+        };
+    assertThat(run(lineThen(() -> atThePause.set(arrived.get())), "append")).isZero();
+    assertThat(atThePause).hasValue(2);
+  }
+
+  /** One line; {@code pause} runs where a pipe would keep its reader waiting. */
+  private static InputStream lineThen(Runnable pause) {
+    return new SequenceInputStream(
+        text("a\n"),
+        new ByteArrayInputStream(new byte[0]) {
+          @Override
+          public void close() {
+            pause.run();
+          }
+        });
   }
 
   private static InputStream text(String text) {
