@@ -88,27 +88,38 @@ final class PutVerb extends Verb {
   private List<String> paths = new ArrayList<>();
 
   /** One local file and where it goes. */
-  private final class Job implements ManyFiles.Copy {
-    final Path source;
-    final String target;
+  private record Job(Path source, String target) {}
 
-    Job(Path source, String target) {
-      this.source = source;
-      this.target = target;
+  /** A job that is one of a folder's. */
+  private final class Counted implements ManyFiles.Copy {
+    private final Job job;
+    private final PutTally tally;
+    private final int number;
+
+    Counted(Job job, PutTally tally, int number) {
+      this.job = job;
+      this.tally = tally;
+      this.number = number;
     }
 
     @Override
     public void run(LongConsumer done) throws IOException {
-      long unused = putFile(this, done);
+      if (tally.begin(number)) {
+        long unused = putFile(job, done);
+        tally.done(number);
+      }
     }
 
     @Override
     public String name() {
-      return source.toString();
+      return job.source.toString();
     }
   }
 
   private @Nullable Puts puts;
+
+  /** Of the folder that is being put; written by the main thread. */
+  private volatile @Nullable PutTally underWay;
 
   @Override
   protected int run() throws Exception {
@@ -127,7 +138,7 @@ final class PutVerb extends Verb {
     if (replication > 1) {
       warnOfTooFewServers(replication);
     }
-    puts = new Puts(client());
+    puts = new Puts(client(), this::tellInterrupted);
     int failed = 0;
     for (String source : sources) {
       try {
@@ -208,7 +219,11 @@ final class PutVerb extends Verb {
         throw new LeaseFsException(
             ErrorCode.IS_A_DIRECTORY, source + ": is a local folder", "pass -r to put it whole");
       }
-      putFolder(local, target);
+      try {
+        putFolder(local, target);
+      } finally {
+        tellInterrupted();
+      }
       return;
     }
     if (!Files.exists(local)) {
@@ -321,10 +336,17 @@ final class PutVerb extends Verb {
                   parents || there.isPresent() || !folder.equals(top),
                   mode(folder));
     }
+    PutTally tally = new PutTally(jobs.stream().map(Job::target).toList());
+    List<Counted> counted = new ArrayList<>();
+    jobs.forEach(job -> counted.add(new Counted(job, tally, counted.size())));
+    underWay = tally;
     int wanted = jobs.size() + refused.size();
     boolean allCanBePut = refused.isEmpty();
     try (Progress progress = progress("put " + target, total)) {
-      refused.addAll(ManyFiles.copy(jobs, progress));
+      refused.addAll(ManyFiles.copy(counted, progress));
+      if (tally.isStopped()) {
+        return; // the process is ending, and has told
+      }
       progress.finish(Quantities.count(wanted - refused.size(), "file", "files"));
     }
     for (int i = folders.size() - 1; i >= 0; i--) {
@@ -338,6 +360,7 @@ final class PutVerb extends Verb {
                       Optional.of(mode(folder)),
                       Optional.of(Files.getLastModifiedTime(folder).toMillis())));
     }
+    underWay = null;
     if (out().isJson()) {
       out()
           .answer(
@@ -350,6 +373,14 @@ final class PutVerb extends Verb {
           ErrorCode.INTERNAL,
           refused.size() + " of " + wanted + " were not put, see above",
           allCanBePut ? null : "with -f --follow-links what links lead to is put, too");
+    }
+  }
+
+  /** Of a folder that is left unfinished, if there is one. Any thread. */
+  private void tellInterrupted() {
+    PutTally tally = underWay;
+    if (tally != null) {
+      tally.stop().forEach(line -> warn(Printable.of(line)));
     }
   }
 

@@ -36,8 +36,18 @@ final class Puts {
   private boolean ended;
 
   Puts(LeaseFs client) {
+    this(client, () -> {});
+  }
+
+  /** {@code atEnd} runs when the process ends, before anything is removed. */
+  Puts(LeaseFs client, Runnable atEnd) {
     this.client = client;
-    Runtime.getRuntime().addShutdownHook(new Thread(this::abortInTime, "end puts"));
+    Runnable end =
+        () -> {
+          atEnd.run();
+          abortInTime();
+        };
+    Runtime.getRuntime().addShutdownHook(new Thread(end, "end puts"));
   }
 
   /** Writes the file whole or not at all. */

@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -79,6 +81,27 @@ class ProcessEndTest {
       assertThat(stderr().lines()).hasSize(2);
       assertThat(full.exitValue()).isEqualTo(1);
     }
+  }
+
+  @Test
+  void interruptedPutOfAFolderSaysWhatItHasPut() throws Exception {
+    Path many = Files.createDirectory(local.resolve("many"));
+    for (int i = 1000; i < 3000; i++) {
+      Files.writeString(many.resolve("f" + i), "x");
+    }
+    Process put = program("put", "-r", many.toString(), "/many");
+    while (put.isAlive() && cluster.shell().run("stat", "/many/f1020").exit() != 0) {
+      LockSupport.parkNanos(50_000_000);
+    }
+    put.destroy();
+    assertThat(put.waitFor(40, TimeUnit.SECONDS)).isTrue();
+    Matcher told = Pattern.compile("(\\d+) of 2000 files are put.* (/many/\\w+)").matcher(stderr());
+    assertThat(told.find()).as(stderr()).isTrue();
+    cluster.shell().run("stat", told.group(2)).mustBe(0);
+    int known = Integer.parseInt(told.group(1));
+    int unknown = (int) stderr().lines().filter(line -> line.endsWith("unknown")).count();
+    assertThat(cluster.shell().run("ls", "-1", "/many").outLines())
+        .hasSizeBetween(known, known + unknown);
   }
 
   @Test
