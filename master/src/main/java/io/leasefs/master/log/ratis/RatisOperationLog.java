@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -61,7 +62,7 @@ public final class RatisOperationLog implements OperationLog {
       RaftGroupId.valueOf(
           UUID.nameUUIDFromBytes("leasefs-masters".getBytes(StandardCharsets.UTF_8)));
 
-  private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
+  private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-(\\d+))?");
   private static final Pattern CHECKPOINT = Pattern.compile("snapshot\\.\\d+_(\\d+)");
 
   private final ReplicatedState state;
@@ -85,7 +86,7 @@ public final class RatisOperationLog implements OperationLog {
     RaftServer raft = null;
     try {
       Files.createDirectories(settings.folder());
-      checkComplete(settings.folder());
+      checkComplete(settings);
       raft =
           RaftServer.newBuilder()
               .setServerId(RaftPeerId.valueOf(settings.self().name()))
@@ -105,6 +106,19 @@ public final class RatisOperationLog implements OperationLog {
       }
       throw refusal(settings, e);
     }
+  }
+
+  /**
+   * Before {@link #open}, by the only user of the folder: cuts a torn append off, unless more than
+   * that is missing. Throws CORRUPT then, and has changed nothing.
+   */
+  public static void cutTornTail(RatisSettings settings) throws IOException {
+    try {
+      checkComplete(settings);
+    } catch (LeaseFsException e) {
+      throw refusal(settings, e);
+    }
+    TornTail.cut(settings.folder());
   }
 
   private RatisOperationLog(
@@ -176,18 +190,22 @@ public final class RatisOperationLog implements OperationLog {
 
   /**
    * The checkpoint must reach up to where the log begins. Ratis itself would look for the entries
-   * in between for ever.
+   * in between for ever. And the log of a master that is alone must reach up to its checkpoint,
+   * which was made of fsynced entries: else its end is lost, with whatever was acknowledged there.
+   * One of several may have its checkpoint from the leader.
    */
-  private static void checkComplete(Path folder) throws IOException {
+  private static void checkComplete(RatisSettings settings) throws IOException {
     long begins = Long.MAX_VALUE;
+    long ends = -1;
     long covered = -1;
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(settings.folder())) {
       for (Path file : (Iterable<Path>) files::iterator) {
         String name = String.valueOf(file.getFileName());
         Matcher segment = SEGMENT.matcher(name);
         Matcher checkpoint = CHECKPOINT.matcher(name);
         if (segment.matches()) {
           begins = Math.min(begins, Long.parseLong(segment.group(1)));
+          ends = Math.max(ends, lastEntry(file, segment));
         } else if (checkpoint.matches()) {
           covered = Math.max(covered, Long.parseLong(checkpoint.group(1)));
         }
@@ -198,6 +216,22 @@ public final class RatisOperationLog implements OperationLog {
           ErrorCode.CORRUPT,
           "it begins at entry " + begins + ", and no checkpoint reaches up to there");
     }
+    if (settings.isAlone() && begins != Long.MAX_VALUE && ends < covered) {
+      throw new LeaseFsException(
+          ErrorCode.CORRUPT,
+          "it is cut off before entry " + (ends + 1) + ", and its checkpoint is of " + covered);
+    }
+  }
+
+  /** A damaged segment may reach anywhere: it is refused for its damage. */
+  private static long lastEntry(Path segment, Matcher name) throws IOException {
+    if (name.group(2) != null) {
+      return Long.parseLong(name.group(2));
+    }
+    OptionalInt entries = TornTail.entries(Files.readAllBytes(segment));
+    return entries.isEmpty()
+        ? Long.MAX_VALUE
+        : Long.parseLong(name.group(1)) + entries.getAsInt() - 1;
   }
 
   /** One clear line for what kept the log from opening. */

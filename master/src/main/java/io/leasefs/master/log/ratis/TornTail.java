@@ -71,6 +71,21 @@ public final class TornTail {
     }
   }
 
+  /** How many whole entries an open segment has; empty where it is damaged, as cutting tells. */
+  static OptionalInt entries(byte[] segment) {
+    TornTail tail = new TornTail(segment);
+    try {
+      OptionalInt _ = tail.torn();
+    } catch (LeaseFsException e) {
+      return OptionalInt.empty();
+    }
+    int count = 0;
+    for (int at = tail.frameEnd(HEADER.length); at > 0; at = tail.frameEnd(at)) {
+      count++;
+    }
+    return OptionalInt.of(count);
+  }
+
   private static void cutSegment(Path segment) throws IOException {
     byte[] bytes = Files.readAllBytes(segment);
     OptionalInt end;

@@ -380,4 +380,20 @@ class RatisOperationLogTest {
         .isInstanceOf(ExecutionException.class)
         .hasCauseInstanceOf(LeaseFsException.class);
   }
+
+  @Test
+  void refusesToStartOnALogThatWasCutBelowItsCheckpoint() throws Exception {
+    RatisOperationLog log = open(1_000_000);
+    for (int i = 0; i < 20; i++) {
+      get(log.append(mkdir("/d" + i)));
+    }
+    log.close();
+    Path newest = only("log_inprogress_\\d+");
+    Files.write(newest, Arrays.copyOf(Files.readAllBytes(newest), 300));
+    TornTail.cut(folder);
+    assertThatThrownBy(() -> openUnready(1_000_000))
+        .hasMessageContaining("is cut off before entry")
+        .isInstanceOfSatisfying(
+            LeaseFsException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.CORRUPT));
+  }
 }
