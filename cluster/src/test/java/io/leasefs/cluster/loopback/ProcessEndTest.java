@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -148,6 +149,27 @@ class ProcessEndTest {
         .asString()
         .startsWith("leasefs: chunkserver: stranger belongs to cluster another, not to ");
     assertThat(server.exitValue()).isEqualTo(2);
+  }
+
+  @Test
+  void masterWhoseCheckpointIsCutSaysSoWithoutAStackTrace() throws Exception {
+    String any = "127.0.0.1:0";
+    Path data = local.resolve("data");
+    List<String> master =
+        List.of("master", "--id", "1", "--data", data.toString(), "--listen", any, "--admin", any);
+    Process first = start(master);
+    assertThat(first.inputReader().readLine()).startsWith("ready ");
+    first.destroy();
+    assertThat(first.waitFor(40, TimeUnit.SECONDS)).isTrue();
+    try (Stream<Path> files = Files.walk(data)) {
+      Path checkpoints = files.filter(file -> file.endsWith("sm")).findAny().orElseThrow();
+      try (Stream<Path> inside = Files.list(checkpoints)) {
+        Path checkpoint = inside.sorted().findFirst().orElse(checkpoints.resolve("snapshot.1_0"));
+        Files.write(checkpoint, new byte[0]);
+      }
+    }
+    assertThat(start(master).waitFor()).isEqualTo(7);
+    assertThat(stderr()).doesNotContain("\tat ", "read: null").contains("cannot be read: ");
   }
 
   private String stderr() throws IOException {

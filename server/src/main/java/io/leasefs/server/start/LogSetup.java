@@ -3,12 +3,15 @@ package io.leasefs.server.start;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.PatternLayout;
+import ch.qos.logback.classic.pattern.ThrowableProxyConverter;
 import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
@@ -29,7 +32,7 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_LOW_PRIORITY)
 public final class LogSetup extends ContextAwareBase implements Configurator {
   private static final String PATTERN =
-      "%d{\"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'\",UTC} %-5level %logger{0} [%thread] %msg%n";
+      "%d{\"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'\",UTC} %-5level %logger{0} [%thread] %msg%n%ex";
 
   /** Libraries that log at INFO what is of no use to an operator. */
   private static final List<String> TALKATIVE =
@@ -79,15 +82,38 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
 
   private static void install(
       LoggerContext context, OutputStreamAppender<ILoggingEvent> appender, Level level) {
-    PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+    PatternLayout layout = new PatternLayout();
+    layout.setContext(context);
+    if (level.isGreaterOrEqual(Level.INFO)) {
+      layout.getInstanceConverterMap().put("ex", OwnTraces::new);
+    }
+    layout.setPattern(PATTERN);
+    layout.start();
+    LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
     encoder.setContext(context);
-    encoder.setPattern(PATTERN);
+    encoder.setLayout(layout);
     encoder.start();
     appender.setEncoder(encoder);
     appender.start();
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     root.setLevel(level);
     root.addAppender(appender);
+  }
+
+  /** Ratis logs a failure at each level that it throws it through: its reason is enough. */
+  private static final class OwnTraces extends ThrowableProxyConverter {
+    @Override
+    public String convert(ILoggingEvent event) {
+      IThrowableProxy root = event.getThrowableProxy();
+      if (root == null || !event.getLoggerName().startsWith("org.apache.ratis")) {
+        return super.convert(event);
+      }
+      while (root.getCause() != null) {
+        root = root.getCause();
+      }
+      String message = root.getMessage() == null ? "" : ": " + root.getMessage();
+      return "  " + root.getClassName() + message + System.lineSeparator();
+    }
   }
 
   private static OutputStreamAppender<ILoggingEvent> console(LoggerContext context) {

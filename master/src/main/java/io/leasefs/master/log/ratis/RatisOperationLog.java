@@ -9,6 +9,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.replicated.ReplicatedState;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.BindException;
 import java.nio.channels.OverlappingFileLockException;
@@ -243,7 +244,10 @@ public final class RatisOperationLog implements OperationLog {
       }
       root = root.getCause();
     }
-    String why = String.valueOf(root.getMessage());
+    String why =
+        Objects.requireNonNullElse(
+            root.getMessage(),
+            root instanceof EOFException ? "a file of it ends too early" : root.toString());
     if (root instanceof BindException) {
       return new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
