@@ -6,6 +6,7 @@ import io.leasefs.cluster.mini.MiniCluster;
 import io.leasefs.cluster.mini.ServerChild;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -70,6 +71,7 @@ final class Harms {
   private final Set<String> suffering = new TreeSet<>();
   private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
   private final List<Death> deaths = new ArrayList<>();
+  private final List<String> unhealed = new ArrayList<>();
 
   /** {@code story} gets a line for each harm. */
   Harms(MiniCluster cluster, LeaseTerms terms, Set<Kind> kinds, long seed, Consumer<String> story) {
@@ -80,10 +82,10 @@ final class Harms {
     this.story = story;
   }
 
-  /** Does harm until then, and heals all of it. */
+  /** Does harm until then, or until a server does not come up again, and heals what it can. */
   void run(long untilNanos) throws InterruptedException {
     long nextHarm = kinds.isEmpty() ? untilNanos : System.nanoTime();
-    while (true) {
+    while (unhealed.isEmpty()) {
       long now = System.nanoTime();
       if (!healings.isEmpty() && healings.firstKey() - now <= 0) {
         heal();
@@ -197,7 +199,13 @@ final class Harms {
 
   private void heal() {
     Healing healing = healings.pollFirstEntry().getValue();
-    healing.act().run();
+    try {
+      healing.act().run();
+    } catch (LeaseFsException | UncheckedIOException e) {
+      String line = healing.server() + " did not come up again: " + e.getMessage();
+      unhealed.add(line);
+      story.accept(line);
+    }
     suffering.remove(healing.server());
   }
 
@@ -230,6 +238,11 @@ final class Harms {
   /** How often each was done. */
   Map<Kind, Integer> counts() {
     return Map.copyOf(counts);
+  }
+
+  /** A line for each server that did not come up again. */
+  List<String> unhealed() {
+    return List.copyOf(unhealed);
   }
 
   List<Death> deaths() {

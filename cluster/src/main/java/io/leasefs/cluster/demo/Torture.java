@@ -141,14 +141,14 @@ public final class Torture {
       Harms harms = new Harms(cluster, terms, kinds, seed, this::tell);
       if (perSecond >= TortureVerdict.LEAST_PER_SECOND) {
         harms.run(System.nanoTime() + durationNanos);
-        tell("all is healed");
+        tell(harms.unhealed().isEmpty() ? "all is healed" : "the harm ends here");
       } else {
         tell("too few to prove anything: nothing is harmed");
       }
       boolean converged = awaitProgress(writers, readers, System.nanoTime());
       stop(writers, readers);
       tell("reading everything back");
-      List<String> broken = new ArrayList<>();
+      List<String> broken = new ArrayList<>(harms.unhealed());
       FILES.keySet().forEach(file -> seal(client, file, broken));
       ReadBack back = new ReadBack(client);
       HistoryCheck.Story story = story(writers, readers, back);
