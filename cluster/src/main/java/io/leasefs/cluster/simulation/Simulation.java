@@ -631,7 +631,7 @@ public final class Simulation {
         seed,
         loop.digest(),
         loop.steps(),
-        loop.now(),
+        loop.sinceTheBeginning(),
         book.acknowledged(),
         book.unknown(),
         world.checks().grants(),

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -44,6 +45,14 @@ class SimulationTest {
     assertThat(second).isEqualTo(first);
     assertThat(other.digest()).isEqualTo(one.digest());
     assertThat(Simulation.run(3).digest()).isNotEqualTo(one.digest());
+  }
+
+  @Test
+  void traceEndsAtTheTimeThatTheOutcomeTells() {
+    List<String> trace = new ArrayList<>();
+    Outcome outcome = Simulation.run(2, trace::add, 0, 500);
+    assertThat(trace.getLast())
+        .startsWith(String.format(Locale.ROOT, "%11.6f", outcome.simulatedNanos() / 1e9));
   }
 
   @ParameterizedTest
