@@ -354,23 +354,24 @@ final class Upkeep {
         learner.member().server());
   }
 
-  /** From whom to copy: a primary first, of a sealed chunk any good member. */
+  /**
+   * From whom to copy: a primary first, then each good member in its turn. Nobody tells the master
+   * of a copy that fails; one that goes well is not disturbed by an order with another source.
+   */
   private @Nullable Member source(ChunkEntry entry, Optional<ServerId> without) {
-    Member best = null;
+    List<Member> sources = new ArrayList<>();
     for (Member member : entry.active().members()) {
       if (without.equals(Optional.of(member.server()))
           || soft.suspect(member.server())
           || isBad(health(entry, member, 0))) {
         continue;
       }
-      if (entry.active().primary().equals(Optional.of(member.server()))) {
-        return member;
-      }
-      if (best == null) {
-        best = member;
-      }
+      boolean primary = entry.active().primary().equals(Optional.of(member.server()));
+      sources.add(primary ? 0 : sources.size(), member);
     }
-    return best;
+    long now = soft.clock.nanos();
+    long takenNanos = now - copyingSince.getOrDefault(entry.handle(), now);
+    return ReplicationPlanner.source(sources, takenNanos).orElse(null);
   }
 
   private static boolean isBad(Health health) {

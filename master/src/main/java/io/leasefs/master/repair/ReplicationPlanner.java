@@ -6,6 +6,7 @@ import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -17,6 +18,9 @@ import java.util.TreeSet;
  * fewer good ones than the goal, and never the last one.
  */
 public final class ReplicationPlanner {
+  /** Longer than a server leaves a copy alone that has failed, so each source is tried. */
+  private static final long SOURCE_TURN_NANOS = 15_000_000_000L;
+
   /** What a copy is worth now. */
   public enum Health {
     GOOD,
@@ -116,6 +120,14 @@ public final class ReplicationPlanner {
       leaveOut(facts, good, steps);
     }
     return steps;
+  }
+
+  /** Whose turn it is to be the source of a copy that was ordered so long ago. */
+  public static Optional<Member> source(List<Member> bestFirst, long takenNanos) {
+    long turn = takenNanos / SOURCE_TURN_NANOS;
+    return bestFirst.isEmpty()
+        ? Optional.empty()
+        : Optional.of(bestFirst.get(Math.floorMod(turn, bestFirst.size())));
   }
 
   /** Orders additions: fewest good copies first, older chunks first. */

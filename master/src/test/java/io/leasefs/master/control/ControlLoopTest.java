@@ -567,6 +567,24 @@ class ControlLoopTest {
   }
 
   @Test
+  void copyThatDoesNotComeIsOrderedFromAnotherSource() {
+    World world = World.with("cs1", "cs2", "cs3", "cs4");
+    ChunkHandle chunk = closed(world, "/f");
+    FakeServer fourth = outsider(world, chunk);
+    fourth.makesCopies = false;
+    secondary(world, chunk).kill();
+
+    world.pass(70 * SECOND);
+
+    assertThat(
+            fourth.commands.stream()
+                .filter(Heartbeat.CopyCommand.class::isInstance)
+                .map(command -> ((Heartbeat.CopyCommand) command).source())
+                .distinct())
+        .hasSize(2);
+  }
+
+  @Test
   void copyOfAPurgedFileIsOrderedNoMore() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
     ChunkHandle chunk = closed(world, "/f");
