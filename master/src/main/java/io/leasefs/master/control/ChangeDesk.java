@@ -63,9 +63,6 @@ final class ChangeDesk {
   /** How long before a silent holder's end its chunks' change begins: steps 1-4 fit in. */
   static final long LEAD_NANOS = 500_000_000;
 
-  /** How far a learner may be behind to join. */
-  static final long JOINING_BYTES = 4L << 20;
-
   private static final long PAUSE_NANOS = 50_000_000;
 
   private static final long UNAVAILABLE_NANOS = 1_000_000_000;
@@ -1208,30 +1205,18 @@ final class ChangeDesk {
   }
 
   /**
-   * Less than 4 MiB behind the longest copy that was reported. It may call itself open or sealed:
-   * it took a version start, but was heard of too late to be in that version. The next seed brings
-   * it to its own history, as any target.
+   * A learner is reported only once its copy has come near its source, and pulls no more after
+   * that: so lengths say nothing here. It may call itself open or sealed: it took a version start,
+   * but was heard of too late to be in that version. The next seed brings it to its own history, as
+   * any target, or says that it cannot.
    */
   private boolean isCaughtUp(ChunkEntry entry, Learner learner) {
     Optional<ReplicaReport> mine = soft.replicas.find(entry.handle(), learner.member().server());
-    if (mine.isEmpty()
-        || mine.get().state() == ReplicaState.DAMAGED
-        || !mine.get().replica().equals(learner.member().replica())
-        || needsCopy(entry.handle(), learner.member())
-        || soft.suspect(learner.member().server())) {
-      return false;
-    }
-    long longest = 0;
-    for (Member member : entry.active().members()) {
-      longest =
-          Math.max(
-              longest,
-              soft.replicas
-                  .find(entry.handle(), member.server())
-                  .map(ReplicaReport::lengthBytes)
-                  .orElse(0L));
-    }
-    return mine.get().lengthBytes() + JOINING_BYTES > longest;
+    return mine.isPresent()
+        && mine.get().state() != ReplicaState.DAMAGED
+        && mine.get().replica().equals(learner.member().replica())
+        && !needsCopy(entry.handle(), learner.member())
+        && !soft.suspect(learner.member().server());
   }
 
   @Nullable ChunkEntry entry(ChunkHandle chunk) {

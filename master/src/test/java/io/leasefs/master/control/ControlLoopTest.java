@@ -585,6 +585,31 @@ class ControlLoopTest {
   }
 
   @Test
+  void learnerJoinsThoughAMemberTellsThatTheChunkHasGrownSinceItsCopy() {
+    World world = World.with("cs1", "cs2", "cs3", "cs4");
+    ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
+    world.pass(SECOND);
+    FakeServer primary = primary(world, chunk);
+    FakeServer dead = secondary(world, chunk);
+    FakeServer fourth = outsider(world, chunk);
+    fourth.makesCopies = false;
+    dead.kill();
+    primary.blame(chunk, 1, dead);
+    world.pass(5 * SECOND);
+    primary.copy(chunk).length = 8 << 20;
+    primary.reconnect();
+    world.pass(SECOND);
+    World.Copy landed = new World.Copy(world.chunk(chunk).spec());
+    landed.replica = world.chunk(chunk).learners().get(0).member().replica();
+    landed.state = Heartbeat.ReplicaState.LEARNER;
+    fourth.copies.put(chunk, landed);
+
+    world.pass(10 * SECOND);
+
+    assertThat(world.chunk(chunk).active().memberAt(fourth.id)).isPresent();
+  }
+
+  @Test
   void copyOfAPurgedFileIsOrderedNoMore() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
     ChunkHandle chunk = closed(world, "/f");
