@@ -695,8 +695,8 @@ public final class Reconfiguration {
     for (Answered answered : answers.values()) {
       overwrites |= answered.answer.overwritesAboveCommitted();
     }
-    // a leader that has heard no answers itself cannot know: it waits for the gate too
-    if ((overwrites || answers.isEmpty()) && chunk.lease().isPresent()) {
+    // The history is the seed's: a leader that has not heard that one cannot know, and waits too.
+    if ((overwrites || !answers.containsKey(start.seed())) && chunk.lease().isPresent()) {
       return openGate(chunk, commands);
     }
     return proposal(

@@ -504,6 +504,18 @@ class ReconfigurationTest {
   }
 
   @Test
+  void earlySealWaitsForTheGateWhereANewLeaderHasNotHeardTheSeed() {
+    // The leader before has named x, which may have an overwrite pending that never came to y.
+    ChunkEntry chunk = withLease(recovering(ChangeReason.EARLY_SEAL, "x", "y"), "p", true);
+    sealed("y", 4, 9);
+    startedSealed("x", 11, 1000);
+    startedSealed("y", 11, 1000);
+
+    assertThat(plan(chunk, 0).proposal()).isEmpty();
+    assertThat(plan(withoutLease(chunk), 0).proposal().orElseThrow()).isInstanceOf(SealChunk.class);
+  }
+
+  @Test
   void historyThatEndsInASealEndsAnyChangeAsSealed() {
     ChunkEntry chunk = withoutLease(recovering(ChangeReason.PRIMARY_LOST, "x", "y"));
     sealed("x", 4, 10);
