@@ -508,6 +508,7 @@ final class RawFile {
       long end = next == null ? limit : Math.min(limit, next);
       int count = explained(top, recent, read, from, position, end);
       if (count == 0) {
+        end = Math.min(end, nextWrite(recent, position));
         if (end - position >= TELLING || unknown.stream().noneMatch(op -> op.at < 0)) {
           unexplained(look, top, read, from, position);
           return;
@@ -516,6 +517,15 @@ final class RawFile {
       }
       position += count;
     }
+  }
+
+  /** Where the next of these writes begins: it may hide the rest of an append below it. */
+  private static long nextWrite(List<Op> recent, long position) {
+    return recent.stream()
+        .filter(op -> op.writes() && op.at > position)
+        .mapToLong(op -> op.at)
+        .min()
+        .orElse(Long.MAX_VALUE);
   }
 
   /** How many bytes from the position on are those of one operation that may be seen. */

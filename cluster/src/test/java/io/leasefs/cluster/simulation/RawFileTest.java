@@ -153,6 +153,16 @@ class RawFileTest {
   }
 
   @Test
+  void appendWithoutAnAnswerMayShowAFewBytesBeforeAnOverwrite() {
+    Op append = submit(MutationKind.APPEND, 0, 47);
+    Op write = submit(MutationKind.WRITE, 4, 23);
+
+    read(over(bytes(append), 4, bytes(write)));
+
+    assertThat(loop.violation()).isNull();
+  }
+
+  @Test
   void truncatedBytesDoNotComeBack() {
     Op append = submit(MutationKind.APPEND, 0, 100);
     applied(append, 0, 1);
