@@ -39,6 +39,9 @@ final class Chaos {
   /** So many decisions of masters are struck at, as they come. */
   private int decisionsToStrike;
 
+  /** So many primaries die with an overwrite on its way, where writers ask for early seals. */
+  private int overwritesToStrike = 2;
+
   private boolean over;
 
   /**
@@ -78,6 +81,7 @@ final class Chaos {
     world.wires().setLingers(swarm.lingers());
     world.setRestless(true);
     world.checks().onGrant(this::granted);
+    world.checks().seals.onOverwrite(this::overwrites);
     world.onStray(this::strayed);
     world.onProposal(this::proposed);
     later(this::strike, swarm.everyNanos());
@@ -344,6 +348,26 @@ final class Chaos {
         () -> {
           loop.note("GRANT LET GO from " + from + " to " + server);
           world.wires().unclog(from, server, false);
+        });
+  }
+
+  /** In a task of a primary: it dies when its secondary has the overwrite, and not its commit. */
+  private void overwrites(ServerId primary) {
+    if (over || !swarm.writesOn() || overwritesToStrike == 0 || loop.random().nextInt(8) > 0) {
+      return;
+    }
+    overwritesToStrike--;
+    loop.post(
+        swarm.wireNanos(),
+        "chaos",
+        () -> {
+          if (!over && struck.size() < most) {
+            done.merge(Fault.KILL_CHUNKSERVER, 1, Integer::sum);
+            struck.add(Fault.KILL_CHUNKSERVER.name());
+            ChunkNode node = world.chunkNode(primary);
+            world.kill(node.host());
+            undo(() -> world.restart(node));
+          }
         });
   }
 

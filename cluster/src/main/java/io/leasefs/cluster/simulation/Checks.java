@@ -124,6 +124,13 @@ final class Checks implements Watch {
   /** What section 7 asks of each read. */
   private final ReadRules reads;
 
+  private final RefusalRules refusals;
+  final SealRules seals;
+  final ForceRules forces;
+  final FailedForces failedForces;
+  final BirthRules births;
+  final LayoutRules layouts;
+
   /** The frames that ever came to some chunkserver, with the bytes that they bring to the chunk. */
   private final Map<Asked, Integer> arrived = new HashMap<>();
 
@@ -199,6 +206,12 @@ final class Checks implements Watch {
     this.minReplicas = minReplicas;
     this.clocksInBound = clocksInBound;
     this.reads = new ReadRules(loop, clocksInBound);
+    this.refusals = new RefusalRules(loop);
+    this.seals = new SealRules(loop);
+    this.forces = new ForceRules(loop);
+    this.failedForces = new FailedForces(loop);
+    this.births = new BirthRules(loop);
+    this.layouts = new LayoutRules(loop);
   }
 
   @Override
@@ -258,6 +271,7 @@ final class Checks implements Watch {
 
   /** The server's disk is another one, or an old one: it knows nothing of what it has told. */
   void lostDisk(ServerId id) {
+    births.lostDisk(id);
     forgets(id);
     forgetsPromises(id);
     terms.remove(id);
@@ -282,6 +296,7 @@ final class Checks implements Watch {
     onePrimary();
     copies();
     histories();
+    failedForces.check();
   }
 
   // ---- leases ------------------------------------------------------------------------------
@@ -445,6 +460,7 @@ final class Checks implements Watch {
     if (!(entry.result() instanceof OperationResult.Applied)) {
       return;
     }
+    seals.applied(operation, now);
     switch (operation) {
       case Operation.Activate activate ->
           haveStarted(activate.chunk(), activate.version(), activate.members(), now);
@@ -683,6 +699,7 @@ final class Checks implements Watch {
     request.revocationsAcknowledged().forEach(name -> givesBack(request, name));
     for (Heartbeat.SealAnswer answer : request.sealAnswers()) {
       loop.mix(answer.lastSerial());
+      seals.answers(request.server(), answer);
       loop.remember(
           () ->
               request.server()
@@ -706,6 +723,7 @@ final class Checks implements Watch {
     }
     request.replicasGone().forEach(chunk -> isGone(request.server(), chunk));
     for (Heartbeat.VersionStarted start : request.versionStarts()) {
+      forces.tells(request.server(), start, core(request.server(), start.chunk()));
       Heartbeat.LeaseName version = new Heartbeat.LeaseName(start.chunk(), start.version());
       started.add(new Given(request.server(), request.incarnation(), version));
       told(
@@ -781,6 +799,7 @@ final class Checks implements Watch {
             if (before == null || before.steps() != core.steps()) {
               if (before == null) {
                 isNew(id, core);
+                births.appears(id, core);
               }
               Seen now = look(core.steps(), copy(id, core));
               if (before != null && before.turnedTo(now)) {
@@ -853,6 +872,7 @@ final class Checks implements Watch {
    */
   @Override
   public void arrives(Frame frame) {
+    refusals.arrives(frame);
     Asked asked = new Asked(frame.chunk(), frame.session().value(), frame.sequence());
     boolean writes = frame.kind() == MutationKind.WRITE || frame.kind() == MutationKind.APPEND;
     int bytes = writes ? frame.payload().remaining() : 0;
@@ -867,6 +887,7 @@ final class Checks implements Watch {
   @Override
   public void acknowledges(ServerId server, NamedAnswer answer) {
     if (!(answer.answer() instanceof FrameAnswer.Applied applied)) {
+      refusals.leaves(core(server, answer.chunk()), answer);
       return;
     }
     FrameAnswer.Applied before =
@@ -1010,7 +1031,14 @@ final class Checks implements Watch {
   }
 
   @Override
+  public void asksForLayout(Host client) {
+    layouts.asks(client);
+  }
+
+  @Override
   public void sends(ServerId from, PeerMessage message) {
+    seals.sends(message);
+    forces.sends(message);
     if (message instanceof PeerMessage.CommittedQuery) {
       reads.sends(from, core(from, message.chunk()), message);
     }

@@ -169,6 +169,8 @@ final class FarChunkServer implements ChunkApi {
   public PeerStream peer(Consumer<PeerMessage> answers, Consumer<String> broken) {
     ServerId sender = new ServerId(from.host().name());
     ServerId server = new ServerId(address.host());
+    StaleAnswers up = new StaleAnswers(wires);
+    StaleAnswers down = new StaleAnswers(wires);
     Wires.Stream<PeerStream> stream =
         wires.open(
             from,
@@ -187,8 +189,9 @@ final class FarChunkServer implements ChunkApi {
                             line.up(
                                 answer.getClass().getSimpleName(),
                                 () -> {
-                                  watch.arrives(sender, answer);
-                                  answers.accept(answer);
+                                  PeerMessage come = up.arriving(answer);
+                                  watch.arrives(sender, come);
+                                  answers.accept(come);
                                 });
                           },
                           line::cut);
@@ -209,8 +212,9 @@ final class FarChunkServer implements ChunkApi {
         stream.send(
             sent.getClass().getSimpleName(),
             end -> {
-              watch.arrives(server, sent);
-              end.send(sent);
+              PeerMessage come = down.arriving(sent);
+              watch.arrives(server, come);
+              end.send(come);
             });
       }
 

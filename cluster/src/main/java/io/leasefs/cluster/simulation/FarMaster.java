@@ -66,6 +66,9 @@ final class FarMaster implements ClusterApi {
             new Class<?>[] {api},
             (self, method, arguments) -> {
               Object[] given = arguments == null ? new Object[0] : arguments;
+              if (method.getName().equals("layout")) {
+                watch.asksForLayout(from.host());
+              }
               boolean waits = method.getName().equals("chunkLayout");
               long extra = waits ? (Long) given[given.length - 1] : 0;
               Wires.Served<Services, Object> served =

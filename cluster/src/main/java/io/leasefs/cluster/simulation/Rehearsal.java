@@ -55,6 +55,9 @@ final class Rehearsal {
   private static final Set<Fault> ROT =
       EnumSet.of(Fault.BIT_FLIP, Fault.LOST_WRITE, Fault.JOURNAL_ROT);
 
+  /** So many rehearsals in which nothing was lost have one {@link SecondStart}. */
+  private static final int SECOND_START_ONE_IN = 32;
+
   private final EventLoop loop;
   private final Checks checks;
   private final LeaseTerms terms;
@@ -86,7 +89,9 @@ final class Rehearsal {
     }
     boolean compacts = random.nextInt(3) == 0;
     boolean power = compacts || random.nextBoolean();
-    SimulatedDisk fork = disk.fork(random.nextLong());
+    long seed = random.nextLong();
+    SimulatedDisk fork = disk.fork(seed);
+    String lastBoot = power ? boot + "-rehearsed" : boot;
     ChunkStore store;
     try {
       if (compacts) {
@@ -95,25 +100,36 @@ final class Rehearsal {
       if (power) {
         fork.cutPower();
       }
-      store = open(id, host, fork, power ? boot + "-rehearsed" : boot);
+      store = open(id, host, fork, lastBoot);
       if (random.nextBoolean()) {
-        store = again(id, host, fork, boot, store);
+        lastBoot = boot + "-again";
+        store = again(id, host, fork, lastBoot, store);
         power = true;
       }
     } catch (IOException | LeaseFsException e) {
       loop.violated("START", host + " would not start again: " + e);
       return;
     }
+    boolean lost = false;
     for (ChunkServer.Copy copy : server.copies()) {
       ReplicaReport report = copy.core().report();
       boolean works = report.state() != ReplicaState.DAMAGED && !copy.stored().queue().isFailed();
       StoredChunk left = store.chunk(report.spec().handle()).orElse(null);
       if (works && left != null) {
         marked(host, copy, report, left.image());
+        lost |= last(left.image()) < report.lastSerial();
       }
       if (works && report.state() != ReplicaState.LEARNER) {
         compare(host, copy, report, left, power);
       }
+    }
+    Random more = new Chance(seed);
+    if (!forcesFail && more.nextInt(lost ? 2 : SECOND_START_ONE_IN) == 0) {
+      if (more.nextInt(4) == 0) {
+        compact(store);
+      }
+      String sameBoot = lastBoot;
+      new SecondStart(loop, more).of(host, fork, store, () -> open(id, host, fork, sameBoot));
     }
   }
 
@@ -122,7 +138,7 @@ final class Rehearsal {
       ServerId id, Host host, SimulatedDisk fork, String boot, ChunkStore found)
       throws IOException {
     fork.cutPower();
-    ChunkStore store = open(id, host, fork, boot + "-again");
+    ChunkStore store = open(id, host, fork, boot);
     for (StoredChunk before : found.chunks()) {
       if (before.image().certainty() == Certainty.DAMAGED) {
         continue; // that an fsync has failed says nothing of a disk that has lost its cache
@@ -172,7 +188,8 @@ final class Rehearsal {
     for (StoredChunk chunk : store.chunks()) {
       if (chunk.image().certainty() != Certainty.DAMAGED) {
         chunk.queue().tell(event -> {});
-        Snapshot snapshot = ReplicaCore.restarted(chunk.image(), terms).snapshot();
+        Snapshot snapshot =
+            ReplicaCore.restarted(asOf(chunk.image(), chunk.committedSerial()), terms).snapshot();
         chunk.queue().submit(List.of(new Compact(1, snapshot)));
       }
     }

@@ -84,6 +84,7 @@ final class SimulatedClient {
   private final Life life;
   private final Swarm swarm;
   private final RecordBook book;
+  private final LayoutRules layouts;
   private final int writer;
   private final MasterRouter router;
   private final OpenFiles openFiles;
@@ -143,6 +144,7 @@ final class SimulatedClient {
     this.life = life;
     this.swarm = swarm;
     this.book = book;
+    this.layouts = world.checks().layouts;
     this.writer = writer;
     Random random = loop.random();
     this.edges = new ClientEdges(life, life, life, world.network(life));
@@ -352,9 +354,30 @@ final class SimulatedClient {
         failure -> {
           work.underWay--;
           book.failed(record, failure.code());
-          work.fenced |= failure.code() == ErrorCode.FENCED;
+          if (failure.code() == ErrorCode.FENCED && !work.fenced) {
+            work.fenced = true;
+            addChunkFenced(work, appender);
+          }
           finish(work);
         });
+  }
+
+  /**
+   * Who is fenced at a chunk is so at the master (section 5). It asks for the first chunk, which is
+   * there: nothing changes either way.
+   */
+  private void addChunkFenced(Work work, AsyncAppender appender) {
+    Futures.onDone(
+        router.change(
+            "fenced chunk of " + work.path,
+            (master, id) -> master.addChunk(id, appender.status().id(), -1, Optional.empty())),
+        added -> {
+          if (works.stream()
+              .noneMatch(later -> later.path.equals(work.path) && later.token > work.token)) {
+            loop.violated("I16", life.host() + " is fenced, and is given a chunk of " + work.path);
+          }
+        },
+        refused -> {});
   }
 
   /**
@@ -547,6 +570,7 @@ final class SimulatedClient {
     Futures.onDone(
         reader.read(filled.position(), filled),
         count -> {
+          layouts.hasRead(life.host(), reader.file(), source.cache());
           if (count > 0) {
             readOn(reader, number, filled, must, whole, done);
             return;

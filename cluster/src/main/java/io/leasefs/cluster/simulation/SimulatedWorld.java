@@ -219,6 +219,7 @@ final class SimulatedWorld {
       SimulatedDisk disk = new SimulatedDisk(loop.random().nextLong(), DISK_BYTES);
       ChunkNode node = new ChunkNode(id, host(id.name(), Host.Role.CHUNKSERVER), disk);
       disk.setHook(new Disks(node));
+      checks.forces.watch(id, disk);
       chunkNodes.put(id.name(), node);
     }
     for (int i = 1; i <= swarm.clients(); i++) {
@@ -737,11 +738,19 @@ final class SimulatedWorld {
       if (node.dieIn >= 0 && node.dieIn-- == 0) {
         throw new ProcessDied(node.id.name());
       }
+      if (operation == SimulatedDisk.Operation.FORCE) {
+        checks.forces.forces(node.id, name);
+      }
     }
 
     @Override
     public void after(SimulatedDisk.Operation operation, String name) {
       loop.pass(node.host, Point.AFTER_DISK, operation.name(), name);
+    }
+
+    @Override
+    public void forceFails(String name) {
+      checks.failedForces.failed(node.host, name);
     }
   }
 
@@ -764,6 +773,7 @@ final class SimulatedWorld {
     loop.note("FORCES FAIL at " + node.host + (all ? ", " : ", of chunks, ") + count);
     node.troubled = true;
     node.disk.failForces(all ? ALL_FILES : CHUNKS, count);
+    checks.forces.excuse(node.id);
     checks.forgets(node.id);
   }
 
@@ -787,6 +797,7 @@ final class SimulatedWorld {
     int count = 1 + loop.random().nextInt(3);
     loop.note("LOST WRITES at " + node.host + ", " + count);
     node.disk.loseWrites(CONTENT, count);
+    checks.forces.excuse(node.id);
     checks.forgets(node.id);
   }
 
@@ -841,6 +852,7 @@ final class SimulatedWorld {
         loop.note("ROT at " + node.host + " in " + name + " at " + position + " of " + length);
         rotten.put(name, node);
         node.disk.flipBit(name, position, random.nextInt(8));
+        checks.forces.excuse(node.id);
         checks.forgets(node.id);
         checks.forgetsPromises(node.id);
       }
@@ -986,6 +998,7 @@ final class SimulatedWorld {
     node.disk.cutPower();
     if (swarm.durability() == Durability.REPLICATED) {
       checks.forgets(node.id);
+      checks.births.lostPower(node.id, state().read(StateView::lastApplied), node.disk);
     }
     node.host.setPowered(false);
   }

@@ -48,6 +48,9 @@ interface Watch {
   void heard(
       ServerId by, long incarnation, Heartbeat.Response response, @Nullable Set<ChunkHandle> given);
 
+  /** A request for a file's layout leaves a client. */
+  void asksForLayout(Host client);
+
   /** A frame arrives at a chunkserver. */
   void arrives(Frame frame);
 

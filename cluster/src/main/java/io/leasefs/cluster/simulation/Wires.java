@@ -114,6 +114,11 @@ final class Wires {
     this.lingers = lingers;
   }
 
+  /** Whether messages may arrive twice at present. */
+  boolean doubles() {
+    return doubling > 0;
+  }
+
   /** True time. */
   long now() {
     return loop.now();

@@ -67,6 +67,11 @@ final class SimulatedContent {
     return length;
   }
 
+  /** The length that the platter has. */
+  long forcedLength() {
+    return oldLength;
+  }
+
   /** Puts {@code count} bytes into the target; zeros where there is nothing. */
   void read(long position, ByteBuffer target, int count) {
     long end = position + count;

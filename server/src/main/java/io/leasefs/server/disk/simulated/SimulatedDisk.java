@@ -50,6 +50,9 @@ public final class SimulatedDisk implements Disk {
 
     /** It has succeeded. */
     default void after(Operation operation, String name) {}
+
+    /** A file's force fails as was asked for. Under the disk's lock: it must not wait. */
+    default void forceFails(String name) {}
   }
 
   /** An old state of the whole disk. */
@@ -237,6 +240,28 @@ public final class SimulatedDisk implements Disk {
     byte[] bytes = new byte[(int) content.length()];
     content.read(0, ByteBuffer.wrap(bytes), bytes.length);
     return bytes;
+  }
+
+  /** Some bytes of a file, unseen by hook and faults; zeros where there are none. */
+  public synchronized ByteBuffer peek(String name, long position, int count) {
+    ByteBuffer bytes = ByteBuffer.allocate(count);
+    SimulatedContent content = files.get(name);
+    if (content != null) {
+      content.read(position, bytes, count);
+    }
+    return bytes.clear();
+  }
+
+  /** Bytes of a file, as the kernel has it; 0 where there is none. */
+  public synchronized long length(String name) {
+    SimulatedContent content = files.get(name);
+    return content == null ? 0 : content.length();
+  }
+
+  /** Bytes that a file had when it was last forced; 0 where there is none. */
+  public synchronized long forcedLength(String name) {
+    SimulatedContent content = files.get(name);
+    return content == null ? 0 : content.forcedLength();
   }
 
   // ---------------------------------------------------------------- the contract
@@ -563,6 +588,7 @@ public final class SimulatedDisk implements Disk {
           failWhereAsked("force", name);
         } catch (IOException e) {
           content.failForce(random);
+          hook.forceFails(name);
           throw e;
         }
         content.force();
