@@ -17,7 +17,7 @@ import java.util.concurrent.Semaphore;
 /**
  * Appends records to a file that many may append to at once: each record whole, in one chunk,
  * exactly once, at a place that the file chooses. Any thread; records of one thread keep their
- * order. A failed append has the code OUTCOME_UNKNOWN where the record may be in the file.
+ * order. An append that runs out of time fails with TIMED_OUT where the record is not in the file, and with OUTCOME_UNKNOWN where it may be. A final refusal, such as FENCED, speaks of the last attempt only: an earlier one may have been applied.
  */
 public final class RecordAppender implements AutoCloseable {
   /** The most bytes in a record. */

@@ -338,27 +338,21 @@ public final class SessionCore {
     if (phase != Phase.REGISTERING || failed.attempt() != attempt) {
       return;
     }
-    if (failed.code() == ErrorCode.NOT_LEADER) {
-      follow(failed.leader(), now);
-    } else if (failed.code() == ErrorCode.WRONG_CLUSTER) {
-      wrongCluster(failed.why(), now);
-    } else if (failed.code() == ErrorCode.OLD_IMAGE) {
-      oldImage(failed.why());
-    } else if (failed.code() == ErrorCode.NAME_IN_USE) {
-      giveUp(
-          failed.code(),
-          failed.why(),
-          "stop that one, or give this one another --name and an empty data folder");
-    } else if (failed.code() == ErrorCode.UNKNOWN_SESSION) {
-      // It was registered, that answer was late, and its session has ended since: a new life. Or
-      // the disk was replaced, and the masters know the old one's incarnations: soon it is above.
-      raiseBy = Math.min(2 * raiseBy, MOST_RAISED_BY);
-      raiseIncarnation();
-    } else {
-      actions.add(
-          new SessionAction.Complain(
-              "registration at " + target() + " failed: " + failed.code() + ": " + failed.why()));
-      nextMaster(now);
+    switch (failed.code()) {
+      case NOT_LEADER -> follow(failed.leader(), now);
+      case WRONG_CLUSTER -> wrongCluster(failed.why(), now);
+      case OLD_IMAGE -> oldImage(failed.why());
+      case NAME_IN_USE -> giveUp(failed.code(), failed.why(), "stop that one, or give this one another --name and an empty data folder");
+      case UNKNOWN_SESSION -> {
+        // It was registered, that answer was late, and its session has ended since: a new life. Or
+        // the disk was replaced, and the masters know the old one's incarnations: soon it is above.
+        raiseBy = Math.min(2 * raiseBy, MOST_RAISED_BY);
+        raiseIncarnation();
+      }
+      default -> {
+        actions.add(new SessionAction.Complain("registration at " + target() + " failed: " + failed.code() + ": " + failed.why()));
+        nextMaster(now);
+      }
     }
   }
 
