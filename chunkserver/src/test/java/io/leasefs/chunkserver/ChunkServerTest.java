@@ -765,6 +765,23 @@ class ChunkServerTest {
     assertThat(read(CS3, 1, ReadMode.STALE_OK)).isEqualTo("sealed content");
   }
 
+  @Test
+  void copyThatWasBegunOverACutLineIsMadeOnceThatIsHealed() {
+    master.grant(CS1, grant(1, 0, CS1, CS2));
+    time.pass(20);
+    Frame only = frame(1, MutationKind.APPEND, 0, "sealed content", true);
+    stream(CS1).send(only);
+    Optional<ChunkSeal> seal = ((FrameAnswer.Applied) answerTo(only)).seal();
+
+    assertThat(server(CS3).fault("cut", List.of("cs2"))).isCompleted();
+    master.order(CS3, copyOrder(1, CS2, CS3, seal));
+    time.pass(6_000);
+    assertThat(server(CS3).fault("heal", List.of())).isCompleted();
+    master.order(CS3, copyOrder(1, CS2, CS3, seal));
+
+    assertThat(awaitReport(Heartbeat.ReplicaState.SEALED, new ReplicaId(50)).seal()).isEqualTo(seal);
+  }
+
   private ChunkApi.ReplicaStatus inspect(ServerId id) {
     CompletableFuture<ChunkApi.ReplicaStatus> status = server(id).inspect(CHUNK, true);
     assertThat(time.passUntil(status::isDone, 1_000)).isTrue();

@@ -2,6 +2,8 @@ package io.leasefs.chunkserver.fault;
 
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -14,6 +16,8 @@ import java.util.function.Supplier;
  * @param scheduler delivers what was delayed; what it runs hands on at once
  */
 public record FaultyNetwork(Faults faults, Clock clock, Scheduler scheduler) {
+  private static final long DEADLINE_NANOS = 5_000_000_000L;
+
   /**
    * A new stream.
    *
@@ -36,5 +40,11 @@ public record FaultyNetwork(Faults faults, Clock clock, Scheduler scheduler) {
     CompletableFuture<CompletableFuture<T>> asked = new CompletableFuture<>();
     var _ = scheduler.after(nanos, () -> asked.complete(call.get()));
     return asked.thenCompose(answer -> answer);
+  }
+
+  /** A call over a line that is cut: it ends at its deadline, as a real one does. */
+  <T> CompletableFuture<T> unanswered(String whom) {
+    LeaseFsException silence = new LeaseFsException(ErrorCode.TIMED_OUT, whom + " does not answer");
+    return later(DEADLINE_NANOS, () -> CompletableFuture.failedFuture(silence));
   }
 }

@@ -185,7 +185,7 @@ public final class FaultyPeers implements PeerConnector {
     /** What is long is told as one delay, before it begins. */
     private <T> CompletableFuture<T> fetch(Supplier<CompletableFuture<T>> call) {
       return faults.isCut(name)
-          ? new CompletableFuture<>()
+          ? network.unanswered(name)
           : network.later(faults.delayToNanos(name) + faults.delayFromNanos(name), call);
     }
 
