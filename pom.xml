@@ -202,6 +202,7 @@
         <artifactId>maven-failsafe-plugin</artifactId><version>3.6.1</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
+          <forkCount>1</forkCount>
           <includes><include>${integration.tests}</include></includes>
           <excludes><exclude>${integration.tests.left.out}</exclude></excludes>
           <trimStackTrace>false</trimStackTrace>

@@ -5,6 +5,11 @@
   <parent><groupId>io.leasefs</groupId><artifactId>leasefs</artifactId><version>0.1.0-SNAPSHOT</version></parent>
   <artifactId>leasefs-cluster</artifactId>
 
+  <properties>
+    <!-- Tests of whole clusters mostly wait, for leases and for processes: two JVMs take them in turn. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-master</artifactId></dependency>

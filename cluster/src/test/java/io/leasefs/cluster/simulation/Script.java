@@ -191,7 +191,7 @@ final class Script implements AutoCloseable {
   }
 
   private void sound() {
-    assertThat(loop.violation()).as("newest: %s", newest()).isNull();
+    assertThat(loop.violation()).as(() -> "newest: " + newest()).isNull();
   }
 
   private String newest() {
