@@ -36,6 +36,9 @@ final class Chaos {
   /** So many grants are held back, as they come. */
   private int grantsToHold;
 
+  /** So many disks fill up just as their server is granted a lease. */
+  private int disksToFill;
+
   /** So many decisions of masters are struck at, as they come. */
   private int decisionsToStrike;
 
@@ -80,7 +83,10 @@ final class Chaos {
     world.wires().setRates(swarm.loss(), swarm.doubling());
     world.wires().setLingers(swarm.lingers());
     world.setRestless(true);
-    world.checks().onGrant(this::granted);
+    world.checks().onGrant((leader, to, termNanos) -> {
+ holdGrant(leader, to, termNanos);
+ fillUnderGrant(leader, to);
+});
     world.checks().seals.onOverwrite(this::overwrites);
     world.onStray(this::strayed);
     world.onProposal(this::proposed);
@@ -264,9 +270,11 @@ final class Chaos {
       }
       case FSYNC_ERROR -> world.failForces(world.unlucky());
       case DISK_FULL -> {
-        ChunkNode node = anyChunkNode();
-        world.fillDisk(node);
-        undo(() -> world.emptyDisk(node));
+        if (loop.random().nextBoolean()) {
+          disksToFill++;
+        } else {
+          fill(anyChunkNode());
+        }
       }
       case BIT_FLIP -> world.flipBit(swarm.losesAcknowledged() ? world.unlucky() : anyChunkNode());
       case LOST_WRITE -> world.loseWrites(world.unlucky());
@@ -334,7 +342,7 @@ final class Chaos {
    * Most of them early in a term: then its leader has still to hear from each server what it holds,
    * and what it hears may have been said before the grant came.
    */
-  private void granted(ServerId leader, ServerId to, long termNanos) {
+  private void holdGrant(ServerId leader, ServerId to, long termNanos) {
     boolean early = termNanos < swarm.ttlNanos() / 5;
     if (over || grantsToHold == 0 || (!early && loop.random().nextInt(8) > 0)) {
       return;
@@ -369,6 +377,25 @@ final class Chaos {
             undo(() -> world.restart(node));
           }
         });
+  }
+
+  /** The lease is given back at once; the master does not hear of that, and repeats its grant. */
+  private void fillUnderGrant(ServerId leader, ServerId to) {
+    if (over || disksToFill == 0) {
+      return;
+    }
+    disksToFill--;
+    ChunkNode node = world.chunkNode(to);
+    Host master = world.masterHost(leader);
+    fill(node);
+    loop.note("CLOG " + node.host() + " to " + master);
+    world.wires().clog(node.host(), master);
+    undo(() -> world.wires().unclog(node.host(), master, false));
+  }
+
+  private void fill(ChunkNode node) {
+    world.fillDisk(node);
+    undo(() -> world.emptyDisk(node));
   }
 
   /** In a task of the master: what is done to others is done just after. */

@@ -591,7 +591,7 @@ final class Checks implements Watch {
       return;
     }
     for (Heartbeat.HeldLease lease : server.validLeases()) {
-      if (!given.contains(lease.chunk()) && !hasSealed(id, lease.chunk(), lease.version())) {
+      if (!given.contains(lease.chunk())) {
         loop.violated("E4", id + " is renewed with " + lease + ", and the log does not give it");
       }
     }
@@ -1041,6 +1041,8 @@ final class Checks implements Watch {
     forces.sends(message);
     if (message instanceof PeerMessage.CommittedQuery) {
       reads.sends(from, core(from, message.chunk()), message);
+    } else if (message instanceof PeerMessage.CommittedAnswer answer && answer.valid()) {
+      reads.answers(core(from, answer.chunk()), answer);
     }
   }
 

@@ -99,6 +99,7 @@ final class FarMaster implements ClusterApi {
 
   @Override
   public CompletableFuture<Registration.Response> register(Registration.Request request) {
+    watch.sessions().registers(request);
     return wires.call(
         from,
         address,

@@ -1,11 +1,14 @@
 package io.leasefs.cluster.simulation;
 
+import io.leasefs.common.api.Registration;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.OperationLog;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * What E1 and E3 of the protocol ask of a session's holder and of its grantor, each by itself.
@@ -37,6 +40,9 @@ final class SessionRules {
   /** By master: the newest term in which its log has applied all of the earlier ones. */
   private final Map<ServerId, Long> readyIn = new HashMap<>();
 
+  /** Servers whose disk was put back, and who have not given up its open copies. */
+  private final Set<ServerId> oldImages = new HashSet<>();
+
   /** T_G in true time, for the master whose clock is fastest. */
   private long promisedNanos = Long.MAX_VALUE;
 
@@ -47,8 +53,22 @@ final class SessionRules {
 
   // ---- the holder --------------------------------------------------------------------------
 
+  /** The server has another disk: an old image, or an empty one. */
+  void diskChanged(ServerId server, boolean oldImage) {
+    var _ = oldImage ? oldImages.add(server) : oldImages.remove(server);
+  }
+
+  void registers(Registration.Request request) {
+    if (request.lineage().restored()) {
+      oldImages.remove(request.server());
+    }
+  }
+
   /** A renewal has come, for a heartbeat that was sent at this CLOCK_BOOTTIME. */
   void renewalArrives(ServerId holder, long sentBootNanos) {
+    if (oldImages.contains(holder)) {
+ loop.violated("I3", holder + " has a session on an old image of its disk");
+}
     allowed.merge(holder, sentBootNanos + terms.ttlNanos() - terms.guardNanos(), Math::max);
   }
 

@@ -54,7 +54,7 @@ final class SimulatedClient {
   private static final int BURST_ONE_IN = 4;
 
   /** A longer load has more faults, and no more records than one of this length. */
-  private static final long LOAD_MILLIS = 3_500;
+  private static final long LOAD_MILLIS = 3_000;
 
   /** A file that this process appends to. */
   private static final class Work {

@@ -868,6 +868,7 @@ final class SimulatedWorld {
     loop.note("EMPTY DISK in " + node.host);
     node.disk.wipe();
     node.image = null;
+    checks.sessions().diskChanged(node.id, false);
     checks.lostDisk(node.id);
     node.host.setPowered(false);
   }
@@ -895,6 +896,7 @@ final class SimulatedWorld {
     loop.note("ROLL BACK of " + node.host);
     node.disk.restore(image);
     node.putBack = true;
+    checks.sessions().diskChanged(node.id, true);
     checks.lostDisk(node.id);
   }
 

@@ -9,10 +9,12 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
@@ -38,9 +40,15 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
   /** One change; {@code type} is a class's full name. */
   record Change(String type, String was, String is) {}
 
-  /** Modules whose sources may be changed. */
-  private static final List<String> MODULES =
-      List.of("common", "client", "server", "master", "chunkserver", "cluster");
+  /** Modules whose sources may be changed, each with those that see it. */
+  private static final Map<String, List<String>> SEEN_BY =
+      Map.of(
+          "common", List.of("client", "server", "master", "chunkserver", "cluster"),
+          "client", List.of("cluster"),
+          "server", List.of("master", "chunkserver", "cluster"),
+          "master", List.of("cluster"),
+          "chunkserver", List.of("cluster"),
+          "cluster", List.of());
 
   /** All that there are, by name: the project's own, or those of {@code -Dplanted.folder}. */
   static List<PlantedBug> all() {
@@ -119,7 +127,7 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
     compile(changed(), classes);
     try {
       Class<?> simulation =
-          Class.forName(Simulation.class.getName(), true, new Planted(classes, locations()));
+          Class.forName(Simulation.class.getName(), true, new Planted(classes, locations(), touched()));
       return seed -> {
         try {
           Object outcome = simulation.getMethod("run", long.class).invoke(null, seed);
@@ -166,7 +174,7 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
   }
 
   private static String source(Path relative) {
-    for (String module : MODULES) {
+    for (String module : SEEN_BY.keySet()) {
       Path file = project().resolve(module).resolve("src/main/java").resolve(relative);
       if (Files.exists(file)) {
         try {
@@ -210,6 +218,21 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
     }
   }
 
+  /** The modules that are changed, or see one that is. */
+  private Set<String> touched() {
+    Set<String> touched = new HashSet<>();
+    for (Change change : changes) {
+      touched.add(moduleOf(change.type()));
+      touched.addAll(SEEN_BY.getOrDefault(moduleOf(change.type()), List.of()));
+    }
+    return touched;
+  }
+
+  /** Empty for a class that is not ours. */
+  private static String moduleOf(String type) {
+    return type.startsWith("io.leasefs.") ? type.split("\\.", 4)[2] : "";
+  }
+
   /** Where the project's own classes lie. */
   private static List<URL> locations() {
     List<URL> locations = new ArrayList<>();
@@ -227,12 +250,15 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
   }
 
   /**
-   * Defines the project's classes anew, the changed ones first; generated ones and others are its
-   * parent's.
+   * Defines the classes of some modules anew, the changed ones first. All others are its parent's,
+   * which are loaded and compiled already: that is most of the time that a search takes.
    */
   private static final class Planted extends URLClassLoader {
-    Planted(Path classes, List<URL> locations) {
+    private final Set<String> modules;
+
+    Planted(Path classes, List<URL> locations, Set<String> modules) {
       super(urls(classes, locations), PlantedBug.class.getClassLoader());
+      this.modules = modules;
     }
 
     private static URL[] urls(Path classes, List<URL> locations) {
@@ -248,7 +274,7 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-      if (!name.startsWith("io.leasefs.") || name.startsWith("io.leasefs.proto.")) {
+      if (!modules.contains(moduleOf(name))) {
         return super.loadClass(name, resolve);
       }
       synchronized (getClassLoadingLock(name)) {
