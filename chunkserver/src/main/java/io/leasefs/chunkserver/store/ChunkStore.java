@@ -639,12 +639,8 @@ public final class ChunkStore {
       Member self = new Member(with.server(), diskId(), replica);
       ReplicaImage image = ReplicaImage.newborn(spec, self, certainty);
       DiskFile data = openFiles.create(names.data());
-      Journal journal =
-          Journal.create(openFiles.create(names.journal()), new JournalHeader(spec, self));
       Standing standing = new Standing(certainty, false);
-      if (certainty != Certainty.CERTAIN) {
-        var _ = journal.append(standing);
-      }
+      Journal journal = firstJournal(names, new JournalHeader(spec, self), standing);
       ChunkContent content = new ChunkContent(data, new BlockTable(), 0);
       ChunkFile file =
           new ChunkFile(
@@ -667,6 +663,24 @@ public final class ChunkStore {
       dropInstall(handle);
       throw e;
     }
+  }
+
+  /**
+   * A journal without records is a certain copy's: any other gets its name when it has its mark.
+   */
+  private Journal firstJournal(ChunkNames names, JournalHeader header, Standing standing)
+      throws IOException {
+    if (standing.certainty() == Certainty.CERTAIN) {
+      return Journal.create(openFiles.create(names.journal()), header);
+    }
+    String unnamed = names.journal() + ChunkNames.NEW;
+    disk.delete(unnamed);
+    Journal journal = Journal.create(openFiles.open(unnamed, names.journal(), true), header);
+    var _ = journal.append(standing);
+    journal.file().force();
+    disk.rename(unnamed, names.journal());
+    openFiles.renamed(journal.file());
+    return journal;
   }
 
   private synchronized void reserve(ChunkHandle handle) {

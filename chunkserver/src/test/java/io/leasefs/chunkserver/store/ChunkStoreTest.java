@@ -95,6 +95,40 @@ class ChunkStoreTest {
     assertThat(next.mark()).isNotIn(0L, first.mark());
   }
 
+  /** Certain and empty it could seed, and all that its server had acknowledged would be cut. */
+  @Test
+  void anUncertainBirthThatIsCutOffAnywhereLeavesNoCertainCopy() throws IOException {
+    ChunkHandle handle = new ChunkHandle(0x36);
+    for (int seed = 0; seed < 64; seed++) {
+      StoreFixture other = new StoreFixture(seed);
+      ChunkStore store = other.open();
+      int[] left = {seed / 4};
+      other.disk.setHook(
+          (operation, name) -> {
+            if (left[0]-- == 0) {
+              throw new AssertionError("killed"); // no exception: nothing may handle it
+            }
+          });
+      try {
+        var _ =
+            store.create(
+                new ChunkSpec(handle, new FileId(7), 1 << 20, Durability.SYNCED),
+                new ReplicaId(0x36),
+                Certainty.UNCERTAIN);
+      } catch (AssertionError e) {
+        assertThat(e).hasMessage("killed");
+      }
+      left[0] = -1;
+      other.disk.killProcess();
+      if (seed % 4 > 0) {
+        other.cutPower();
+      }
+      assertThat(other.open().chunks())
+          .as("seed %d", seed)
+          .allMatch(chunk -> chunk.image().certainty() == Certainty.UNCERTAIN);
+    }
+  }
+
   @Test
   void aFirstStartThatWasCutOffIsBegunAgain() throws IOException {
     fixture.disk.dieAfter(262); // the folders are there, the file 'disk' is not
