@@ -385,7 +385,9 @@ final class Recovery {
     }
     // What a killed process had not forced is only in the kernel: from now on it counts as stored,
     // promises above all, and the next power cut must not take it.
-    boolean unforced = journal.end() > journal.watermark().journalBytes();
+    boolean unforced =
+        journal.end() > journal.watermark().journalBytes()
+            || file.lastSerial() > journal.watermark().dataSerial();
     if (changed || unforced) {
       data.force();
       journal.file().force();

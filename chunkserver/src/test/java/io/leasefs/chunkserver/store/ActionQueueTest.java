@@ -239,6 +239,22 @@ class ActionQueueTest {
     }
   }
 
+  /** A promise forces the journal alone; no flush would ever have come for the bytes before it. */
+  @Test
+  void payloadThatAKilledProcessHadNotForcedIsForcedAtTheStartThoughItsJournalWas()
+      throws IOException {
+    fixture.submit(
+        create(Durability.REPLICATED), append(1, 100_000, false), new StorePromise(2, 2));
+    fixture.runAll();
+    fixture.pass(100_000_000); // the watermark reaches the journal's end
+    assertThat(fixture.disk.forcedLength(DATA)).isZero();
+    fixture.disk.killProcess();
+
+    var _ = fixture.open();
+
+    assertThat(fixture.disk.forcedLength(DATA)).isEqualTo(100_000);
+  }
+
   @Test
   void overwritesAreReadBeforeTheyAreInPlaceAndAreThenInTheFlatFile() throws IOException {
     StoredChunk chunk = create(Durability.REPLICATED);
