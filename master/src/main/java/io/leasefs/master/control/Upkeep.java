@@ -536,9 +536,9 @@ final class Upkeep {
           && !isMember(entry, learner.member().server(), report.get().replica());
     }
     ReplicaState state = report.get().state();
-    boolean early = state == ReplicaState.SEALED && report.get().accepted() < version;
+    boolean early = state != ReplicaState.SEALED || report.get().accepted() < version;
     boolean sealed = entry.seal().isPresent() && entry.pending().isEmpty();
-    return state == ReplicaState.DAMAGED || (sealed && (early || state == ReplicaState.LEARNER));
+    return state == ReplicaState.DAMAGED || (sealed && early);
   }
 
   private boolean disksFailed(ServerId server) {

@@ -914,6 +914,16 @@ class ControlLoopTest {
   /** Copied while the chunk was sealed; since then somebody has reopened it and written more. */
   @Test
   void learnerOfAnEarlierSealIsMadeAnew() {
+    learnerIsMadeAnew(Heartbeat.ReplicaState.SEALED, Optional.of(new ChunkSeal(0, 0, 7)));
+  }
+
+  /** It took the start of a version that was given up; the next one has sealed without it. */
+  @Test
+  void learnerThatIsOpenWhenItsChunkIsSealedIsMadeAnew() {
+    learnerIsMadeAnew(Heartbeat.ReplicaState.OPEN, Optional.empty());
+  }
+
+  private void learnerIsMadeAnew(Heartbeat.ReplicaState state, Optional<ChunkSeal> seal) {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
     ChunkHandle chunk = closed(world, "/f");
     FakeServer fourth = outsider(world, chunk);
@@ -924,8 +934,8 @@ class ControlLoopTest {
     World.Copy copy = new World.Copy(world.chunk(chunk).spec());
     copy.replica = early;
     copy.accepted = world.chunk(chunk).active().version() - 1;
-    copy.seal = Optional.of(new ChunkSeal(0, 0, 7));
-    copy.state = Heartbeat.ReplicaState.SEALED;
+    copy.seal = seal;
+    copy.state = state;
     fourth.copies.put(chunk, copy);
     fourth.makesCopies = true;
 
