@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class ServerRegistry {
   private static final long RECENT_NANOS = 60_000_000_000L;
 
-  /** A process that wants the name of another, and since when. */
-  private record Rival(long nonce, long sinceNanos) {}
+  /** Processes that want the name of one server are timed so many at once. */
+  private static final int MOST_RIVALS = 16;
 
   /** One chunkserver. */
   public static final class Server {
@@ -36,8 +36,10 @@ public final class ServerRegistry {
     private boolean everLinked;
     private boolean reportedInFull;
     private long openChunks;
-    private @Nullable Rival rival;
     private List<DiskReport> disks = List.of();
+
+    /** Since when other processes want its name, by their nonce; oldest first. */
+    private final LinkedHashMap<Long, Long> rivals = new LinkedHashMap<>();
 
     /** Creations of the last minute, by when. */
     private final ArrayList<Long> creations = new ArrayList<>();
@@ -201,12 +203,11 @@ public final class ServerRegistry {
         || !isReachable(id, terms.evidenceNanos(), now)) {
       return Optional.empty();
     }
-    Rival rival = server.rival;
-    if (rival == null || rival.nonce != nonce) {
-      rival = new Rival(nonce, now);
-      server.rival = rival;
+    long since = server.rivals.computeIfAbsent(nonce, rival -> now);
+    if (server.rivals.size() > MOST_RIVALS) {
+      server.rivals.pollFirstEntry();
     }
-    boolean stays = server.heardNanos - rival.sinceNanos > terms.grantorValidityNanos();
+    boolean stays = server.heardNanos - since > terms.grantorValidityNanos();
     return Optional.of(
         new LeaseFsException(
             stays ? ErrorCode.NAME_IN_USE : ErrorCode.BUSY,

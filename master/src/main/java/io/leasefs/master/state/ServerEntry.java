@@ -10,7 +10,6 @@ import java.util.Optional;
 /**
  * A chunkserver, as last registered.
  *
- * @param mark of its disk's {@link io.leasefs.common.model.Lineage}
  * @param session of this incarnation, while it has not ended
  * @param draining an operator wants it empty
  */
@@ -20,7 +19,6 @@ public record ServerEntry(
     String rack,
     long incarnation,
     long nonce,
-    long mark,
     String bootId,
     List<DiskId> disks,
     Optional<SessionId> session,
@@ -37,7 +35,6 @@ public record ServerEntry(
         rack,
         incarnation,
         nonce,
-        mark,
         bootId,
         disks,
         newSession,
@@ -52,7 +49,6 @@ public record ServerEntry(
         rack,
         incarnation,
         nonce,
-        mark,
         bootId,
         disks,
         session,

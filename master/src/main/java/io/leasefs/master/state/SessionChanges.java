@@ -61,10 +61,14 @@ final class SessionChanges {
 
   Value register(RegisterServer operation, long ordinal) {
     ServerEntry old = sessions.server(operation.server());
-    if (old != null && isReplaced(old.disks(), operation.disks())) {
-      checkReplacement(operation, old);
-    } else if (old != null && !follows(operation, old)) {
-      checkRestored(operation, old);
+    boolean replaced = old != null && isReplaced(old.disks(), operation.disks());
+    boolean oldImage =
+        operation.disks().stream().anyMatch(disk -> sessions.isOldImage(disk, operation.lineage()))
+            || (old != null && !replaced && !follows(operation, old));
+    if (oldImage) {
+      checkRestored(operation);
+    }
+    if (old != null && (replaced || oldImage)) {
       checkReplacement(operation, old);
     }
     if (old != null && operation.incarnation() == old.incarnation()) {
@@ -98,32 +102,32 @@ final class SessionChanges {
             operation.rack(),
             operation.incarnation(),
             operation.nonce(),
-            operation.lineage().mark(),
             operation.bootId(),
             operation.disks(),
             Optional.of(session),
             old != null && old.draining(),
             operation.wallMillis()));
+    for (DiskId disk : operation.disks()) {
+      sessions.registered(disk, operation.incarnation(), operation.lineage());
+    }
     return new Registered(session);
   }
 
-  /** The logged registration once more, or a later one of the disk that has been through it. */
+  /** The logged registration once more, or a later one. */
   private static boolean follows(RegisterServer operation, ServerEntry old) {
     return operation.incarnation() == old.incarnation()
         ? operation.nonce() == old.nonce()
-        : operation.incarnation() > old.incarnation()
-            && operation.lineage().includes(old.incarnation(), old.mark());
+        : operation.incarnation() > old.incarnation();
   }
 
   /** An old image takes itself for certain of what it lacks: it must have given that up. */
-  private static void checkRestored(RegisterServer operation, ServerEntry old) {
+  private static void checkRestored(RegisterServer operation) {
     if (!operation.lineage().restored()) {
       throw new LeaseFsException(
           ErrorCode.OLD_IMAGE,
           operation.server()
-              + ": its data folder is an old image or a clone: it knows nothing of incarnation "
-              + old.incarnation()
-              + ", which has registered, and may lack what that has acknowledged");
+              + ": its data folder is an old image or a clone: a later state of it has registered,"
+              + " and may have acknowledged what this one lacks");
     }
   }
 

@@ -3,6 +3,7 @@ package io.leasefs.master.state;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -15,6 +16,11 @@ import org.jspecify.annotations.Nullable;
 final class SessionTable {
   private final NavigableMap<ServerId, ServerEntry> servers = new TreeMap<>();
   private final NavigableMap<SessionId, SessionEntry> sessions = new TreeMap<>();
+
+  /** Of each disk that has ever shown a lineage, also when another has taken its place. */
+  private final NavigableMap<DiskId, LastLife> disks = new TreeMap<>();
+
+  private record LastLife(long incarnation, long mark) {}
 
   @Nullable ServerEntry server(ServerId server) {
     return servers.get(server);
@@ -48,6 +54,19 @@ final class SessionTable {
     sessions.remove(session);
   }
 
+  /** The disk has been registered with this incarnation. */
+  void registered(DiskId disk, long incarnation, Lineage lineage) {
+    if (!lineage.equals(Lineage.UNKNOWN)) {
+      disks.put(disk, new LastLife(incarnation, lineage.mark()));
+    }
+  }
+
+  /** True where a disk of this lineage has missed the last registration that was made with it. */
+  boolean isOldImage(DiskId disk, Lineage lineage) {
+    LastLife last = disks.get(disk);
+    return last != null && !lineage.includes(last.incarnation, last.mark);
+  }
+
   /** True where this incarnation is the registered one and its session lives. */
   boolean lives(ServerId server, long incarnation) {
     ServerEntry entry = servers.get(server);
@@ -63,7 +82,6 @@ final class SessionTable {
       sink.text(server.rack());
       sink.number(server.incarnation());
       sink.number(server.nonce());
-      sink.number(server.mark());
       sink.text(server.bootId());
       ChunkEntryCodec.writeList(sink, server.disks(), disk -> sink.text(disk.text()));
       ChunkEntryCodec.writeOptional(
@@ -85,6 +103,13 @@ final class SessionTable {
             sink.number(client.low());
           });
     }
+    sink.number(disks.size());
+    disks.forEach(
+        (disk, last) -> {
+          sink.text(disk.text());
+          sink.number(last.incarnation);
+          sink.number(last.mark);
+        });
   }
 
   private static void write(StateSink sink, ServerAddress address) {
@@ -106,7 +131,6 @@ final class SessionTable {
               source.text(),
               source.number(),
               source.number(),
-              source.format() >= 2 ? source.number() : 0,
               source.text(),
               ChunkEntryCodec.readList(source, from -> new DiskId(from.text())),
               ChunkEntryCodec.readOptional(source, from -> new SessionId(from.number())),
@@ -122,6 +146,9 @@ final class SessionTable {
               source.number(),
               ChunkEntryCodec.readOptional(
                   source, from -> new ClientId(from.number(), from.number()))));
+    }
+    for (long left = source.format() >= 2 ? source.number() : 0; left > 0; left--) {
+      table.disks.put(new DiskId(source.text()), new LastLife(source.number(), source.number()));
     }
     return table;
   }

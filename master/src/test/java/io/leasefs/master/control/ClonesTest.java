@@ -12,13 +12,14 @@ import org.junit.jupiter.api.Test;
 class ClonesTest {
   private final World world = World.with("cs1");
   private final FakeServer original = world.server("cs1");
-  private final Registration.Request clone = nextIncarnation();
+  private final Registration.Request clone = later(1);
 
   @Test
   void cloneDisplacesNoServerThatIsHeardAndIsToldToEndAfterALease() {
     assertThat(world.refusal(world.loop.register(clone))).isEqualTo(ErrorCode.BUSY);
     world.pass(5 * SECOND);
     assertThat(world.refusal(world.loop.register(clone))).isEqualTo(ErrorCode.BUSY);
+    assertThat(world.refusal(world.loop.register(later(2)))).isEqualTo(ErrorCode.BUSY); // a third
     world.pass(7 * SECOND);
     assertThat(world.refusal(world.loop.register(clone))).isEqualTo(ErrorCode.NAME_IN_USE);
     assertThat(world.state.server(original.id).orElseThrow().session()).isEqualTo(original.session);
@@ -34,10 +35,10 @@ class ClonesTest {
         .isNotEqualTo(original.session.orElseThrow());
   }
 
-  private Registration.Request nextIncarnation() {
-    original.incarnation++;
+  private Registration.Request later(int by) {
+    original.incarnation += by;
     Registration.Request next = original.registration();
-    original.incarnation--;
+    original.incarnation -= by;
     return next;
   }
 }

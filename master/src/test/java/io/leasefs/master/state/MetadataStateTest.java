@@ -274,6 +274,18 @@ class MetadataStateTest {
     done(registration(A, "a-disk", 99, 1, image.asRestored()));
   }
 
+  /** As where a server was started once before its disk was mounted. */
+  @Test
+  void afterAnEmptyDiskTheOldImageIsStillRefusedAndTheDiskItselfIsNot() {
+    done(registration(A, "a-disk", 5, 50, new Lineage(3, 111, false)));
+    done(new Operation.EndSessions(TERM, List.of(session(A)), 0));
+    done(registration(A, "empty", 6, 60, new Lineage(0, 222, false)));
+    done(new Operation.EndSessions(TERM, List.of(session(A)), 0));
+
+    refused(ErrorCode.OLD_IMAGE, registration(A, "a-disk", 7, 70, new Lineage(3, 333, false)));
+    done(registration(A, "a-disk", 7, 71, new Lineage(5, 444, false)));
+  }
+
   @Test
   void serverWithAReplacedDiskComesBackAfterItsSessionsEndWithAHigherIncarnation() {
     register(A, 5, 50);

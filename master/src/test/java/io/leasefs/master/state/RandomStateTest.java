@@ -85,8 +85,8 @@ class RandomStateTest {
         Checkpoint.read(new ByteArrayInputStream(HexFormat.of().parseHex(written)));
     assertThat(state.servers())
         .singleElement()
-        .extracting(ServerEntry::nonce, ServerEntry::mark, ServerEntry::bootId)
-        .containsExactly(50L, 0L, "boot");
+        .extracting(ServerEntry::nonce, ServerEntry::bootId)
+        .containsExactly(50L, "boot");
   }
 
   @Test
