@@ -216,7 +216,7 @@ public final class MasterRouter {
     private final long deadline;
     private int failures;
 
-    /** Answers of masters that do not lead. */
+    /** Answers of masters that do not lead, in a row. */
     private int followers;
 
     Request(String what, long waitNanos, Function<ServerAddress, CompletableFuture<T>> attempt) {
@@ -303,6 +303,7 @@ public final class MasterRouter {
     /** Who does not lead is no reason to wait before the others have been asked, too. */
     private boolean isWithinARound(LeaseFsException failure) {
       if (failure.code() != ErrorCode.NOT_LEADER) {
+        followers = 0; // it rests now, and what they have said is old by then
         return false;
       }
       followers++;

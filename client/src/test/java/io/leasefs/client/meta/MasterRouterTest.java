@@ -128,6 +128,16 @@ class MasterRouterTest {
   }
 
   @Test
+  void afterAPauseForAnotherFailureAllMastersAreAskedBeforeTheNext() {
+    first.failures.add(failure(ErrorCode.NOT_LEADER));
+    second.failures.add(failure(ErrorCode.UNREACHABLE));
+    first.failures.add(failure(ErrorCode.NOT_LEADER));
+    CompletableFuture<FileStatus> answer = stat();
+    assertThat(time.runUntil(() -> asked.size() > 2, SECOND)).isTrue();
+    assertThat(answer).isCompleted();
+  }
+
+  @Test
   void aChangeKeepsItsIdThroughAllAttempts() {
     first.failures.add(failure(ErrorCode.UNREACHABLE));
     second.failures.add(failure(ErrorCode.STARTING));
