@@ -17,7 +17,9 @@ import java.util.concurrent.Semaphore;
 /**
  * Appends records to a file that many may append to at once: each record whole, in one chunk,
  * exactly once, at a place that the file chooses. Any thread; records of one thread keep their
- * order. An append that runs out of time fails with TIMED_OUT where the record is not in the file, and with OUTCOME_UNKNOWN where it may be. A final refusal, such as FENCED, speaks of the last attempt only: an earlier one may have been applied.
+ * order. An append that runs out of time fails with TIMED_OUT where the record is not in the file,
+ * and with OUTCOME_UNKNOWN where it may be. A final refusal, such as FENCED, speaks of the last
+ * attempt only: an earlier one may have been applied.
  */
 public final class RecordAppender implements AutoCloseable {
   /** The most bytes in a record. */
@@ -108,7 +110,10 @@ public final class RecordAppender implements AutoCloseable {
     }
   }
 
-  /** Waits for all records under way, then closes. Closing again does nothing. */
+  /**
+   * Waits for all records under way, then closes. Closing again does nothing. Interrupted, it fails
+   * with OUTCOME_UNKNOWN, and the file stays open for as long as the session.
+   */
   @Override
   public void close() {
     synchronized (this) {
@@ -117,7 +122,12 @@ public final class RecordAppender implements AutoCloseable {
       }
       closed = true;
     }
-    int unused = underWay.arriveAndAwaitAdvance();
+    try {
+      int unused = underWay.awaitAdvanceInterruptibly(underWay.arrive());
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "interrupted with records under way");
+    }
     FileStatus ignored = Waits.join(appender.close(Optional.empty(), endsSession));
   }
 }

@@ -127,7 +127,7 @@ record BadUsage(String message, String hint, boolean similar) {
       }
       return "'" + value + "' is none of: " + String.join(", ", names);
     }
-    if (type == int.class || type == long.class) {
+    if (type == int.class || type == long.class || type == Integer.class || type == Long.class) {
       boolean digits = value.matches("[+-]?\\d+");
       return "'" + value + (digits ? "' is too large a number" : "' is not a whole number");
     }

@@ -19,7 +19,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -155,13 +155,13 @@ final class RecordVerb extends Verb {
     Sent sent = underWay.remove();
     AppendResult result;
     try {
-      result = sent.result().join();
-    } catch (CompletionException e) {
-      LeaseFsException why = Futures.failureOf(e);
-      fates.add(WriteCore.leavesDoubt(why.code()) ? Fate.UNKNOWN : Fate.NOT_IN, 1);
-      if (failure == null) {
-        failure = why;
-      }
+      result = sent.result().get();
+    } catch (ExecutionException e) {
+      failed(Futures.failureOf(e));
+      return;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the --deadline: no other is waited for either
+      failed(new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "interrupted"));
       return;
     }
     long number = fates.count();
@@ -186,5 +186,12 @@ final class RecordVerb extends Verb {
                 result.fileOffset(),
                 sent.length(),
                 result.sequence()));
+  }
+
+  private void failed(LeaseFsException why) {
+    fates.add(WriteCore.leavesDoubt(why.code()) ? Fate.UNKNOWN : Fate.NOT_IN, 1);
+    if (failure == null) {
+      failure = why;
+    }
   }
 }

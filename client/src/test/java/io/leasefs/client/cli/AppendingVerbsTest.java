@@ -51,6 +51,14 @@ class AppendingVerbsTest {
   }
 
   @Test
+  void recordEndsAtItsDeadlineThoughTheLibraryWouldWaitOn() {
+    cluster.unanswered = frame -> frame.payload().remaining() == 5;
+    assertThat(run(text("a\nlost\n"), "record --per-line --deadline 3s --timeout 100s"))
+        .isEqualTo(1);
+    assertThat(err.toString(UTF_8)).contains("--deadline", "0 in the file, 1 unknown");
+  }
+
+  @Test
   void recordsBeforeOneThatIsTooLargeAreTold() {
     assertThat(run(text("a\n" + "x".repeat(2 << 20)), "record --per-line")).isEqualTo(2);
     assertThat(err.toString(UTF_8)).contains("0 in the file, any from 1 on not in the file");

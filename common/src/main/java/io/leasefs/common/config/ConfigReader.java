@@ -153,7 +153,10 @@ public final class ConfigReader {
     } catch (IOException e) {
       throw refused(
           file + ": cannot be read: " + e.getClass().getSimpleName(),
-          "check the path and its permissions, or leave out " + FILE_FLAG);
+          "check the path and its permissions, or leave out "
+              + FILE_FLAG
+              + " and "
+              + FILE_VARIABLE);
     }
     Map<String, Found> found = new LinkedHashMap<>();
     int number = 0;
