@@ -779,7 +779,8 @@ class ChunkServerTest {
     assertThat(server(CS3).fault("heal", List.of())).isCompleted();
     master.order(CS3, copyOrder(1, CS2, CS3, seal));
 
-    assertThat(awaitReport(Heartbeat.ReplicaState.SEALED, new ReplicaId(50)).seal()).isEqualTo(seal);
+    assertThat(awaitReport(Heartbeat.ReplicaState.SEALED, new ReplicaId(50)).seal())
+        .isEqualTo(seal);
   }
 
   private ChunkApi.ReplicaStatus inspect(ServerId id) {

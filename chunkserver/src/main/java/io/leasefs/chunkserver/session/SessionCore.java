@@ -342,7 +342,11 @@ public final class SessionCore {
       case NOT_LEADER -> follow(failed.leader(), now);
       case WRONG_CLUSTER -> wrongCluster(failed.why(), now);
       case OLD_IMAGE -> oldImage(failed.why());
-      case NAME_IN_USE -> giveUp(failed.code(), failed.why(), "stop that one, or give this one another --name and an empty data folder");
+      case NAME_IN_USE ->
+          giveUp(
+              failed.code(),
+              failed.why(),
+              "stop that one, or give this one another --name and an empty data folder");
       case UNKNOWN_SESSION -> {
         // It was registered, that answer was late, and its session has ended since: a new life. Or
         // the disk was replaced, and the masters know the old one's incarnations: soon it is above.
@@ -350,7 +354,9 @@ public final class SessionCore {
         raiseIncarnation();
       }
       default -> {
-        actions.add(new SessionAction.Complain("registration at " + target() + " failed: " + failed.code() + ": " + failed.why()));
+        actions.add(
+            new SessionAction.Complain(
+                "registration at " + target() + " failed: " + failed.code() + ": " + failed.why()));
         nextMaster(now);
       }
     }

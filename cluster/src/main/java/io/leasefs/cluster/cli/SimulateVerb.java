@@ -91,7 +91,9 @@ public final class SimulateVerb extends Verb {
     ((Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)).setLevel(Level.OFF);
     if (seed != null && seeds != null) {
       throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "--seed and --seeds", "say which seeds with one of them");
+          ErrorCode.INVALID_ARGUMENT,
+          "--seed and --seeds exclude each other",
+          "say which seeds with one of them");
     }
     long first = seed == null ? 1 : seed;
     long last = first;
@@ -129,8 +131,7 @@ public final class SimulateVerb extends Verb {
     if (trace() || jobs == 1) {
       for (long left = last - first; left >= 0; left--) {
         long each = last - left;
-        Outcome outcome =
-            Simulation.run(each, trace() ? line -> out().line(line) : null, faults, events);
+        Outcome outcome = Simulation.run(each, trace() ? this::traced : null, faults, events);
         take(sum, outcome);
       }
     } else {
@@ -164,6 +165,14 @@ public final class SimulateVerb extends Verb {
       throw new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "interrupted");
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause());
+    }
+  }
+
+  private void traced(String line) {
+    if (out().isJson()) {
+      out().event(Json.object("trace", line), line);
+    } else {
+      out().line(line);
     }
   }
 

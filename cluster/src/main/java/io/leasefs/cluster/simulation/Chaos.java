@@ -83,10 +83,13 @@ final class Chaos {
     world.wires().setRates(swarm.loss(), swarm.doubling());
     world.wires().setLingers(swarm.lingers());
     world.setRestless(true);
-    world.checks().onGrant((leader, to, termNanos) -> {
- holdGrant(leader, to, termNanos);
- fillUnderGrant(leader, to);
-});
+    world
+        .checks()
+        .onGrant(
+            (leader, to, termNanos) -> {
+              holdGrant(leader, to, termNanos);
+              fillUnderGrant(leader, to);
+            });
     world.checks().seals.onOverwrite(this::overwrites);
     world.onStray(this::strayed);
     world.onProposal(this::proposed);

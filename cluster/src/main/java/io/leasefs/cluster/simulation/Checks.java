@@ -109,6 +109,7 @@ final class Checks implements Watch {
   private final long guardNanos;
 
   private final SessionRules sessions;
+  private final SeedRules seeds;
   private final int minReplicas;
   private final boolean clocksInBound;
 
@@ -175,8 +176,8 @@ final class Checks implements Watch {
   /** Copies that a process has told to be gone: it must not bear them again. */
   private final Map<ServerId, Set<ChunkHandle>> gone = new TreeMap<>();
 
-  /** Which copy of a chunk a server had last: an old image of its disk has an earlier one. */
-  private final Map<ServerId, Map<ChunkHandle, ReplicaId>> lastCopies = new TreeMap<>();
+  /** Which copy of a chunk a process had last: an old image of its disk has an earlier one. */
+  private final Map<ServerId, Map<ChunkHandle, ReplicaCore>> lastCopies = new TreeMap<>();
 
   private @Nullable CommittedSince committedSince;
   private @Nullable Supplier<ReplicatedState> log;
@@ -202,6 +203,7 @@ final class Checks implements Watch {
   Checks(EventLoop loop, LeaseTerms terms, int minReplicas, boolean clocksInBound) {
     this.loop = loop;
     this.guardNanos = terms.guardNanos();
+    this.seeds = new SeedRules(loop);
     this.sessions = new SessionRules(loop, terms);
     this.minReplicas = minReplicas;
     this.clocksInBound = clocksInBound;
@@ -281,6 +283,7 @@ final class Checks implements Watch {
     servers.put(id, server);
     renewing.remove(id);
     gone.remove(id);
+    lastCopies.remove(id);
     hosts.put(id, host);
     standing.remove(id);
   }
@@ -462,6 +465,8 @@ final class Checks implements Watch {
     }
     seals.applied(operation, now);
     switch (operation) {
+      case Operation.RecoverChange recover ->
+          seeds.named(recover, now.of(view -> view.chunk(recover.chunk())).orElseThrow());
       case Operation.Activate activate ->
           haveStarted(activate.chunk(), activate.version(), activate.members(), now);
       case Operation.SealChunk seal ->
@@ -700,6 +705,7 @@ final class Checks implements Watch {
     for (Heartbeat.SealAnswer answer : request.sealAnswers()) {
       loop.mix(answer.lastSerial());
       seals.answers(request.server(), answer);
+      seeds.answers(request.server(), answer);
       loop.remember(
           () ->
               request.server()
@@ -740,11 +746,14 @@ final class Checks implements Watch {
       return; // it has got another one since
     }
     gone.computeIfAbsent(server, s -> new HashSet<>()).add(chunk);
-    ReplicaId deleted = lastCopies.getOrDefault(server, Map.of()).get(chunk);
+    ReplicaCore deleted = lastCopies.getOrDefault(server, Map.of()).get(chunk);
+    if (deleted == null || deleted.report().condemned()) {
+      return; // an order to make room may come when its learner has been given up
+    }
     // Who is replaced at its own server has nothing that counts any more.
     logged(chunk)
         .flatMap(entry -> entry.active().memberAt(server).filter(m -> !entry.isReplaced(m)))
-        .filter(member -> deleted == null || member.replica().equals(deleted))
+        .filter(deleted.self()::equals)
         .ifPresent(
             member ->
                 loop.violated("I19", member + " is a member of " + chunk + " and is deleted"));
@@ -826,7 +835,7 @@ final class Checks implements Watch {
   /** Section 8: never a handle that this incarnation has deleted. */
   private void isNew(ServerId id, ReplicaCore core) {
     ChunkHandle chunk = core.report().spec().handle();
-    lastCopies.computeIfAbsent(id, s -> new HashMap<>()).put(chunk, core.self().replica());
+    lastCopies.computeIfAbsent(id, s -> new HashMap<>()).put(chunk, core);
     boolean born = core.self().replica().value() == chunk.value();
     if (born && gone.getOrDefault(id, Set.of()).contains(chunk)) {
       loop.violated("I3", id + " bears chunk " + chunk + " again, which it has deleted");

@@ -139,6 +139,7 @@ final class RawWriter implements ChunkWrites.Listener {
   private boolean opensAgain;
   private boolean finishing;
   private boolean closed;
+  private boolean gaveUp;
   private long heardAt;
 
   /**
@@ -183,6 +184,13 @@ final class RawWriter implements ChunkWrites.Listener {
 
   boolean isDone() {
     return closed;
+  }
+
+  /**
+   * Whether a request got no answer in all its time: an opening may stand that it knows nothing of.
+   */
+  boolean gaveUp() {
+    return gaveUp;
   }
 
   /** The chunk that it writes to, or asks. */
@@ -798,6 +806,7 @@ final class RawWriter implements ChunkWrites.Listener {
   }
 
   private void notDone(String what, LeaseFsException failure) {
+    gaveUp |= MasterRouter.isUnanswered(failure);
     loop.note(life.host() + " cannot " + what + " " + file.path() + ": " + failure);
     sessionLost |= failure.code() == ErrorCode.UNKNOWN_SESSION;
     var _ = life.after(200 * MILLI, () -> run(() -> asksMaster = false));

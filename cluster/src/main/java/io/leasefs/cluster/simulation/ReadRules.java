@@ -150,7 +150,9 @@ final class ReadRules {
   /** A primary tells a secondary how far it may serve. */
   void answers(@Nullable ReplicaCore core, PeerMessage.CommittedAnswer answer) {
     // One that has been opened anew since it decided on the answer leads no more, and knows less.
-    if (core != null && core.leads(Long.MIN_VALUE) && answer.serial() > core.report().committedSerial()) {
+    if (core != null
+        && core.leads(Long.MIN_VALUE)
+        && answer.serial() > core.report().committedSerial()) {
       loop.violated("I8", "a primary tells " + answer + " and has " + core.report());
     }
   }

@@ -67,8 +67,8 @@ final class SessionRules {
   /** A renewal has come, for a heartbeat that was sent at this CLOCK_BOOTTIME. */
   void renewalArrives(ServerId holder, long sentBootNanos) {
     if (oldImages.contains(holder)) {
- loop.violated("I3", holder + " has a session on an old image of its disk");
-}
+      loop.violated("I3", holder + " has a session on an old image of its disk");
+    }
     allowed.merge(holder, sentBootNanos + terms.ttlNanos() - terms.guardNanos(), Math::max);
   }
 

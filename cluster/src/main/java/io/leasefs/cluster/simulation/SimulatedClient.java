@@ -224,6 +224,15 @@ final class SimulatedClient {
     }
   }
 
+  /**
+   * All is written. An opening whose answer never came ends only with the session: so that ends.
+   */
+  void leave() {
+    if (rawWriter != null && rawWriter.gaveUp()) {
+      session.stop();
+    }
+  }
+
   /** Reads such a file at rest, and has it checked. */
   void auditRaw(RawFile file, Runnable done) {
     requireNonNull(rawReader).audit(file, done);

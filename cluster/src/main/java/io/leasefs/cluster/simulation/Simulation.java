@@ -327,11 +327,11 @@ public final class Simulation {
       if (!silent.isEmpty()) {
         loop.violated("I19", silent + " cannot be written long after the healing: " + waits());
       }
-      if (!pass(swarm.clientTtlNanos(), everybody(healed)) && !loop.isOver()) {
+      if (!pass(swarm.clientTtlNanos(), everybody(healed)) && !loop.isOver() && !isLost()) {
         loop.violated("I19", "a client cannot write long after the healing: " + waits());
       }
     }
-    if (!loop.isOver()) {
+    if (!loop.isOver() && !hopeless) {
       loop.note("WRITABLE");
     }
   }
@@ -497,6 +497,7 @@ public final class Simulation {
   // ---- at rest -----------------------------------------------------------------------------
 
   private void rest() {
+    clients.values().forEach(SimulatedClient::leave);
     SimulatedClient reader = clients.values().iterator().next();
     for (FilePath file : book.files()) {
       boolean[] read = {false};

@@ -52,8 +52,8 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
 
   /** All that there are, by name: the project's own, or those of {@code -Dplanted.folder}. */
   static List<PlantedBug> all() {
-    String other = System.getProperty("planted.folder", "");
-    Path folder = other.isEmpty() ? project().resolve("cluster/src/test/planted") : Path.of(other);
+    Path folder =
+        project().resolve(System.getProperty("planted.folder", "cluster/src/test/planted"));
     try (Stream<Path> files = Files.list(folder)) {
       return files
           .filter(file -> file.toString().endsWith(".bug"))
@@ -127,7 +127,8 @@ record PlantedBug(String name, String rule, String bug, List<Change> changes) {
     compile(changed(), classes);
     try {
       Class<?> simulation =
-          Class.forName(Simulation.class.getName(), true, new Planted(classes, locations(), touched()));
+          Class.forName(
+              Simulation.class.getName(), true, new Planted(classes, locations(), touched()));
       return seed -> {
         try {
           Object outcome = simulation.getMethod("run", long.class).invoke(null, seed);

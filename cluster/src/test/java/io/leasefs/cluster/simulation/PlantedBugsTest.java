@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import com.google.common.base.Ascii;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +54,7 @@ class PlantedBugsTest {
         PlantedBug.all().stream()
             .filter(bug -> bug.name().matches(System.getProperty("planted.name", ".*")))
             .toList();
+    assertThat(bugs).as("files NAME.bug whose whole name matches planted.name").isNotEmpty();
     bugs.forEach(PlantedBug::check); // else the last one might end hours of search
     List<Future<Found>> searches = new ArrayList<>();
     List<Found> all = new ArrayList<>();
@@ -92,7 +94,12 @@ class PlantedBugsTest {
       violation = world.apply(seed);
     }
     Found found = new Found(bug, seed, violation, (System.nanoTime() - begun) / 1_000_000);
-    System.out.println(found);
+    System.out.println(
+        bug.name()
+            + ", seed "
+            + seed
+            + ": "
+            + Ascii.truncate(violation.orElse("MISSED"), 300, "..."));
     return found;
   }
 }
