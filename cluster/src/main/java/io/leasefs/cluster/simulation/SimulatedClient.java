@@ -18,6 +18,7 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
@@ -113,6 +114,7 @@ final class SimulatedClient {
   private int nextNumber = 1;
   private int nextFolder = 1;
   private boolean finishing;
+  private boolean mayHaveLostAnOpening;
   private int reading;
 
   /**
@@ -228,9 +230,14 @@ final class SimulatedClient {
    * All is written. An opening whose answer never came ends only with the session: so that ends.
    */
   void leave() {
-    if (rawWriter != null && rawWriter.gaveUp()) {
+    if (mayHaveLostAnOpening || (rawWriter != null && rawWriter.gaveUp())) {
       session.stop();
     }
+  }
+
+  /** "Not now" is no definite answer: an attempt that is still on its way may make the file. */
+  void gaveUpOpening(LeaseFsException why) {
+    mayHaveLostAnOpening |= why.code().reaction() != ErrorCode.Reaction.TELL;
   }
 
   /** Reads such a file at rest, and has it checked. */

@@ -165,6 +165,7 @@ final class SpareFiles {
         },
         failure -> {
           busy--;
+          client.gaveUpOpening(failure);
           loop.note(life.host() + " has not made " + spare + ": " + failure);
         });
   }
