@@ -9,12 +9,15 @@
 
   <modules>
     <module>proto</module>
-    <module>picocli</module>
     <module>common</module>
     <module>client</module>
+    <module>cli</module>
+    <module>simulator-disk</module>
     <module>server</module>
     <module>master</module>
     <module>chunkserver</module>
+    <module>simulator</module>
+    <module>testkit</module>
     <module>cluster</module>
   </modules>
 
@@ -45,6 +48,7 @@
     <protobuf.version>4.36.2</protobuf.version>
     <guava.version>33.8.0-jre</guava.version>
     <ratis.version>3.3.0</ratis.version>
+    <fastutil.version>8.5.18</fastutil.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.5.38</logback.version>
@@ -76,7 +80,8 @@
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-client</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.version}</version></dependency>
-      <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-picocli</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
+      <dependency><groupId>it.unimi.dsi</groupId><artifactId>fastutil-core</artifactId><version>${fastutil.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>org.slf4j</groupId><artifactId>jul-to-slf4j</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
@@ -88,6 +93,10 @@
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-master</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-chunkserver</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-cli</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator-disk</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>
@@ -236,7 +245,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- How strong the simulator is: it must find every bug of cluster/src/test/planted. Minutes. -->
+    <!-- How strong the simulator is: it must find every bug of simulator/src/test/planted. Minutes. -->
     <profile>
       <id>planted</id>
       <properties>

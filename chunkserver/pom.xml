@@ -7,7 +7,9 @@
 
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId></dependency>
+    <dependency><groupId>it.unimi.dsi</groupId><artifactId>fastutil-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator-disk</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -14,7 +14,7 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-common</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
     <!-- Only the command line needs these: users of the library do not get them. -->
-    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-picocli</artifactId><optional>true</optional></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><optional>true</optional></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><optional>true</optional></dependency>
   </dependencies>

@@ -14,7 +14,10 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-master</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-chunkserver</artifactId></dependency>
-    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-picocli</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-cli</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

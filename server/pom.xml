@@ -13,5 +13,6 @@
     <dependency><groupId>org.slf4j</groupId><artifactId>jul-to-slf4j</artifactId></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>compile</scope></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator-disk</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

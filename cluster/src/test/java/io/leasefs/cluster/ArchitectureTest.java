@@ -41,6 +41,8 @@ class ArchitectureTest {
   private static final String[] EDGES = {
     "io.leasefs.server..",
     "io.leasefs.cluster..",
+    "io.leasefs.simulator..",
+    "io.leasefs.testkit..",
     "io.leasefs.client.cli..",
     "io.leasefs.common.edge..",
     "io.leasefs.master.log.ratis..",

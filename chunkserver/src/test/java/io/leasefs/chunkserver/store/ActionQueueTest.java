@@ -25,7 +25,7 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ReplicaId;
-import io.leasefs.server.disk.simulated.SimulatedDisk.Operation;
+import io.leasefs.simulator.disk.SimulatedDisk.Operation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -23,7 +23,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.ReplicaId;
-import io.leasefs.server.disk.simulated.SimulatedDisk.Operation;
+import io.leasefs.simulator.disk.SimulatedDisk.Operation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -6,7 +6,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.server.disk.simulated.SimulatedDisk;
+import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

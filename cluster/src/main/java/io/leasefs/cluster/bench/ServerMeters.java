@@ -1,7 +1,7 @@
 package io.leasefs.cluster.bench;
 
-import io.leasefs.cluster.mini.MiniCluster;
-import io.leasefs.cluster.mini.ServerChild;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.ServerChild;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;

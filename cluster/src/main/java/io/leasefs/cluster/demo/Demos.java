@@ -1,8 +1,8 @@
 package io.leasefs.cluster.demo;
 
-import io.leasefs.cluster.mini.MiniCluster;
-import io.leasefs.cluster.mini.MiniConfig;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.leasefs.cluster.demo;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
-import io.leasefs.cluster.mini.MiniCluster;
-import io.leasefs.cluster.mini.ServerChild;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.ServerChild;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;

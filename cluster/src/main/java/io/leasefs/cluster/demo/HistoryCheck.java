@@ -4,7 +4,7 @@ import io.leasefs.cluster.demo.Evidence.Acknowledged;
 import io.leasefs.cluster.demo.Evidence.Found;
 import io.leasefs.cluster.demo.Evidence.Refused;
 import io.leasefs.cluster.demo.Evidence.Unanswered;
-import io.leasefs.cluster.history.OrderCertificate;
+import io.leasefs.simulator.history.OrderCertificate;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

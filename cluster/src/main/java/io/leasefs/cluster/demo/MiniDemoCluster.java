@@ -1,11 +1,11 @@
 package io.leasefs.cluster.demo;
 
-import io.leasefs.cluster.mini.MiniCluster;
-import io.leasefs.cluster.mini.ServerChild;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.ServerChild;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

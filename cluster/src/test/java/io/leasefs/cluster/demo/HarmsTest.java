@@ -2,9 +2,9 @@ package io.leasefs.cluster.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.cluster.mini.MiniCluster;
-import io.leasefs.cluster.mini.MiniConfig;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.MiniConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

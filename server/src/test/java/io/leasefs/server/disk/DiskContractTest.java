@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
-import io.leasefs.server.disk.simulated.SimulatedDisk;
+import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

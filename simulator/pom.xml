@@ -1,0 +1,15 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent><groupId>io.leasefs</groupId><artifactId>leasefs</artifactId><version>0.1.0-SNAPSHOT</version></parent>
+  <artifactId>leasefs-simulator</artifactId>
+  <description>Deterministic simulation of a whole cluster, and history checkers.</description>
+
+  <dependencies>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-master</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-chunkserver</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator-disk</artifactId></dependency>
+  </dependencies>
+</project>

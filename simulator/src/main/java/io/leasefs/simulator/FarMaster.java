@@ -1,0 +1,208 @@
+package io.leasefs.simulator;
+
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.Registration;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A master as another host sees it: every call and stream goes over the wires. */
+final class FarMaster implements ClusterApi {
+  private static final long REGISTER_NANOS = 2_000_000_000L;
+  private static final long CALL_NANOS = 5_000_000_000L;
+
+  /** What a master offers on its host. */
+  record Services(MasterApi clients, AdminApi operators, ClusterApi chunkservers) {}
+
+  private final Wires wires;
+  private final Life from;
+  private final ServerAddress address;
+  private final Watch watch;
+  private final MasterApi clients;
+  private final AdminApi operators;
+
+  FarMaster(Wires wires, Life from, ServerAddress address, Watch watch) {
+    this.wires = wires;
+    this.from = from;
+    this.address = address;
+    this.watch = watch;
+    this.clients = proxy(MasterApi.class);
+    this.operators = proxy(AdminApi.class);
+  }
+
+  /** A heartbeat that a master has got, when, and what the log gave its server then. */
+  private record Came(
+      Heartbeat.Request request,
+      long sentBootNanos,
+      long nanos,
+      @Nullable Set<ChunkHandle> given) {}
+
+  MasterApi clients() {
+    return clients;
+  }
+
+  AdminApi operators() {
+    return operators;
+  }
+
+  /** All methods of both are calls with one answer. */
+  private <A> A proxy(Class<A> api) {
+    Object proxy =
+        Proxy.newProxyInstance(
+            FarMaster.class.getClassLoader(),
+            new Class<?>[] {api},
+            (self, method, arguments) -> {
+              Object[] given = arguments == null ? new Object[0] : arguments;
+              if (method.getName().equals("layout")) {
+                watch.asksForLayout(from.host());
+              }
+              boolean waits = method.getName().equals("chunkLayout");
+              long extra = waits ? (Long) given[given.length - 1] : 0;
+              Wires.Served<Services, Object> served =
+                  services -> {
+                    Object target =
+                        api.equals(MasterApi.class) ? services.clients() : services.operators();
+                    try {
+                      return answer(method.invoke(target, given));
+                    } catch (InvocationTargetException e) {
+                      if (e.getCause() instanceof LeaseFsException refused) {
+                        throw refused;
+                      }
+                      throw new IllegalStateException(method.getName(), e.getCause());
+                    } catch (IllegalAccessException e) {
+                      throw new IllegalStateException(method.getName(), e);
+                    }
+                  };
+              return wires.call(
+                  from, address, Services.class, method.getName(), CALL_NANOS + extra, served);
+            });
+    return api.cast(proxy);
+  }
+
+  @SuppressWarnings("unchecked") // every method of the interfaces answers such a future
+  private static CompletableFuture<Object> answer(Object returned) {
+    return (CompletableFuture<Object>) returned;
+  }
+
+  @Override
+  public CompletableFuture<Registration.Response> register(Registration.Request request) {
+    watch.sessions().registers(request);
+    return wires.call(
+        from,
+        address,
+        Services.class,
+        "register",
+        REGISTER_NANOS,
+        (Services services) -> services.chunkservers().register(request));
+  }
+
+  private static @Nullable Set<ChunkHandle> both(
+      @Nullable Set<ChunkHandle> one, @Nullable Set<ChunkHandle> other) {
+    if (one == null || other == null) {
+      return null;
+    }
+    Set<ChunkHandle> both = new HashSet<>(one);
+    both.addAll(other);
+    return both;
+  }
+
+  @Override
+  public HeartbeatStream heartbeat(
+      Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
+    Map<Long, Came> received = new HashMap<>();
+    Wires.Stream<HeartbeatStream> stream =
+        wires.open(
+            from,
+            address,
+            Services.class,
+            "heartbeats",
+            broken::accept,
+            line ->
+                services -> {
+                  HeartbeatStream end =
+                      services
+                          .chunkservers()
+                          .heartbeat(
+                              response ->
+                                  respond(
+                                      line,
+                                      received.get(response.answersSequence()),
+                                      response,
+                                      responses),
+                              line::cut);
+                  return new Wires.Accepted<>(end, end::close);
+                });
+    return new HeartbeatStream() {
+      @Override
+      public void send(Heartbeat.Request request) {
+        if (wires.isEnding()) {
+          return;
+        }
+        long sentBootNanos = from.host().bootNanos();
+        watch.sent(request);
+        if (request.heldInFull().isPresent()) {
+          wires.listsLeases(stream.line());
+        }
+        stream.send(
+            "heartbeat",
+            end -> {
+              received.put(
+                  request.sequence(),
+                  new Came(request, sentBootNanos, wires.now(), watch.given(request.server())));
+              end.send(request);
+            });
+      }
+
+      @Override
+      public void close() {
+        stream.line().close();
+      }
+    };
+  }
+
+  /** A response leaves its master. */
+  private void respond(
+      Wires.Line line,
+      @Nullable Came came,
+      Heartbeat.Response response,
+      Consumer<Heartbeat.Response> responses) {
+    if (wires.isEnding()) {
+      return;
+    }
+    if (came == null) {
+      throw new IllegalStateException("answers nothing: " + response);
+    }
+    ServerId server = came.request().server();
+    long incarnation = came.request().incarnation();
+    watch.answered(server, incarnation, response);
+    boolean renews = response.ttlNanos() > 0;
+    if (renews) {
+      watch.renews(response, came.nanos());
+      watch.sessions().renewalLeaves(came.request().session(), came.nanos());
+    }
+    // A change that is logged meanwhile is a task of the control loop later.
+    Set<ChunkHandle> given = renews ? both(came.given(), watch.given(server)) : null;
+    line.up(
+        "answer",
+        () -> {
+          if (renews) {
+            watch.sessions().renewalArrives(server, came.sentBootNanos());
+          }
+          watch.heard(server, incarnation, response, given);
+          responses.accept(response);
+        });
+  }
+}

@@ -1,0 +1,73 @@
+package io.leasefs.simulator;
+
+import io.leasefs.chunkserver.replica.ReplicaCore;
+import io.leasefs.chunkserver.replica.ReplicaImage;
+import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.SessionId;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rule of protocol section 5 for NOT_APPLIED, asked as the answer leaves: it rests on something
+ * committed. One that is given too early is nearly always made true a moment later.
+ */
+final class RefusalRules {
+  private record Name(ChunkHandle chunk, long session, long sequence) {}
+
+  private final EventLoop loop;
+
+  /** The sequences that ABORTs ask about, by the name under which they are answered. */
+  private final Map<Name, Long> aborted = new HashMap<>();
+
+  RefusalRules(EventLoop loop) {
+    this.loop = loop;
+  }
+
+  /** A frame arrives at a chunkserver. */
+  void arrives(Frame frame) {
+    if (frame.kind() == MutationKind.ABORT) {
+      aborted.put(
+          new Name(frame.chunk(), frame.session().value(), frame.sequence()), frame.offset());
+    }
+  }
+
+  /** An answer leaves this copy. */
+  void leaves(@Nullable ReplicaCore teller, NamedAnswer answer) {
+    // While a task was stopped its chunk may have been reopened, or its copy replaced.
+    if (teller == null
+        || !(answer.answer() instanceof FrameAnswer.NotApplied)
+        || loop.hasBeenStopped()) {
+      return;
+    }
+    Name name = new Name(answer.chunk(), answer.session(), answer.sequence());
+    long sequence = aborted.getOrDefault(name, answer.sequence());
+    Snapshot committed = teller.snapshot();
+    if (!isDecided(committed, new SessionId(answer.session()), sequence)) {
+      loop.violated(
+          "I9", teller.self() + " says " + answer + ", and has committed only " + committed);
+    }
+  }
+
+  /** The commit that decides a sequence may also raise the floor over it, or forget its session. */
+  private static boolean isDecided(Snapshot committed, SessionId session, long sequence) {
+    if (committed.seal().isPresent()
+        || committed.deadSessions().contains(session)
+        || (session.value() < committed.forgottenBelow()
+            && !committed.forgottenExceptions().contains(session))) {
+      return true;
+    }
+    for (ReplicaImage.Row row : committed.rows()) {
+      if (row.session().equals(session)) {
+        return sequence < row.floor()
+            || row.results().stream().anyMatch(one -> one.sequence() == sequence && !one.applied());
+      }
+    }
+    return false;
+  }
+}

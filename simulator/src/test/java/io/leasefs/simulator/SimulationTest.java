@@ -1,0 +1,193 @@
+package io.leasefs.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
+
+/** Whole clusters under faults: a few seeds at each build. */
+class SimulationTest {
+  private static final Logger LOGGER = (Logger) LoggerFactory.getLogger("io.leasefs");
+
+  /** Servers that are killed and cut off have a lot to say. */
+  @BeforeAll
+  static void beQuiet() {
+    LOGGER.setLevel(Level.OFF);
+  }
+
+  @AfterAll
+  static void speakAgain() {
+    LOGGER.setLevel(null);
+  }
+
+  @Test
+  void sameSeedIsTheSameRunEventForEvent() {
+    List<String> first = new ArrayList<>();
+    List<String> second = new ArrayList<>();
+    Outcome one = Simulation.run(2, first::add);
+    Outcome other = Simulation.run(2, second::add);
+    assertThat(second).isEqualTo(first);
+    assertThat(other.digest()).isEqualTo(one.digest());
+    assertThat(Simulation.run(3).digest()).isNotEqualTo(one.digest());
+  }
+
+  @Test
+  void traceEndsAtTheTimeThatTheOutcomeTells() {
+    List<String> trace = new ArrayList<>();
+    Outcome outcome = Simulation.run(2, trace::add, 0, 500);
+    assertThat(trace.getLast())
+        .startsWith(String.format(Locale.ROOT, "%11.6f", outcome.simulatedNanos() / 1e9));
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 4, 6, 7, 8, 9, 10, 11, 12, 15, 16, 19, 20, 21, 23, 25, 27, 28, 29, 38})
+  void nothingAcknowledgedIsLostAndNoInvariantBroken(long seed) {
+    Outcome outcome = Simulation.run(seed);
+    assertThat(outcome.violation()).as(outcome.drawn()).isEmpty();
+    assertThat(outcome.acknowledged()).isPositive();
+    assertThat(outcome.faults()).isPositive();
+    assertThat(outcome.histories()).isPositive();
+    assertThat(outcome.undecided()).isZero();
+    assertThat(outcome.handOverNanos()).isPositive();
+    assertThat(outcome.earlyHandOverNanos()).isPositive();
+  }
+
+  @Test
+  void runThatIsCutOffIsTheBeginningOfTheWholeRun() {
+    List<String> whole = new ArrayList<>();
+    List<String> beginning = new ArrayList<>();
+    Simulation.run(2, whole::add);
+    Outcome cut = Simulation.run(2, beginning::add, Integer.MAX_VALUE, 3_000);
+    assertThat(cut.events()).isEqualTo(3_000);
+    assertThat(cut.violation()).isEmpty();
+    int healed = beginning.size();
+    while (!beginning.get(healed - 1).endsWith(" HEAL")) {
+      healed--;
+    }
+    assertThat(healed).isGreaterThan(3_000);
+    assertThat(beginning.subList(0, healed - 1)).isEqualTo(whole.subList(0, healed - 1));
+  }
+
+  @Test
+  void failureIsCutDownToItsSmallestPrefixAndThenToFewerFaults() {
+    // What is looked for need not be a bug: here it is so many records, and then so many faults.
+    Outcome whole = Simulation.run(2);
+    Outcome records = Simulation.shortest(whole, outcome -> outcome.acknowledged() >= 100);
+    int all = Integer.MAX_VALUE;
+    assertThat(records.acknowledged()).isEqualTo(100);
+    assertThat(Simulation.run(2, null, all, records.events()).digest()).isEqualTo(records.digest());
+    assertThat(Simulation.run(2, null, all, records.events() - 1).acknowledged()).isEqualTo(99);
+    Outcome faults = Simulation.shortest(whole, outcome -> outcome.faults() >= 2);
+    assertThat(faults.faults()).isEqualTo(2);
+    assertThat(Simulation.run(2, null, all, faults.events() - 1).faults()).isEqualTo(1);
+    assertThat(Simulation.simpler(faults, outcome -> outcome.faults() >= 1))
+        .hasValueSatisfying(
+            simpler -> {
+              assertThat(simpler.faults()).isEqualTo(1);
+              assertThat(simpler.events()).isLessThanOrEqualTo(faults.events());
+            });
+    assertThat(Simulation.simpler(faults, outcome -> outcome.faults() >= 3)).isEmpty();
+  }
+
+  /** Of several masters one after another leads; what they log, grant and renew is one history. */
+  @Test
+  void leadersOfSeveralMastersFollowOneAnother() {
+    int withThree = 0;
+    int elections = 0;
+    for (long seed = 33; withThree < 4; seed++) {
+      if (SimulatedGroup.size(seed) != 3) {
+        continue;
+      }
+      withThree++;
+      Outcome outcome = Simulation.run(seed);
+      assertThat(outcome.violation()).as("seed %d: %s", seed, outcome.drawn()).isEmpty();
+      assertThat(outcome.masters()).isEqualTo(3);
+      assertThat(outcome.acknowledged()).isPositive();
+      elections += outcome.elections();
+    }
+    // Others than the first ones have led.
+    assertThat(elections).isGreaterThan(3 * withThree);
+  }
+
+  @Test
+  void mostSeedsHaveOneMasterAndTheOthersThreeOrFive() {
+    Map<Integer, Integer> counts = new TreeMap<>();
+    for (long seed = 1; seed <= 1_000; seed++) {
+      counts.merge(SimulatedGroup.size(seed), 1, Integer::sum);
+    }
+    assertThat(counts.keySet()).containsExactly(1, 3, 5);
+    assertThat(counts.get(1)).isBetween(550, 650);
+    assertThat(counts.get(3)).isBetween(250, 350);
+  }
+
+  @Test
+  void disksFailInEveryWayAndNothingAcknowledgedIsLost() {
+    Set<String> struck = new TreeSet<>();
+    for (long seed : List.of(297L, 181L)) {
+      Outcome outcome = Simulation.run(seed);
+      assertThat(outcome.violation()).as("seed %d: %s", seed, outcome.drawn()).isEmpty();
+      struck.addAll(outcome.struck());
+    }
+    assertThat(struck).contains("FSYNC_ERROR", "DISK_FULL", "BIT_FLIP", "WIPE", "ROLL_BACK");
+  }
+
+  @Test
+  void clocksTasksWaysAndJournalsFailAndNothingAcknowledgedIsLost() {
+    Set<String> struck = new TreeSet<>();
+    Map<String, Integer> stops = new TreeMap<>();
+    for (long seed : List.of(296L, 206L, 298L, 399L)) {
+      Outcome outcome = Simulation.run(seed);
+      assertThat(outcome.violation()).as("seed %d: %s", seed, outcome.drawn()).isEmpty();
+      struck.addAll(outcome.faultsByKind().keySet());
+      outcome.stops().forEach((point, count) -> stops.merge(point, count, Integer::sum));
+    }
+    assertThat(struck)
+        .contains("WALL_STEP", "SUSPEND", "GC_PAUSE", "PAUSE_INSIDE", "CLOG", "JOURNAL_ROT");
+    assertThat(stops).hasSizeGreaterThan(2);
+  }
+
+  @Test
+  void sameSeedIsTheSameRunAlsoWhereTasksAreStoppedInTheMiddle() throws Exception {
+    List<String> first = new ArrayList<>();
+    List<String> second = new ArrayList<>();
+    Outcome one = Simulation.run(206, first::add);
+    try (ExecutorService both = Executors.newFixedThreadPool(2)) {
+      Future<Outcome> beside = both.submit(() -> Simulation.run(296));
+      Future<Outcome> other = both.submit(() -> Simulation.run(206, second::add));
+      assertThat(other.get().digest()).isEqualTo(one.digest());
+      assertThat(beside.get().digest()).isEqualTo(Simulation.run(296).digest());
+    }
+    assertThat(one.stops()).isNotEmpty();
+    assertThat(second).isEqualTo(first);
+  }
+
+  @Test
+  void seedsDifferInWhatTheyDraw() {
+    long grants = 0;
+    long tenures = 0;
+    for (long seed = 41; seed <= 43; seed++) {
+      Outcome outcome = Simulation.run(seed);
+      grants += outcome.grants();
+      tenures += outcome.tenures();
+    }
+    // Leases go over from one to another: otherwise there is nothing to check.
+    assertThat(grants).isGreaterThan(8);
+    assertThat(tenures).isGreaterThan(8);
+  }
+}
