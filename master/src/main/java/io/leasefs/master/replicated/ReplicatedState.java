@@ -63,7 +63,7 @@ public class ReplicatedState {
     OperationResult result;
     lock.writeLock().lock();
     try {
-      ordinal = Ordinal.of(state.generation(), index);
+      ordinal = state.nextOrdinal(index);
       result = state.apply(ordinal, term, operation);
     } finally {
       lock.writeLock().unlock();

@@ -92,7 +92,8 @@ final class ChunkChanges {
       birth.add(new Participant(member, place.incarnation()));
     }
     Placement first = placements.getFirst();
-    ChunkSpec spec = new ChunkSpec(handle, new FileId(file.id), file.chunkBytes, file.durability());
+    ChunkSpec spec =
+        new ChunkSpec(handle, new FileId(file.id), file.chunkBytes(), file.durability());
     chunks.put(
         new ChunkEntry(
             spec,
@@ -106,7 +107,7 @@ final class ChunkChanges {
             false,
             List.of(),
             1));
-    file.addChunk(handle.value());
+    namespace.edit(file).addChunk(handle.value());
     return handle;
   }
 
@@ -387,7 +388,7 @@ final class ChunkChanges {
    */
   private void touchFile(ChunkEntry before, ChunkSeal seal, long wallMillis) {
     if (!before.isSealed() && seal.lengthBytes() > 0) {
-      namespace.requireFile(before.spec().file()).modifiedMillis = wallMillis;
+      namespace.edit(namespace.requireFile(before.spec().file())).modifiedMillis = wallMillis;
     }
   }
 

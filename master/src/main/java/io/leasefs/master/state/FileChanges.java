@@ -179,7 +179,7 @@ final class FileChanges {
     operation
         .publication()
         .flatMap(Publication::modifiedMillis)
-        .ifPresent(modified -> file.modifiedMillis = modified);
+        .ifPresent(modified -> namespace.edit(file).modifiedMillis = modified);
     if (operation.endSession()) {
       sessionChanges.end(session, ordinal, operation.wallMillis());
     }
@@ -278,10 +278,12 @@ final class FileChanges {
       }
     }
     if (inode instanceof Inode.File file) {
-      operation.replication().ifPresent(goal -> file.replication = (short) (int) goal);
+      operation.replication().ifPresent(goal -> namespace.setReplication(file, goal));
     }
-    operation.mode().ifPresent(mode -> inode.mode = (short) (int) mode);
-    operation.modifiedMillis().ifPresent(modified -> inode.modifiedMillis = modified);
+    operation.mode().ifPresent(mode -> namespace.setMode(inode, mode));
+    operation
+        .modifiedMillis()
+        .ifPresent(modified -> namespace.edit(inode).modifiedMillis = modified);
     return new Touched(new FileId(inode.id));
   }
 

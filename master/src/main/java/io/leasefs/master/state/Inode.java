@@ -64,6 +64,14 @@ abstract sealed class Inode {
       this.chunkBytes = Math.toIntExact(chunkBytes);
     }
 
+    int replication() {
+      return replication;
+    }
+
+    long chunkBytes() {
+      return chunkBytes;
+    }
+
     Durability durability() {
       return synced ? Durability.SYNCED : Durability.REPLICATED;
     }

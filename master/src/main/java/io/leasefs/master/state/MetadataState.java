@@ -59,6 +59,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.function.Function;
 
@@ -113,6 +114,21 @@ public final class MetadataState implements StateView {
     } catch (LeaseFsException e) {
       return rejected(e);
     }
+  }
+
+  /**
+   * The ordinal for the next operation, which is stored at this log index. Ordinals run ahead of
+   * log indexes once an entry has held several operations or an operation has reserved ordinals.
+   */
+  public long nextOrdinal(long logIndex) {
+    return Math.max(lastApplied + 1, Ordinal.of(generation, logIndex));
+  }
+
+  /** Gives the operation being applied this many consecutive ordinals; returns the first. */
+  long reserveOrdinals(int count) {
+    long first = lastApplied + 1;
+    lastApplied = Ordinal.of(generation, Ordinal.index(lastApplied) + count);
+    return first;
   }
 
   /** An entry without an operation (Raft's own) moves the position only. */
@@ -576,6 +592,11 @@ public final class MetadataState implements StateView {
           new Trashed(entry.path(), new FileId(inode.id), folder, entry.deletedMillis(), length));
     }
     return found;
+  }
+
+  @Override
+  public OptionalLong oldestTrashMillis() {
+    return namespace.trash().values().stream().mapToLong(Namespace.TrashEntry::deletedMillis).min();
   }
 
   @Override

@@ -194,6 +194,19 @@ final class Namespace {
     return found;
   }
 
+  /** Must be called before any field of an inode is changed. */
+  <T extends Inode> T edit(T inode) {
+    return inode;
+  }
+
+  void setMode(Inode inode, int mode) {
+    edit(inode).mode = (short) mode;
+  }
+
+  void setReplication(Inode.File file, int replication) {
+    edit(file).replication = (short) replication;
+  }
+
   // ---------------------------------------------------------------- creating
 
   /** Where a new entry goes, once {@link #make} has made the folders that are missing. */

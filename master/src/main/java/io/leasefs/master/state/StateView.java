@@ -13,6 +13,7 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.OperationResult;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Reads of the hard state. Valid only inside {@code ReplicatedState.read}, what they return may be
@@ -122,6 +123,9 @@ public interface StateView {
 
   /** What lies in the trash, newest first. */
   List<Trashed> trash();
+
+  /** The earliest deletion time in the trash; empty if the trash is empty. */
+  OptionalLong oldestTrashMillis();
 
   int trashCount();
 

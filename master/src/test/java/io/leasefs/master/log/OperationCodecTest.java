@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Ordinal;
 import io.leasefs.master.state.MetadataState;
 import java.util.Random;
 import java.util.Set;
@@ -21,7 +20,7 @@ class OperationCodecTest {
       for (int step = 1; step <= 1500; step++) {
         Operation operation = random.next();
         assertThat(OperationCodec.decode(OperationCodec.encode(operation))).isEqualTo(operation);
-        state.apply(Ordinal.of(state.generation(), step), 3, operation);
+        state.apply(state.nextOrdinal(step), 3, operation);
         seen.add(operation.getClass().getSimpleName());
       }
     }

@@ -77,7 +77,7 @@ class MetadataStateTest {
 
   private OperationResult apply(Operation operation) {
     index++;
-    return state.apply(Ordinal.of(state.generation(), index), TERM, operation);
+    return state.apply(state.nextOrdinal(index), TERM, operation);
   }
 
   private Value done(Operation operation) {

@@ -2,7 +2,6 @@ package io.leasefs.master.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.common.model.Ordinal;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.RandomOperations;
@@ -27,7 +26,7 @@ class RandomStateTest {
   private record Run(MetadataState state, List<Operation> done, List<OperationResult> results) {}
 
   private static OperationResult apply(MetadataState state, int step, Operation operation) {
-    return state.apply(Ordinal.of(state.generation(), step + 1), TERM, operation);
+    return state.apply(state.nextOrdinal(step + 1), TERM, operation);
   }
 
   private static byte[] bytes(MetadataState state) throws IOException {
