@@ -12,4 +12,10 @@
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId></dependency>
   </dependencies>
+
+  <!-- src/test/java/io/leasefs/client/fake links to the client's fake servers. A test-jar dependency cannot be
+       resolved under maven.test.skip, with which the launcher builds. -->
+  <build>
+    <resources><resource><directory>src/main/resources</directory><filtering>true</filtering></resource></resources>
+  </build>
 </project>

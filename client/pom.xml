@@ -13,14 +13,9 @@
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-common</artifactId></dependency>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
-    <!-- Only the command line needs these: users of the library do not get them. -->
-    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><optional>true</optional></dependency>
-    <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><optional>true</optional></dependency>
-    <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><optional>true</optional></dependency>
   </dependencies>
 
   <build>
-    <resources><resource><directory>src/main/resources</directory><filtering>true</filtering></resource></resources>
     <plugins>
       <!-- Compiled by javac 25 for release 17; tested on the JVM that runs Maven, 17 in CI. -->
       <plugin>

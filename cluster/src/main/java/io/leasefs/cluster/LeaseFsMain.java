@@ -1,18 +1,18 @@
 package io.leasefs.cluster;
 
-import io.leasefs.client.cli.Cli;
-import io.leasefs.client.cli.Streams;
-import io.leasefs.client.cli.VerbCatalogue;
-import io.leasefs.client.cli.VerbCatalogue.Group;
+import io.leasefs.cli.Cli;
+import io.leasefs.cli.CommandCatalogue;
+import io.leasefs.cli.CommandCatalogue.Group;
+import io.leasefs.cli.command.Streams;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Arrays;
 import java.util.Map;
 
-/** The program {@code leasefs}: one verb a run. */
+/** The program {@code leasefs}: one command a run. */
 public final class LeaseFsMain {
   /**
    * Mains of the services. They have settings, not options, and read them themselves. By name, so
-   * that a short verb loads nothing of them.
+   * that a short command loads nothing of them.
    */
   private static final Map<String, String> SERVICES =
       Map.of(
@@ -30,17 +30,17 @@ public final class LeaseFsMain {
     System.exit(cli(Streams.ofProcess()).run(arguments));
   }
 
-  /** All verbs, reading and writing these streams. */
+  /** All commands, reading and writing these streams. */
   public static Cli cli(Streams streams) {
-    VerbCatalogue catalogue = VerbCatalogue.ofClient();
-    catalogue.add(Group.SERVICES, "master", "io.leasefs.cluster.cli.ServiceVerb$MasterVerb");
+    CommandCatalogue catalogue = CommandCatalogue.ofClient();
+    catalogue.add(Group.SERVICES, "master", "io.leasefs.cluster.cli.ServiceCommand$MasterCommand");
     catalogue.add(
-        Group.SERVICES, "chunkserver", "io.leasefs.cluster.cli.ServiceVerb$ChunkServerVerb");
-    catalogue.add(Group.SERVICES, "mini", "io.leasefs.cluster.cli.MiniVerb");
-    catalogue.add(Group.TOOLS, "demo", "io.leasefs.cluster.cli.DemoVerb");
-    catalogue.add(Group.TOOLS, "simulate", "io.leasefs.cluster.cli.SimulateVerb");
-    catalogue.add(Group.TOOLS, "torture", "io.leasefs.cluster.cli.TortureVerb");
-    catalogue.add(Group.TOOLS, "bench", "io.leasefs.cluster.cli.BenchVerb");
+        Group.SERVICES, "chunkserver", "io.leasefs.cluster.cli.ServiceCommand$ChunkServerCommand");
+    catalogue.add(Group.SERVICES, "mini", "io.leasefs.cluster.cli.MiniCommand");
+    catalogue.add(Group.TOOLS, "demo", "io.leasefs.cluster.cli.DemoCommand");
+    catalogue.add(Group.TOOLS, "simulate", "io.leasefs.cluster.cli.SimulateCommand");
+    catalogue.add(Group.TOOLS, "torture", "io.leasefs.cluster.cli.TortureCommand");
+    catalogue.add(Group.TOOLS, "bench", "io.leasefs.cluster.cli.BenchCommand");
     return new Cli(catalogue, streams);
   }
 

@@ -1,11 +1,11 @@
 package io.leasefs.cluster;
 
 import io.leasefs.chunkserver.ChunkServerMain;
+import io.leasefs.cli.command.Streams;
+import io.leasefs.cli.context.ContextFile;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.RecordAppender;
-import io.leasefs.client.cli.ContextFile;
-import io.leasefs.client.cli.Streams;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.MasterMain;
 import io.leasefs.server.start.ServerProcess;
@@ -26,14 +26,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Does once what servers and verbs do, while the JVM records which classes and how much compiled
+ * Does once what servers and commands do, while the JVM records which classes and how much compiled
  * code that takes: {@code bin/leasefs} runs it with {@code -XX:AOTCacheOutput}, and later runs
  * start from the cache.
  *
  * <p>{@code servers} is a whole cluster in this JVM, in a temporary folder: it prints its address,
  * works a while, among other things on hand-overs of leases, and ends when its standard input does.
- * {@code short ADDRESS} and {@code data ADDRESS} are the verbs of a kind, against that cluster.
- * What a verb prints is not kept, and one that fails harms nothing: it is only less prepared.
+ * {@code short ADDRESS} and {@code data ADDRESS} are the commands of a kind, against that cluster.
+ * What a command prints is not kept, and one that fails harms nothing: it is only less prepared.
  */
 public final class StartupRehearsalMain {
   private static final String HOST = "127.0.0.1:0";
@@ -47,8 +47,8 @@ public final class StartupRehearsalMain {
   public static void main(String[] arguments) throws Exception {
     switch (arguments[0]) {
       case "servers" -> servers();
-      case "short" -> Verbs.at(arguments[1]).look();
-      case "data" -> Verbs.at(arguments[1]).move();
+      case "short" -> Commands.at(arguments[1]).look();
+      case "data" -> Commands.at(arguments[1]).move();
       default -> throw new IllegalArgumentException(arguments[0]);
     }
     System.exit(0);
@@ -68,10 +68,10 @@ public final class StartupRehearsalMain {
         flags.addAll(List.of("--master", address));
         running.add(ChunkServerMain.within(flags));
       }
-      Verbs verbs = Verbs.at(address);
-      verbs.run("wait", "--for", "nodes=" + CHUNK_SERVERS, "--timeout", "20s");
-      verbs.move();
-      verbs.handOver();
+      Commands commands = Commands.at(address);
+      commands.run("wait", "--for", "nodes=" + CHUNK_SERVERS, "--timeout", "20s");
+      commands.move();
+      commands.handOver();
       System.out.println(address);
       System.out.flush();
       while (System.in.read() >= 0) {
@@ -83,16 +83,16 @@ public final class StartupRehearsalMain {
     }
   }
 
-  /** Verbs in this JVM, their output thrown away. */
-  private record Verbs(String master, Path context) {
+  /** Commands in this JVM, their output thrown away. */
+  private record Commands(String master, Path context) {
     /** Finds the master as people do: by a context in use. */
-    static Verbs at(String master) throws IOException {
+    static Commands at(String master) throws IOException {
       Path file = Files.createTempFile("leasefs-rehearsal", ".yaml");
       file.toFile().deleteOnExit();
       ContextFile.read(file)
           .with("rehearsal", new ContextFile.Context(List.of(master), "", Optional.empty()), true)
           .write();
-      return new Verbs(master, file);
+      return new Commands(master, file);
     }
 
     /** Those that ask and print. */
@@ -103,8 +103,8 @@ public final class StartupRehearsalMain {
       run("ls", "/");
       run("ls", "-l", "/");
       run("--json", "ls", "/");
-      for (String verb : List.of("stat", "tree", "du", "df")) {
-        run(verb, "/");
+      for (String command : List.of("stat", "tree", "du", "df")) {
+        run(command, "/");
       }
       run("--json", "stat", "/rehearsal/records");
       run("mkdir", "-p", "/rehearsal/folder");

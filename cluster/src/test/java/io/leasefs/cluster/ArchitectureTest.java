@@ -43,7 +43,7 @@ class ArchitectureTest {
     "io.leasefs.cluster..",
     "io.leasefs.simulator..",
     "io.leasefs.testkit..",
-    "io.leasefs.client.cli..",
+    "io.leasefs.cli..",
     "io.leasefs.common.edge..",
     "io.leasefs.master.log.ratis..",
     "..rpc.."

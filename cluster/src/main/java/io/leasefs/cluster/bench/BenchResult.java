@@ -1,7 +1,7 @@
 package io.leasefs.cluster.bench;
 
 import com.google.common.primitives.ImmutableLongArray;
-import io.leasefs.client.cli.Json;
+import io.leasefs.cli.output.Json;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 

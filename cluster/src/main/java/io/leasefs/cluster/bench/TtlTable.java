@@ -1,7 +1,7 @@
 package io.leasefs.cluster.bench;
 
-import io.leasefs.client.cli.Json;
-import io.leasefs.client.cli.Quantities;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Quantities;
 import io.leasefs.cluster.demo.Demo;
 import io.leasefs.cluster.demo.Demos;
 import io.leasefs.cluster.demo.Verdict;

@@ -1,10 +1,10 @@
 package io.leasefs.cluster.cli;
 
-import io.leasefs.client.cli.Quantities;
+import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 
-/** Lease times as verbs take them: told when too short, before a cluster is started. Pure. */
+/** Lease times as commands take them: told when too short, before a cluster is started. Pure. */
 final class LeaseTimes {
   private static final long LEAST_NANOS = 100_000_000L;
 

@@ -2,7 +2,7 @@ package io.leasefs.cluster.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.client.cli.Quantities;
+import io.leasefs.cli.output.Quantities;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Tag;

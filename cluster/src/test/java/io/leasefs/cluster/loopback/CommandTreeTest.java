@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Splitter;
-import io.leasefs.client.cli.Streams;
+import io.leasefs.cli.command.Streams;
 import io.leasefs.cluster.LeaseFsMain;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -72,7 +72,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void treeHoldsTheVerbsThatAreDue() {
+  void treeHoldsTheCommandsThatAreDue() {
     assertThat(commands())
         .contains(
             "ls",
@@ -185,7 +185,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void helpOfOneVerbIsTheSameByBothWays() {
+  void helpOfOneCommandIsTheSameByBothWays() {
     String page = shell.run("put", "--help").mustBe(0).out();
     assertThat(shell.run("help", "put").mustBe(0).out()).isEqualTo(page);
     assertThat(shell.run("help", "lease", "timeline").mustBe(0).out())
@@ -207,7 +207,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void overviewHasTheGroupsInOrderAndEachVerbOnce() {
+  void overviewHasTheGroupsInOrderAndEachCommandOnce() {
     String page = shell.run("help").mustBe(0).out();
     assertThat(page).containsSubsequence("FILES", "LEASES & LOCKS", "CLUSTER", "SERVICES", "TOOLS");
     for (String verb : tree().getSubcommands().keySet()) {
@@ -221,7 +221,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void noVerbAtAllShowsTheOverview() {
+  void noCommandAtAllShowsTheOverview() {
     assertThat(shell.run().mustBe(0).out()).isEqualTo(shell.run("help").mustBe(0).out());
   }
 
@@ -243,7 +243,7 @@ class CommandTreeTest {
   }
 
   @Test
-  void groupWithoutVerbSaysWhichThereAre() {
+  void groupWithoutCommandSaysWhichThereAre() {
     assertThat(shell.run("lease").mustBe(2).err()).contains("ls").contains("timeline");
   }
 }

@@ -2,7 +2,7 @@ package io.leasefs.cluster.loopback;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.client.cli.Streams;
+import io.leasefs.cli.command.Streams;
 import io.leasefs.cluster.LeaseFsMain;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -1,0 +1,186 @@
+package io.leasefs.cli;
+
+import io.leasefs.cli.command.ExitCode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Help;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
+
+/** All commands by name and group, each with the class that is loaded when it is used. */
+public final class CommandCatalogue {
+  /** The groups of the help page, in its order. */
+  public enum Group {
+    FILES("FILES"),
+    LEASES("LEASES & LOCKS"),
+    CLUSTER("CLUSTER"),
+    SERVICES("SERVICES"),
+    TOOLS("TOOLS");
+
+    private final String title;
+
+    Group(String title) {
+      this.title = title;
+    }
+  }
+
+  private record Entry(Group group, String className) {}
+
+  private final Map<String, Entry> entries = new LinkedHashMap<>();
+
+  /** The commands of this module. */
+  public static CommandCatalogue ofClient() {
+    CommandCatalogue catalogue = new CommandCatalogue();
+    catalogue.ours(
+        Group.FILES,
+        List.of(
+            "namespace.Ls",
+            "namespace.Tree",
+            "namespace.Stat",
+            "content.Cat",
+            "content.Head",
+            "content.Tail",
+            "transfer.Put",
+            "transfer.Get",
+            "content.Append",
+            "content.Record",
+            "transfer.Cp",
+            "namespace.Mv",
+            "namespace.Rm",
+            "namespace.Restore",
+            "namespace.Mkdir",
+            "namespace.Rmdir",
+            "namespace.Touch",
+            "namespace.Setrep",
+            "namespace.Du",
+            "admin.Df",
+            "chunk.Checksum",
+            "namespace.Test"));
+    catalogue.ours(Group.LEASES, List.of("chunk.Lease", "chunk.Why"));
+    catalogue.ours(
+        Group.CLUSTER,
+        List.of(
+            "admin.Status",
+            "admin.Events",
+            "admin.Node",
+            "chunk.Chunk",
+            "chunk.Fsck",
+            "chunk.Quarantine",
+            "admin.Masters",
+            "namespace.Trash",
+            "admin.Wait"));
+    catalogue.ours(
+        Group.TOOLS,
+        List.of("config.Context", "config.Config", "admin.Fault", "Completion", "Version"));
+    return catalogue;
+  }
+
+  /** Adds classes by name: {@code namespace.Ls} is {@code namespace.LsCommand}, run as "ls". */
+  private void ours(Group group, List<String> classes) {
+    for (String name : classes) {
+      String command = name.substring(name.indexOf('.') + 1).toLowerCase(Locale.ROOT);
+      add(group, command, "io.leasefs.cli." + name + "Command");
+    }
+  }
+
+  /** Adds a command of another module; its class has a constructor without arguments. */
+  public CommandCatalogue add(Group group, String command, String className) {
+    entries.put(command, new Entry(group, className));
+    return this;
+  }
+
+  boolean knows(String command) {
+    return entries.containsKey(command);
+  }
+
+  Set<String> names() {
+    return entries.keySet();
+  }
+
+  /** The command tree: whole, or with one command only. */
+  CommandLine tree(RootCommand root, @Nullable String only) {
+    CommandLine tree = new CommandLine(root);
+    for (Map.Entry<String, Entry> entry : entries.entrySet()) {
+      if (only == null || only.equals(entry.getKey())) {
+        CommandLine command = new CommandLine(load(entry.getValue().className()));
+        dress(command.getCommandSpec(), entry.getKey());
+        tree.addSubcommand(entry.getKey(), command);
+      }
+    }
+    if (only == null) {
+      CommandLine help = new CommandLine(new HelpCommand());
+      dress(help.getCommandSpec(), "help");
+      tree.addSubcommand("help", help);
+      sections(tree);
+    }
+    HelpOption.addTo(tree.getCommandSpec());
+    exitCodes(tree.getCommandSpec().usageMessage());
+    return tree;
+  }
+
+  /** What all pages of help share. */
+  private static void dress(CommandSpec spec, String name) {
+    spec.name(name);
+    HelpOption.addTo(spec);
+    UsageMessageSpec usage = spec.usageMessage();
+    usage.sortOptions(false);
+    exitCodes(usage);
+    HelpPage.dress(spec);
+    for (Map.Entry<String, CommandLine> sub : spec.subcommands().entrySet()) {
+      dress(sub.getValue().getCommandSpec(), sub.getKey());
+    }
+  }
+
+  private static void exitCodes(UsageMessageSpec usage) {
+    usage.exitCodeListHeading("%nExit codes:%n");
+    Map<String, String> codes = new LinkedHashMap<>();
+    for (String line : ExitCode.LIST) {
+      codes.put(line.substring(0, line.indexOf(':')), line.substring(line.indexOf(':') + 1));
+    }
+    usage.exitCodeList(codes);
+  }
+
+  private static Object load(String className) {
+    try {
+      return CommandLine.defaultFactory().create(Class.forName(className));
+    } catch (Exception e) {
+      throw new IllegalStateException("the command's class cannot be made: " + className, e);
+    }
+  }
+
+  private void sections(CommandLine tree) {
+    tree.getHelpSectionMap()
+        .put(
+            UsageMessageSpec.SECTION_KEY_COMMAND_LIST,
+            help -> {
+              StringBuilder text = new StringBuilder();
+              for (Group group : Group.values()) {
+                appendGroup(text, help, group);
+              }
+              return text.append('\n').toString();
+            });
+  }
+
+  private void appendGroup(StringBuilder text, Help help, Group group) {
+    StringBuilder rows = new StringBuilder();
+    for (Map.Entry<String, Entry> entry : entries.entrySet()) {
+      if (entry.getValue().group() == group) {
+        Help sub = help.subcommands().get(entry.getKey());
+        if (sub != null) {
+          String[] description = sub.commandSpec().usageMessage().description();
+          rows.append(
+              String.format(
+                  "  %-12s %s%n", entry.getKey(), description.length == 0 ? "" : description[0]));
+        }
+      }
+    }
+    if (rows.length() > 0) {
+      text.append('\n').append(group.title).append('\n').append(rows);
+    }
+  }
+}

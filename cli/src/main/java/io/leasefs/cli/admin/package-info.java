@@ -1,0 +1,5 @@
+/** Commands that inspect and operate servers. */
+@NullMarked
+package io.leasefs.cli.admin;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,95 @@
+package io.leasefs.cli.chunk;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.AdminApi.Finding;
+import io.leasefs.common.api.AdminApi.QuarantineReason;
+import io.leasefs.common.api.AdminApi.QuarantinedCopy;
+import io.leasefs.common.api.AdminApi.Severity;
+import io.leasefs.common.model.FilePath;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs fsck}. */
+@Command(
+    description =
+        "Check what is known of every copy below a path; nothing is changed, and no data is read:"
+            + " 'leasefs chunk verify PATH' does that.",
+    footer = {
+      "",
+      "Examples:",
+      "  leasefs fsck",
+      "  leasefs fsck /logs --json   # exit 10 on findings"
+    })
+final class FsckCommand extends BaseCommand {
+  private static final int PAGE = 1000;
+
+  @Parameters(paramLabel = "PATH", arity = "0..1", description = "Default: /", defaultValue = "/")
+  private String path = "/";
+
+  @Override
+  protected int run() {
+    FilePath top = FilePath.parse(path);
+    Listing listing = out().listing("SEVERITY", "PATH", "CHUNK", "WHAT");
+    boolean bad = false;
+    String after = "";
+    List<Finding> page;
+    do {
+      page = await(client().admin().check(top, after, PAGE));
+      for (Finding finding : page) {
+        bad |= finding.severity() != Severity.PENDING;
+        after = finding.path().text();
+        String severity = finding.severity().name().toLowerCase(Locale.ROOT);
+        String chunk = finding.chunk().map(Object::toString).orElse("-");
+        listing.add(
+            finding.path().text(),
+            Json.object(
+                "severity",
+                severity,
+                "path",
+                finding.path().text(),
+                "chunk",
+                finding.chunk().map(Object::toString).orElse(null),
+                "what",
+                finding.what()),
+            severity,
+            finding.path().text(),
+            chunk,
+            finding.what());
+      }
+    } while (page.size() >= PAGE);
+    listing.finish();
+    quarantined(QuarantineCommand.all(this)).forEach(this::note);
+    note(
+        listing.size() == 0
+            ? "all is well below " + top
+            : Quantities.count(listing.size(), "finding", "findings"));
+    return bad ? ExitCode.CHECK_FAILED : ExitCode.DONE;
+  }
+
+  /** The chunk of a copy that is ahead is of a file here, and the file has other copies of it. */
+  static List<String> quarantined(List<QuarantinedCopy> copies) {
+    long ahead = copies.stream().filter(copy -> copy.reason() == QuarantineReason.AHEAD).count();
+    List<String> lines = new ArrayList<>();
+    if (copies.size() > ahead) {
+      lines.add(quarantined(copies.size() - ahead, "of no file here"));
+    }
+    if (ahead > 0) {
+      lines.add(quarantined(ahead, "ahead of what is known of the chunk"));
+    }
+    return lines;
+  }
+
+  private static String quarantined(long copies, String why) {
+    return Quantities.count(copies, "copy is", "copies are")
+        + " in quarantine, "
+        + why
+        + ": see 'leasefs quarantine ls'";
+  }
+}

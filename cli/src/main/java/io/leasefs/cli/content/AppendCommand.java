@@ -1,0 +1,92 @@
+package io.leasefs.cli.content;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.LocalFailure;
+import io.leasefs.cli.content.Fates.Fate;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Progress;
+import io.leasefs.cli.transfer.Puts;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileWriter;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs append}. */
+@Command(
+    description = "Append a local file or standard input to a file.",
+    footer = {
+      "",
+      "Examples:",
+      "  leasefs append more.log /logs/web.log",
+      "  tail -f web.log | leasefs append - /logs/web.log"
+    })
+final class AppendCommand extends BaseCommand {
+  /** What a slow input has brought waits so long at most. */
+  private static final long FLUSH_GAP_NANOS = 100_000_000;
+
+  @Option(names = "--create", description = "Make the file where there is none.")
+  private boolean create;
+
+  @Parameters(index = "0", paramLabel = "SRC", description = "Local file, or '-'.")
+  private String source = "";
+
+  @Parameters(index = "1", paramLabel = "DST", description = "A file of the cluster.")
+  private String target = "";
+
+  private @Nullable FileWriter opened;
+
+  @Override
+  protected int run() {
+    boolean piped = source.equals("-");
+    try (InputStream in = piped ? streams().in() : Files.newInputStream(Path.of(source));
+        Progress progress = progress("append " + target, piped ? -1 : Files.size(Path.of(source)));
+        FileWriter writer = open()) {
+      opened = writer;
+      InputStream flushing = new PausingInput(in, FLUSH_GAP_NANOS, writer::flush);
+      long written = Puts.copy(flushing, writer, progress::add);
+      writer.flush();
+      progress.finish("");
+      if (out().isJson()) {
+        out().answer(Json.object("path", target, "appendedBytes", written), "");
+      }
+    } catch (NoSuchFileException e) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, source + ": no such local file", "check the name", e);
+    } catch (IOException e) {
+      throw LocalFailure.of(e);
+    }
+    return ExitCode.DONE;
+  }
+
+  @Override
+  protected LeaseFsException withOutcome(LeaseFsException failure) {
+    if (opened == null) {
+      return failure;
+    }
+    Fates fates = new Fates("bytes");
+    fates.add(Fate.IN, opened.acknowledged());
+    fates.add(Fate.UNKNOWN, opened.inDoubt());
+    return fates.toldWith(failure);
+  }
+
+  private FileWriter open() {
+    try {
+      return client().append(target);
+    } catch (LeaseFsException e) {
+      if (create && e.code() == ErrorCode.NOT_FOUND) {
+        return client().create(target, CreateOptions.DEFAULT);
+      }
+      throw e;
+    }
+  }
+}

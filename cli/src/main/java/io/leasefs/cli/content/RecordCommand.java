@@ -1,0 +1,201 @@
+package io.leasefs.cli.content;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.LocalFailure;
+import io.leasefs.cli.content.Fates.Fate;
+import io.leasefs.cli.output.Json;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.RecordAppender;
+import io.leasefs.client.data.WriteCore;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.AppendResult;
+import io.leasefs.common.model.FileStatus;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs record}. */
+@Command(
+    description = "Append records, each whole and exactly once, and print where they are.",
+    footer = {
+      "",
+      "Examples:",
+      "  leasefs record event.json /logs/events",
+      "  printf 'a\\nb\\n' | leasefs record --per-line - /logs/events"
+    })
+final class RecordCommand extends BaseCommand {
+  private static final int UNDER_WAY = 64;
+
+  @Option(names = "--per-line", description = "Each line, with its end, is a record.")
+  private boolean perLine;
+
+  @Option(names = "--create", description = "Make the file where there is none.")
+  private boolean create;
+
+  @Parameters(index = "0", paramLabel = "SRC", description = "Local file, or '-'.")
+  private String source = "";
+
+  @Parameters(index = "1", paramLabel = "DST", description = "A file of the cluster.")
+  private String target = "";
+
+  private record Sent(int length, CompletableFuture<AppendResult> result) {}
+
+  private final ArrayDeque<Sent> underWay = new ArrayDeque<>();
+  private final Fates fates = new Fates("records");
+
+  /** Of the first record that has failed: no more are sent. */
+  private @Nullable LeaseFsException failure;
+
+  @Override
+  protected int run() {
+    try (InputStream in =
+            source.equals("-") ? streams().in() : Files.newInputStream(Path.of(source));
+        RecordAppender appender = open()) {
+      try {
+        send(new BufferedInputStream(new PausingInput(in, 0, this::settle)), appender);
+      } finally {
+        tellAll();
+      }
+      throwFailure();
+    } catch (NoSuchFileException e) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, source + ": no such local file", "check the name", e);
+    } catch (IOException e) {
+      throw LocalFailure.of(e);
+    }
+    return ExitCode.DONE;
+  }
+
+  @Override
+  protected LeaseFsException withOutcome(LeaseFsException why) {
+    fates.add(Fate.UNKNOWN, underWay.size()); // left where standard output has failed
+    return fates.count() == 0 ? why : fates.toldWith(why);
+  }
+
+  private void send(InputStream in, RecordAppender appender) throws IOException {
+    for (byte @Nullable [] record = next(in); record != null; record = next(in)) {
+      if (record.length > RecordAppender.MAX_RECORD_BYTES) {
+        throw new LeaseFsException(
+            ErrorCode.RECORD_TOO_LARGE,
+            "a record of more than 1 MiB",
+            "split it, or use 'leasefs append'");
+      }
+      while (underWay.size() >= UNDER_WAY
+          || (!underWay.isEmpty() && underWay.element().result().isDone())) {
+        tellFirst();
+      }
+      throwFailure();
+      underWay.add(new Sent(record.length, appender.appendAsync(ByteBuffer.wrap(record))));
+    }
+  }
+
+  private void settle() {
+    tellAll();
+    throwFailure();
+  }
+
+  private void throwFailure() {
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  private RecordAppender open() {
+    try {
+      return client().recordAppender(target);
+    } catch (LeaseFsException e) {
+      if (create && e.code() == ErrorCode.NOT_FOUND) {
+        // without a chunk: the first record makes it
+        FileStatus unused =
+            client().touch(target, CreateOptions.DEFAULT, System.currentTimeMillis());
+        return client().recordAppender(target);
+      }
+      throw e;
+    }
+  }
+
+  /** The next record; null at the end. */
+  private byte @Nullable [] next(InputStream in) throws IOException {
+    if (!perLine) {
+      if (fates.count() > 0 || !underWay.isEmpty()) {
+        return null;
+      }
+      return in.readNBytes(RecordAppender.MAX_RECORD_BYTES + 1);
+    }
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    int b;
+    while ((b = in.read()) >= 0) {
+      line.write(b);
+      if (b == '\n' || line.size() > RecordAppender.MAX_RECORD_BYTES) {
+        break;
+      }
+    }
+    return line.size() == 0 ? null : line.toByteArray();
+  }
+
+  private void tellAll() {
+    while (!underWay.isEmpty()) {
+      tellFirst();
+    }
+  }
+
+  /** No time limit here: the library has one, and it alone knows the outcome when that is over. */
+  private void tellFirst() {
+    Sent sent = underWay.remove();
+    AppendResult result;
+    try {
+      result = sent.result().get();
+    } catch (ExecutionException e) {
+      failed(Futures.failureOf(e));
+      return;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // the --deadline: no other is waited for either
+      failed(new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "interrupted"));
+      return;
+    }
+    long number = fates.count();
+    fates.add(Fate.IN, 1);
+    out()
+        .event(
+            Json.object(
+                "number", number,
+                "path", target,
+                "fileOffset", result.fileOffset(),
+                "lengthBytes", sent.length(),
+                "chunk", result.chunk().toString(),
+                "chunkOffset", result.chunkOffset(),
+                "version", result.version(),
+                "serial", result.serial(),
+                "sequence", result.sequence()),
+            String.format(
+                "%-6d %s  chunk %s  offset %-10d %d B  seq %d",
+                number,
+                target,
+                result.chunk(),
+                result.fileOffset(),
+                sent.length(),
+                result.sequence()));
+  }
+
+  private void failed(LeaseFsException why) {
+    fates.add(WriteCore.leavesDoubt(why.code()) ? Fate.UNKNOWN : Fate.NOT_IN, 1);
+    if (failure == null) {
+      failure = why;
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** Commands that read a file or append to it. */
+@NullMarked
+package io.leasefs.cli.content;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Commands that list and change names and attributes. */
+@NullMarked
+package io.leasefs.cli.namespace;
+
+import org.jspecify.annotations.NullMarked;
