@@ -4,6 +4,7 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
@@ -168,4 +169,12 @@ public interface ChunkApi {
    * with PERMISSION unless the server was started to allow it.
    */
   CompletableFuture<List<String>> fault(String command, List<String> arguments);
+
+  /**
+   * Stores sealed replicas under reserved handles, each as durably as its spec demands. Never
+   * overwrites a replica. After a failure, any of them may have been stored.
+   */
+  default CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
+    return SmallFiles.unsupported();
+  }
 }

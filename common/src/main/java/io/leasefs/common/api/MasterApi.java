@@ -31,6 +31,7 @@ public interface MasterApi {
    *
    * @param newestForgetting log index: an operation of a new client session names it
    * @param leaseTtlNanos T: a cached layout is used at most this long
+   * @param smallFiles whether the cluster supports the protocol of {@link SmallFiles}
    */
   record Greeting(
       String clusterId,
@@ -41,7 +42,32 @@ public interface MasterApi {
       long newestForgetting,
       long leaseTtlNanos,
       long chunkBytes,
-      int replication) {}
+      int replication,
+      boolean smallFiles) {
+    /** The greeting of a master without the small-file protocol. */
+    public Greeting(
+        String clusterId,
+        String version,
+        ServerId leader,
+        long term,
+        int generation,
+        long newestForgetting,
+        long leaseTtlNanos,
+        long chunkBytes,
+        int replication) {
+      this(
+          clusterId,
+          version,
+          leader,
+          term,
+          generation,
+          newestForgetting,
+          leaseTtlNanos,
+          chunkBytes,
+          replication,
+          false);
+    }
+  }
 
   /** Creates a file and opens it for writing. */
   CompletableFuture<OpenFile> create(RequestId id, CreateFile request);
@@ -175,4 +201,20 @@ public interface MasterApi {
   CompletableFuture<Usage> usage(FilePath path);
 
   record Usage(long files, long folders, long lengthBytes, long storedBytes, long chunks) {}
+
+  /**
+   * Reserves handles for small chunks until they are released or the client's session ends.
+   *
+   * @param avoid servers to leave out if enough others are available
+   */
+  default CompletableFuture<SmallFiles.Reservation> reserveChunks(
+      RequestId id, int count, int replication, List<ServerId> avoid) {
+    return SmallFiles.unsupported();
+  }
+
+  /** Creates, closes and puts files with one log entry. */
+  default CompletableFuture<SmallFiles.BatchResult> writeFiles(
+      RequestId id, SmallFiles.Batch batch) {
+    return SmallFiles.unsupported();
+  }
 }

@@ -6,10 +6,12 @@ import io.grpc.ServerServiceDefinition;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.proto.v1.ChunkServiceGrpc;
 import io.leasefs.proto.v1.CopyHeaderProto;
 import io.leasefs.proto.v1.CopyRequestProto;
+import io.leasefs.proto.v1.Done;
 import io.leasefs.proto.v1.EventsRequest;
 import io.leasefs.proto.v1.EventsResponse;
 import io.leasefs.proto.v1.FaultRequest;
@@ -22,6 +24,7 @@ import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.ReadHeaderProto;
 import io.leasefs.proto.v1.ReadRequestProto;
 import io.leasefs.proto.v1.ReplicaStatusProto;
+import io.leasefs.proto.v1.StoreChunksRequest;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +84,15 @@ public final class ChunkServerEndpoint extends RpcService {
                     (request, sink) -> chunks.copy(ChunkCodec.toModel(request), sink),
                     ChunkCodec::toProto,
                     ChunkCodec::toProto))
+            .addMethod(
+                ChunkServiceGrpc.getStoreChunksMethod(),
+                UnaryReply.<StoreChunksRequest, Void, Done>handler(
+                    "StoreChunks",
+                    request ->
+                        chunks.storeChunks(
+                            new DiskId(request.getDisk()),
+                            ProtoCodec.each(request.getChunksList(), SmallFilesCodec::toModel)),
+                    stored -> Done.getDefaultInstance()))
             .addMethod(
                 ChunkServiceGrpc.getInspectMethod(),
                 UnaryReply.<InspectRequest, ChunkApi.ReplicaStatus, ReplicaStatusProto>handler(

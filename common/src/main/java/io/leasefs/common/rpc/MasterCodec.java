@@ -55,6 +55,7 @@ final class MasterCodec {
         .setLeaseTtlNanos(value.leaseTtlNanos())
         .setChunkBytes(value.chunkBytes())
         .setReplication(value.replication())
+        .setSmallFiles(value.smallFiles())
         .build();
   }
 
@@ -68,7 +69,8 @@ final class MasterCodec {
         value.getNewestForgetting(),
         value.getLeaseTtlNanos(),
         value.getChunkBytes(),
-        value.getReplication());
+        value.getReplication(),
+        value.getSmallFiles());
   }
 
   /** Without the request id, which travels beside it. */

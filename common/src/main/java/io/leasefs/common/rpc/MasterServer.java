@@ -66,6 +66,8 @@ import io.leasefs.proto.v1.RenewRequest;
 import io.leasefs.proto.v1.RenewResponse;
 import io.leasefs.proto.v1.ReportDamagedRequest;
 import io.leasefs.proto.v1.ReportSilentRequest;
+import io.leasefs.proto.v1.ReservationProto;
+import io.leasefs.proto.v1.ReserveChunksRequest;
 import io.leasefs.proto.v1.RestoreRequest;
 import io.leasefs.proto.v1.SetAttributesRequest;
 import io.leasefs.proto.v1.StatRequest;
@@ -76,6 +78,8 @@ import io.leasefs.proto.v1.UsageProto;
 import io.leasefs.proto.v1.UsageRequest;
 import io.leasefs.proto.v1.WhyRequest;
 import io.leasefs.proto.v1.WhyResponse;
+import io.leasefs.proto.v1.WriteFilesRequest;
+import io.leasefs.proto.v1.WriteFilesResponse;
 import java.util.List;
 import java.util.Optional;
 
@@ -179,6 +183,32 @@ public final class MasterServer extends RpcService {
           "Create",
           () -> master.create(ProtoCodec.toModel(request.getId()), MasterCodec.toModel(request)),
           MasterCodec::toProto);
+    }
+
+    @Override
+    public void reserveChunks(
+        ReserveChunksRequest request, StreamObserver<ReservationProto> reply) {
+      UnaryReply.send(
+          reply,
+          "ReserveChunks",
+          () ->
+              master.reserveChunks(
+                  ProtoCodec.toModel(request.getId()),
+                  request.getCount(),
+                  request.getReplication(),
+                  ProtoCodec.each(request.getAvoidList(), ServerId::new)),
+          SmallFilesCodec::toProto);
+    }
+
+    @Override
+    public void writeFiles(WriteFilesRequest request, StreamObserver<WriteFilesResponse> reply) {
+      UnaryReply.send(
+          reply,
+          "WriteFiles",
+          () ->
+              master.writeFiles(
+                  ProtoCodec.toModel(request.getId()), SmallFilesCodec.toModel(request.getBatch())),
+          SmallFilesCodec::toProto);
     }
 
     @Override

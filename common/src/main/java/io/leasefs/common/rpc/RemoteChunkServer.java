@@ -5,8 +5,10 @@ import static io.leasefs.common.rpc.ProtoCodec.each;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.proto.v1.ChunkServiceGrpc;
@@ -18,6 +20,7 @@ import io.leasefs.proto.v1.InspectRequest;
 import io.leasefs.proto.v1.NamedAnswerProto;
 import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.ReadHeaderProto;
+import io.leasefs.proto.v1.StoreChunksRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -183,5 +186,19 @@ public final class RemoteChunkServer implements ChunkApi {
         FaultRequest.newBuilder().setCommand(command).addAllArguments(arguments).build(),
         0,
         response -> List.copyOf(response.getOnList()));
+  }
+
+  @Override
+  public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
+    return calls
+        .unary(
+            ChunkServiceGrpc.getStoreChunksMethod(),
+            StoreChunksRequest.newBuilder()
+                .setDisk(disk.text())
+                .addAllChunks(each(chunks, SmallFilesCodec::toProto))
+                .build(),
+            0,
+            done -> done)
+        .thenAccept(done -> {});
   }
 }

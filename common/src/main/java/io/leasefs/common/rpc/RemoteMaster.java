@@ -7,6 +7,7 @@ import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
@@ -55,12 +56,14 @@ import io.leasefs.proto.v1.RenewRequest;
 import io.leasefs.proto.v1.RenewResponse;
 import io.leasefs.proto.v1.ReportDamagedRequest;
 import io.leasefs.proto.v1.ReportSilentRequest;
+import io.leasefs.proto.v1.ReserveChunksRequest;
 import io.leasefs.proto.v1.RestoreRequest;
 import io.leasefs.proto.v1.StatRequest;
 import io.leasefs.proto.v1.StatusRequest;
 import io.leasefs.proto.v1.TrashRequest;
 import io.leasefs.proto.v1.UsageRequest;
 import io.leasefs.proto.v1.WhyRequest;
+import io.leasefs.proto.v1.WriteFilesRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -113,6 +116,34 @@ public final class RemoteMaster implements MasterApi, AdminApi, ClusterApi {
         MasterCodec.toProto(request).setId(ProtoCodec.toProto(id)).build(),
         0,
         MasterCodec::toModel);
+  }
+
+  @Override
+  public CompletableFuture<SmallFiles.Reservation> reserveChunks(
+      RequestId id, int count, int replication, List<ServerId> avoid) {
+    return calls.unary(
+        MasterServiceGrpc.getReserveChunksMethod(),
+        ReserveChunksRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setCount(count)
+            .setReplication(replication)
+            .addAllAvoid(ProtoCodec.each(avoid, ServerId::name))
+            .build(),
+        0,
+        SmallFilesCodec::toModel);
+  }
+
+  @Override
+  public CompletableFuture<SmallFiles.BatchResult> writeFiles(
+      RequestId id, SmallFiles.Batch batch) {
+    return calls.unary(
+        MasterServiceGrpc.getWriteFilesMethod(),
+        WriteFilesRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setBatch(SmallFilesCodec.toProto(batch))
+            .build(),
+        0,
+        SmallFilesCodec::toModel);
   }
 
   @Override

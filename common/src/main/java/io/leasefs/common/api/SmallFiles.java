@@ -1,0 +1,234 @@
+package io.leasefs.common.api;
+
+import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Messages and limits of the small-file protocol, which needs no lease because its chunks are
+ * sealed from the start.
+ *
+ * <ol>
+ *   <li>{@link MasterApi#reserveChunks} gives a client session a range of handles and a set of
+ *       servers.
+ *   <li>{@link ChunkApi#storeChunks} stores each chunk on all of those servers. A handle is used
+ *       for one attempt only.
+ *   <li>{@link MasterApi#writeFiles} commits the chunks to files, many in one log entry.
+ * </ol>
+ *
+ * <p>A replica that is not committed when its reservation ends is garbage.
+ */
+public final class SmallFiles {
+  /** The largest file that is written this way. */
+  public static final int MAX_FILE_BYTES = 256 << 10;
+
+  /** The most chunks, changes or released reservations in one request. */
+  public static final int MAX_BATCH = 512;
+
+  /** The most content in one request to a chunkserver. */
+  public static final int MAX_BATCH_BYTES = 1 << 20;
+
+  /** The limit on the sum of {@link Change#pathChars} in one request to the master. */
+  public static final int MAX_BATCH_PATH_CHARS = 128 << 10;
+
+  /** The most handles in one reservation. */
+  public static final int MAX_RESERVED = 1024;
+
+  private SmallFiles() {}
+
+  /**
+   * {@code count} consecutive handles, each paired with the file id that a {@link Put} of it gets.
+   */
+  public record Reservation(
+      SessionId session,
+      ChunkHandle firstChunk,
+      FileId firstFile,
+      int count,
+      List<Target> targets) {
+    public Reservation {
+      targets = List.copyOf(targets);
+    }
+  }
+
+  /** A disk that stores one replica of every chunk of a reservation. */
+  public record Target(ServerId server, DiskId disk, ServerAddress address) {}
+
+  /** A whole chunk with its CRC32C. Its version is 1 and its replica id equals its handle. */
+  public record Chunk(ChunkSpec spec, int checksum, ByteBuffer content) {
+    public Content summary() {
+      return new Content(spec.handle(), content.remaining(), checksum);
+    }
+  }
+
+  /** A reserved chunk that every target of its reservation has stored. */
+  public record Content(ChunkHandle chunk, int lengthBytes, int checksum) {
+    /** The same seal as that of a chunk whose first append sealed it. */
+    public ChunkSeal seal() {
+      return new ChunkSeal(1, lengthBytes, checksum);
+    }
+  }
+
+  /**
+   * A change to one file. It fails with STALE_VERSION if its content must be stored again under a
+   * new reservation.
+   */
+  public sealed interface Change {
+    /** The length of the path that it carries. */
+    int pathChars();
+  }
+
+  /**
+   * Creates a file without a chunk and opens it. A replication or chunk size of 0 means the
+   * cluster's default.
+   */
+  public record Create(
+      FilePath path,
+      boolean parents,
+      int replication,
+      long chunkBytes,
+      Durability durability,
+      int mode)
+      implements Change {
+    public Create withDefaults(int defaultReplication, long defaultChunkBytes) {
+      return new Create(
+          path,
+          parents,
+          replication == 0 ? defaultReplication : replication,
+          chunkBytes == 0 ? defaultChunkBytes : chunkBytes,
+          durability,
+          mode);
+    }
+
+    @Override
+    public int pathChars() {
+      return path.text().length();
+    }
+  }
+
+  /**
+   * Closes a file. The content becomes its first chunk, which fails if the file has had another
+   * writer.
+   */
+  public record Close(
+      FileId file,
+      long openNumber,
+      Optional<Content> content,
+      Optional<MasterApi.Publication> publication)
+      implements Change {
+    @Override
+    public int pathChars() {
+      return publication.map(to -> to.target().text().length()).orElse(0);
+    }
+  }
+
+  /** Creates a complete, closed file. With {@code replace}, an existing file moves to the trash. */
+  public record Put(
+      Create file, Optional<Content> content, boolean replace, Optional<Long> modifiedMillis)
+      implements Change {
+    @Override
+    public int pathChars() {
+      return file.pathChars();
+    }
+  }
+
+  /**
+   * Changes that are applied in order; each succeeds or fails on its own.
+   *
+   * @param released the first handles of reservations that end after the changes
+   * @param endSession ends the client's session if it has no open file after the changes
+   */
+  public record Batch(List<Change> changes, List<ChunkHandle> released, boolean endSession) {
+    public Batch {
+      changes = List.copyOf(changes);
+      released = List.copyOf(released);
+    }
+  }
+
+  /**
+   * The answer to a batch.
+   *
+   * @param openNumber identifies the opening of each file that the batch created
+   * @param outcomes one per change, in order
+   */
+  public record BatchResult(SessionId session, long openNumber, List<Outcome> outcomes) {
+    public BatchResult {
+      outcomes = List.copyOf(outcomes);
+    }
+  }
+
+  /** The result of one change. */
+  public sealed interface Outcome {}
+
+  /** The change took effect. */
+  public record Succeeded(FileStatus status) implements Outcome {}
+
+  /** The change had no effect, or its file has since been deleted permanently. */
+  public record Failed(ErrorCode code, String message) implements Outcome {}
+
+  /**
+   * Throws INVALID_ARGUMENT if the chunks exceed a limit or repeat a handle, and CORRUPT on a
+   * checksum mismatch.
+   */
+  public static void verify(List<Chunk> chunks) {
+    requireRange("chunks in a batch", chunks.size(), 1, MAX_BATCH);
+    Set<ChunkHandle> handles = new HashSet<>();
+    long bytes = 0;
+    for (Chunk chunk : chunks) {
+      ChunkHandle handle = chunk.spec().handle();
+      requireRange("length of a small chunk", chunk.content().remaining(), 1, MAX_FILE_BYTES);
+      bytes += chunk.content().remaining();
+      if (!handles.add(handle)) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT, "chunk " + handle + " occurs twice in the batch");
+      }
+      if (Crc32c.of(chunk.content()) != chunk.checksum()) {
+        throw new LeaseFsException(
+            ErrorCode.CORRUPT, "chunk " + handle + ": content does not match its checksum");
+      }
+    }
+    requireRange("bytes in a batch", bytes, 1, MAX_BATCH_BYTES);
+  }
+
+  /** Throws INVALID_ARGUMENT if the batch exceeds a limit. */
+  public static void verify(Batch batch) {
+    requireRange("changes in a batch", batch.changes().size(), 0, MAX_BATCH);
+    requireRange("released reservations", batch.released().size(), 0, MAX_BATCH);
+    requireRange(
+        "total path length of a batch",
+        batch.changes().stream().mapToLong(Change::pathChars).sum(),
+        0,
+        MAX_BATCH_PATH_CHARS);
+  }
+
+  private static void requireRange(String what, long value, long min, long max) {
+    if (value < min || value > max) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, what + " must be " + min + " to " + max + ", not " + value);
+    }
+  }
+
+  static <T> CompletableFuture<T> unsupported() {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "this server does not support batched small files",
+            "upgrade the server"));
+  }
+}
