@@ -1,5 +1,7 @@
 package io.leasefs.testkit;
 
+import java.time.Duration;
+import java.util.stream.Stream;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
@@ -31,6 +33,8 @@ public final class MiniCluster implements AutoCloseable {
   private static final String SERVICE_CACHE = "leasefs.service.cache";
 
   private static final String MASTER = "master";
+  private static final String MASTER_MAIN = "io.leasefs.master.MasterMain";
+  private static final String CHUNKSERVER_MAIN = "io.leasefs.chunkserver.ChunkServerMain";
   private static final String ANY_PORT = "127.0.0.1:0";
 
   private final MiniConfig config;
@@ -69,7 +73,7 @@ public final class MiniCluster implements AutoCloseable {
       flags.addAll(List.of("--admin", ANY_PORT));
       flags.addAll(config.chunkServerFlags());
       flags.addAll(config.ownFlags().getOrDefault(name, List.of()));
-      chunkServers.add(child(config, name, "chunkserver", flags));
+      chunkServers.add(child(config, name, CHUNKSERVER_MAIN, flags));
     }
     List<String> flags = new ArrayList<>();
     flags.addAll(List.of("--id", "1", "--data", config.folder().resolve("master").toString()));
@@ -77,7 +81,7 @@ public final class MiniCluster implements AutoCloseable {
     flags.addAll(config.masterFlags());
     flags.addAll(config.ownFlags().getOrDefault(MASTER, List.of()));
     MiniCluster cluster =
-        new MiniCluster(config, child(config, MASTER, "master", flags), chunkServers);
+        new MiniCluster(config, child(config, MASTER, MASTER_MAIN, flags), chunkServers);
     Runtime.getRuntime().addShutdownHook(cluster.hook);
     try {
       cluster.startMaster();
@@ -96,7 +100,7 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   private static ServerChild child(
-      MiniConfig config, String name, String verb, List<String> flags) {
+      MiniConfig config, String name, String mainClass, List<String> flags) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
@@ -119,8 +123,7 @@ public final class MiniCluster implements AutoCloseable {
     command.addAll(config.jvmFlags());
     command.add("-cp");
     command.add(System.getProperty("java.class.path"));
-    command.add("io.leasefs.cluster.LeaseFsMain");
-    command.add(verb);
+    command.add(mainClass);
     command.add("--end-with-input"); // its standard input is ours: it ends when we do, however
     command.addAll(flags);
     return new ServerChild(name, command, config.folder().resolve("log").resolve(name + ".log"));
@@ -141,14 +144,18 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   private void await(String otherwise, List<ServerChild> needed, Predicate<LeaseFs> done) {
-    long deadline = System.nanoTime() + START_LIMIT_NANOS;
-    try (LeaseFs client = LeaseFs.connect(LeaseFsConfig.of(List.of(masterAddress)))) {
+    await(otherwise, Duration.ofNanos(START_LIMIT_NANOS), needed, done);
+  }
+
+  private void await(String otherwise, Duration limit, List<ServerChild> needed, Predicate<LeaseFs> done) {
+    long deadline = System.nanoTime() + limit.toNanos();
+    try (LeaseFs client = connect()) {
       while (!done.test(client)) {
         needed.forEach(ServerChild::checkAlive);
         if (System.nanoTime() - deadline > 0) {
           throw new LeaseFsException(
               ErrorCode.TIMED_OUT,
-              otherwise + " after 60 s",
+              otherwise + " after " + limit.toSeconds() + " s",
               "their logs are in " + config.folder().resolve("log"));
         }
         LockSupport.parkNanos(LOOK_NANOS);
@@ -161,7 +168,51 @@ public final class MiniCluster implements AutoCloseable {
     }
   }
 
-  /** Why the master serves nobody but who only looks; empty where it serves. */
+  /** Opens a new client of this cluster. The caller closes it. */
+  public LeaseFs connect() {
+    return LeaseFs.connect(LeaseFsConfig.of(List.of(masterAddress)));
+  }
+
+  /** The master, followed by the chunkservers. */
+  public List<ServerChild> servers() {
+    return Stream.concat(Stream.of(master), chunkServers.stream()).toList();
+  }
+
+  /** Starts all servers that are not running, in parallel, and waits until they have registered. */
+  public void restartAll() {
+    List<ServerChild> down = chunkServers.stream().filter(server -> !server.isAlive()).toList();
+    down.forEach(this::launch);
+    if (!master.isAlive()) {
+      startMaster();
+    }
+    for (ServerChild chunkServer : down) {
+      chunkServer.awaitReady(START_LIMIT_NANOS);
+      awaitRegistered(chunkServer);
+    }
+  }
+
+  /**
+   * Waits until exactly the running chunkservers are live, have reported their replicas, and every
+   * chunk is fully replicated.
+   *
+   * @throws LeaseFsException TIMED_OUT if that does not happen within the limit
+   */
+  public void awaitHealthy(Duration limit) {
+    List<ServerChild> running = chunkServers.stream().filter(ServerChild::isAlive).toList();
+    await(
+        "the chunkservers are not healthy",
+        limit,
+        running,
+        client -> {
+          ClusterStatus status = LeaseFs.join(client.admin().status());
+          return status.reportsIn()
+              && status.nodesLive() + status.nodesDraining() == running.size()
+              && status.nodesSilent() == 0
+              && status.underReplicated() + status.damaged() + status.unavailable() == 0;
+        });
+  }
+
+  /** Why the master is read-only after a log rollback; empty if it serves normally. */
   public Optional<LeaseFsException> shortage() {
     return Optional.ofNullable(shortage);
   }
@@ -205,7 +256,7 @@ public final class MiniCluster implements AutoCloseable {
 
   /** The cluster's id, as its master tells it. */
   public String id() {
-    try (LeaseFs client = LeaseFs.connect(LeaseFsConfig.of(List.of(masterAddress)))) {
+    try (LeaseFs client = connect()) {
       return client.greeting().clusterId();
     }
   }
