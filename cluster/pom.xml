@@ -38,6 +38,8 @@
             <id>build-id</id><phase>package</phase><goals><goal>run</goal></goals>
             <configuration>
               <target>
+                <!-- Jars of an earlier build must not stay on the class path. -->
+                <delete quiet="true"><fileset dir="${project.build.directory}/dist/lib" includes="*.jar"/></delete>
                 <checksum algorithm="SHA-256" todir="${project.build.directory}/checksums" totalproperty="build.id"
                           forceoverwrite="true">
                   <fileset dir="${project.basedir}/.." includes="*/target/leasefs-*-${project.version}.jar"/>

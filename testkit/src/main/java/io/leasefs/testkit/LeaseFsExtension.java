@@ -65,7 +65,9 @@ public final class LeaseFsExtension
       return cluster;
     }
     return Objects.requireNonNull(
-        context.getStore(NAMESPACE).getOrComputeIfAbsent(context.getUniqueId(), _ -> cluster.connect()));
+        context
+            .getStore(NAMESPACE)
+            .getOrComputeIfAbsent(context.getUniqueId(), _ -> cluster.connect()));
   }
 
   /** JUnit closes stored values when their context ends. */

@@ -1,7 +1,5 @@
 package io.leasefs.testkit;
 
-import java.time.Duration;
-import java.util.stream.Stream;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
@@ -12,12 +10,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -147,7 +147,8 @@ public final class MiniCluster implements AutoCloseable {
     await(otherwise, Duration.ofNanos(START_LIMIT_NANOS), needed, done);
   }
 
-  private void await(String otherwise, Duration limit, List<ServerChild> needed, Predicate<LeaseFs> done) {
+  private void await(
+      String otherwise, Duration limit, List<ServerChild> needed, Predicate<LeaseFs> done) {
     long deadline = System.nanoTime() + limit.toNanos();
     try (LeaseFs client = connect()) {
       while (!done.test(client)) {

@@ -99,9 +99,9 @@ public final class ConfigKey<T> {
     return of(name, meaning, ConfigKey::addressList);
   }
 
-  /** A required path of a file or folder. */
+  /** A required local path; see {@link LocalPaths#parse}. */
   public static ConfigKey<Path> path(String name, String meaning) {
-    return of(name, meaning, text -> Path.of(nonEmpty(text)));
+    return of(name, meaning, text -> LocalPaths.parse(nonEmpty(text)));
   }
 
   /**
@@ -166,7 +166,7 @@ public final class ConfigKey<T> {
   private static List<ServerAddress> addressList(String text) {
     List<ServerAddress> list = new ArrayList<>();
     for (String part : text.split(",", -1)) {
-      list.add(ServerAddress.parse(part));
+      list.add(ServerAddress.parse(part.strip()));
     }
     return List.copyOf(list);
   }
@@ -178,9 +178,11 @@ public final class ConfigKey<T> {
   }
 
   private static Boolean trueOrFalse(String text) {
-    checkArgument(
-        text.equals("true") || text.equals("false"), "'%s' is neither true nor false", text);
-    return text.equals("true");
+    return switch (text.strip().toLowerCase(Locale.ROOT)) {
+      case "true", "yes", "on" -> true;
+      case "false", "no", "off" -> false;
+      default -> throw new IllegalArgumentException("'" + text + "' is neither true nor false");
+    };
   }
 
   private static Long wholeNumber(String text, long min, long max) {

@@ -4,34 +4,21 @@ import static com.google.common.base.Preconditions.checkArgument;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
 /**
  * Finds the settings of a process: flags over {@code LEASEFS_*} variables over a file over
- * defaults.
+ * defaults. {@link ConfigFile} describes the file.
  *
- * <p>The file is a flat subset of YAML, read line by line so that each complaint can name its line:
- *
- * <pre>
- * file    = { line }
- * line    = blank | "#" comment | name ":" " " value [ " #" comment ]
- * name    = word { ("." | "-") word }
- * value   = plain text | '"' text without '"' or '\' '"' | "'" text without "'" "'"
- * </pre>
- *
- * A flag, or a name in the file, that no key has is refused. A variable that no key has is not: one
- * environment serves several programs.
+ * <p>A flag, or a name in the file, that no key has is refused. A variable that no key has is not:
+ * one environment serves several programs.
  */
 public final class ConfigReader {
   /** Names the file itself; not a setting, so it cannot stand in a file. */
@@ -70,7 +57,7 @@ public final class ConfigReader {
     Map<String, Found> flags = readFlags(arguments);
     Found fileFlag = flags.remove(FILE_FLAG);
     String file = fileFlag != null ? fileFlag.text : environment.get(FILE_VARIABLE);
-    Map<String, Found> fromFile = file == null ? Map.of() : readFile(Path.of(file));
+    Map<String, Found> fromFile = file == null ? Map.of() : readFile(file);
 
     Config.Collector collector = new Config.Collector();
     for (ConfigKey<?> key : byName.values()) {
@@ -144,69 +131,22 @@ public final class ConfigReader {
     return flags;
   }
 
-  private Map<String, Found> readFile(Path file) {
-    String content;
-    try {
-      content = Files.readString(file, StandardCharsets.UTF_8);
-    } catch (CharacterCodingException e) {
-      throw refused(file + ": is not UTF-8 text", "save it as UTF-8");
-    } catch (IOException e) {
-      throw refused(
-          file + ": cannot be read: " + e.getClass().getSimpleName(),
-          "check the path and its permissions, or leave out "
-              + FILE_FLAG
-              + " and "
-              + FILE_VARIABLE);
-    }
+  private Map<String, Found> readFile(String file) {
     Map<String, Found> found = new LinkedHashMap<>();
-    int number = 0;
-    for (String line : content.split("\\r?\\n", -1)) {
-      number++;
-      String where = file + ":" + number;
-      String plain = line.strip();
-      if (plain.isEmpty() || plain.startsWith("#")) {
-        continue;
-      }
-      int colon = line.indexOf(':');
-      boolean indented = Character.isWhitespace(line.charAt(0));
-      boolean spaced =
-          colon > 0
-              && (colon + 1 == line.length() || Character.isWhitespace(line.charAt(colon + 1)));
-      if (indented || !spaced) {
-        throw refused(
-            where + ": is not 'name: value'",
-            "write one setting a line, not indented, such as 'lease.ttl: 10s'");
-      }
-      String name = line.substring(0, colon).strip();
+    for (ConfigFile.Entry entry : ConfigFile.read(file)) {
+      String name = entry.name();
       if (!byName.containsKey(name)) {
-        throw refused(where + ": unknown setting '" + name + "'", hintFor(name, byName.keySet()));
+        throw refused(
+            entry.where() + ": unknown setting '" + name + "'", hintFor(name, byName.keySet()));
       }
-      String text = unquote(line.substring(colon + 1).strip(), where);
-      Found earlier = found.put(name, new Found(text, where));
+      Found earlier = found.put(name, new Found(entry.value(), entry.where()));
       if (earlier != null) {
         throw refused(
-            where + ": '" + name + "' is set already at " + earlier.source,
+            entry.where() + ": '" + name + "' is set already at " + earlier.source,
             "leave one of them out");
       }
     }
     return found;
-  }
-
-  /** Takes off quotes, or a comment behind a value without quotes. */
-  private static String unquote(String value, String where) {
-    if (value.startsWith("\"") || value.startsWith("'")) {
-      int end = value.indexOf(value.charAt(0), 1);
-      String rest = end < 0 ? "" : value.substring(end + 1).strip();
-      boolean escaped = value.charAt(0) == '"' && value.contains("\\");
-      if (end < 0 || escaped || !(rest.isEmpty() || rest.startsWith("#"))) {
-        throw refused(
-            where + ": the quotes do not pair up, or hold a backslash",
-            "write \"text\" or 'text' without the same quote or a backslash inside");
-      }
-      return value.substring(1, end);
-    }
-    int comment = value.startsWith("#") ? 0 : value.indexOf(" #");
-    return comment < 0 ? value : value.substring(0, comment).strip();
   }
 
   private static LeaseFsException refused(String message, String hint) {
@@ -218,7 +158,7 @@ public final class ConfigReader {
     Optional<String> nearest = Optional.empty();
     int best = 4;
     for (String candidate : known) {
-      int distance = distance(word, candidate);
+      int distance = distance(word.toLowerCase(Locale.ROOT), candidate);
       if (distance < best) {
         best = distance;
         nearest = Optional.of(candidate);

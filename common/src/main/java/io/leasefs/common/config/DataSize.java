@@ -3,17 +3,19 @@ package io.leasefs.common.config;
 import static com.google.common.base.Preconditions.checkArgument;
 
 import java.math.BigDecimal;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A number of bytes as people write it: {@code 64MiB}, {@code 1.5GiB}, {@code 512}. Units are
- * binary only (B, KiB, MiB, GiB, TiB): a setting must not depend on what somebody takes "M" for.
+ * A number of bytes, in the grammar shared by settings and command options: {@code 512}, {@code
+ * 64M}, {@code 64MB}, {@code 1.5GiB}. All units are powers of 1,024 and case is ignored.
  *
  * @param bytes zero or more
  */
 public record DataSize(long bytes) implements Comparable<DataSize> {
-  private static final Pattern TEXT = Pattern.compile("(\\d+(?:\\.\\d+)?) ?(B|KiB|MiB|GiB|TiB)?");
+  private static final Pattern TEXT =
+      Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)\\s*(?:b|([kmgt])(?:i?b)?)?");
   private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};
   private static final String EXPECTED = "a size such as 512, 64KiB, 64MiB, 1.5GiB or 2TiB";
 
@@ -22,25 +24,22 @@ public record DataSize(long bytes) implements Comparable<DataSize> {
   }
 
   /**
-   * Reads what {@link #toString} prints, and fractions that give a whole number of bytes.
+   * Reads what {@link #toString} prints, and fractions, which are rounded down to whole bytes.
    *
    * @throws IllegalArgumentException with what was expected instead
    */
   public static DataSize parse(String text) {
-    Matcher matcher = TEXT.matcher(text.strip());
+    Matcher matcher = TEXT.matcher(text.strip().toLowerCase(Locale.ROOT));
     checkArgument(matcher.matches(), "'%s' is not %s", text, EXPECTED);
     String unit = matcher.group(2);
-    int power = 0;
-    while (unit != null && !UNITS[power].equals(unit)) {
-      power++;
-    }
+    int power = unit == null ? 0 : "kmgt".indexOf(unit) + 1;
     BigDecimal bytes =
         new BigDecimal(matcher.group(1)).multiply(BigDecimal.valueOf(1L << (10 * power)));
     try {
-      return new DataSize(bytes.longValueExact());
+      return new DataSize(bytes.toBigInteger().longValueExact());
     } catch (ArithmeticException e) {
       throw new IllegalArgumentException(
-          "'" + text + "' is not a whole number of bytes below 8388608TiB", e);
+          "'" + text + "' is too large: a size must be below 8388608TiB", e);
     }
   }
 

@@ -3,15 +3,21 @@ package io.leasefs.common.config;
 import static com.google.common.base.Preconditions.checkArgument;
 
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations as people write them: {@code 10s}, {@code 200ms}, {@code 1.5m}. A unit is required. */
+/**
+ * Durations, in the grammar shared by settings and command options: {@code 10s}, {@code 200ms},
+ * {@code 1.5m}. A number without a unit is in seconds and case is ignored.
+ */
 public final class DurationText {
-  private static final Pattern TEXT = Pattern.compile("(\\d+(?:\\.\\d+)?) ?(ns|us|ms|s|m|h|d)");
+  private static final Pattern TEXT =
+      Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)\\s*(ns|us|ms|s|m|h|d)?");
   private static final String EXPECTED =
       "a duration such as 10s, 200ms, 1.5m or 2h (units ns, us, ms, s, m, h, d)";
 
@@ -31,21 +37,29 @@ public final class DurationText {
   private DurationText() {}
 
   /**
-   * Reads what {@link #print} prints, and fractions that give whole nanoseconds.
+   * Reads what {@link #print} prints, and fractions, which are rounded down to nanoseconds.
    *
    * @throws IllegalArgumentException with what was expected instead
    */
   public static Duration parse(String text) {
-    Matcher matcher = TEXT.matcher(text.strip());
+    BigInteger nanos = nanos(text);
+    checkArgument(
+        nanos.bitLength() < Long.SIZE,
+        "'%s' is too long: a duration must be below 292 years",
+        text);
+    return Duration.ofNanos(nanos.longValue());
+  }
+
+  /** Like {@link #parse}, but returns {@code max} for anything longer; suits timeouts. */
+  public static Duration parseCapped(String text, Duration max) {
+    return Duration.ofNanos(nanos(text).min(BigInteger.valueOf(max.toNanos())).longValue());
+  }
+
+  private static BigInteger nanos(String text) {
+    Matcher matcher = TEXT.matcher(text.strip().toLowerCase(Locale.ROOT));
     checkArgument(matcher.matches(), "'%s' is not %s", text, EXPECTED);
-    long unitNanos = UNITS.getOrDefault(matcher.group(2), 1L);
-    BigDecimal nanos = new BigDecimal(matcher.group(1)).multiply(BigDecimal.valueOf(unitNanos));
-    try {
-      return Duration.ofNanos(nanos.longValueExact());
-    } catch (ArithmeticException e) {
-      throw new IllegalArgumentException(
-          "'" + text + "' is not a whole number of nanoseconds below 292 years", e);
-    }
+    long unitNanos = UNITS.getOrDefault(matcher.group(2), 1_000_000_000L);
+    return new BigDecimal(matcher.group(1)).multiply(BigDecimal.valueOf(unitNanos)).toBigInteger();
   }
 
   /**

@@ -112,6 +112,38 @@ class ConfigReaderTest {
   }
 
   @Test
+  void byteOrderMarkNestingAndHomeDirectoryAreUnderstood() throws IOException {
+    Path file =
+        file(
+            "\uFEFF# note: x\n---\nlease:\n  ttl: 3\nlisten: # both\n\texternal: [::1]:9\ndata: ~/lfs\t# home\nallow-faults: Yes\n");
+    Config config = READER.read(List.of("--config=" + file), Map.of());
+    assertThat(config.get(TTL)).isEqualTo(Duration.ofSeconds(3));
+    assertThat(config.find(EXTERNAL)).contains(ServerAddress.parse("[::1]:9"));
+    assertThat(config.get(DATA)).isEqualTo(Path.of(System.getProperty("user.home"), "lfs"));
+    assertThat(config.get(FAULTS)).isTrue();
+    assertThat(refused("--data=~other/lfs")).hasMessageContaining("write the full path");
+  }
+
+  @Test
+  void unknownNestedSettingIsReportedWithItsLine() throws IOException {
+    Path file = file("data: d\nlease:\n  tll: 3s\n");
+    assertThat(refused("--config=" + file)).hasMessage(file + ":3: unknown setting 'lease.tll'");
+  }
+
+  @Test
+  void everyFormOfAListGivesTheSameValue() throws IOException {
+    ConfigKey<List<ServerAddress>> key = ConfigKey.addresses("master", "masters");
+    for (String list :
+        List.of(" a:1, b:2", " [a:1, 'b:2']", "\n- a:1\n- b:2", "\n  - a:1\n  - b:2")) {
+      Config config =
+          new ConfigReader(List.of(key))
+              .read(List.of("--config=" + file("master:" + list)), Map.of());
+      assertThat(config.get(key))
+          .containsExactly(new ServerAddress("a", 1), new ServerAddress("b", 2));
+    }
+  }
+
+  @Test
   void unknownFlagIsRefusedWithTheNearestKnownOne() {
     LeaseFsException e = refused("--data=d", "--lease-tl", "3s");
     assertThat(e).hasMessage("unknown argument '--lease-tl'");

@@ -15,6 +15,10 @@ class DataSizeTest {
     "0, 0",
     "512, 512",
     "512B, 512",
+    "64M, 67108864",
+    "64MB, 67108864",
+    "64mib, 67108864",
+    "0.3KiB, 307",
     "64KiB, 65536",
     "64MiB, 67108864",
     "64 MiB, 67108864",
@@ -27,8 +31,7 @@ class DataSizeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(
-      strings = {"", "64M", "64MB", "64mib", "-1", "1e3", "MiB", "1.5", "0.3KiB", "1,5GiB"})
+  @ValueSource(strings = {"", "64X", "64iB", "-1", "1e3", "MiB", "1.2.3", "1,5GiB"})
   void otherTextIsRefusedWithTheTextInTheMessage(String text) {
     assertThatThrownBy(() -> DataSize.parse(text))
         .isInstanceOf(IllegalArgumentException.class)

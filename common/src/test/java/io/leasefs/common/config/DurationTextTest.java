@@ -13,6 +13,9 @@ class DurationTextTest {
   @ParameterizedTest
   @CsvSource({
     "10s, PT10S",
+    "10, PT10S",
+    "10S, PT10S",
+    ".5s, PT0.5S",
     "200ms, PT0.2S",
     "1.5m, PT1M30S",
     "2h, PT2H",
@@ -27,7 +30,7 @@ class DurationTextTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "10", "10S", "-1s", "s", "1h30m", "0.1ns", "1000000d", "ten s"})
+  @ValueSource(strings = {"", "-1s", "s", "1h30m", "1000000d", "ten s"})
   void otherTextIsRefusedWithTheTextInTheMessage(String text) {
     assertThatThrownBy(() -> DurationText.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
