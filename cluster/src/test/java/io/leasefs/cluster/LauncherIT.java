@@ -79,16 +79,30 @@ class LauncherIT {
     assertThat(first.exitCode()).isZero();
     assertThat(first.out()).startsWith("leasefs ");
     assertThat(first.err()).contains("could not all be made").doesNotContain("unbound");
-    Outcome second = run(Map.of("PATH", path), script.toString(), "version");
-    assertThat(second.exitCode()).isZero();
-    assertThat(second.err()).isEmpty();
+    Path link = Files.createSymbolicLink(temporary.resolve("link"), temporary.resolve("lease fs"));
+    for (String spelling : List.of(script.toString(), link + "/./bin/leasefs", script.getParent() + "/../bin/leasefs")) {
+      Outcome again = run(Map.of("PATH", path), spelling, "version");
+      assertThat(again.exitCode()).as(spelling).isZero();
+      assertThat(again.err()).as(spelling).isEmpty();
+    }
+  }
+
+  @Test
+  void cachesAreCreatedWithoutMachineCode() throws Exception {
+    Path timeout = Files.createDirectories(temporary.resolve("path")).resolve("timeout");
+    Files.writeString(timeout, "#!/bin/sh\necho \"$@\" >&2\n", UTF_8);
+    assertThat(timeout.toFile().setExecutable(true)).isTrue();
+    run(Map.of("PATH", timeout.getParent() + ":" + System.getenv("PATH")), script.toString(), "version");
+    assertThat(temporary.resolve("lease fs/lib/aot/service.log")).content().contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
   }
 
   @Test
   void argumentsAreUtf8WhateverTheLocale() throws Exception {
-    Outcome outcome = run(Map.of("LEASEFS_NO_AOT", "1", "LC_ALL", "C"), script.toString(), "lös");
-    assertThat(outcome.exitCode()).isEqualTo(2);
-    assertThat(outcome.err()).contains("lös");
+    for (String locale : List.of("C", "xx_XX.UTF-8")) {
+      Outcome outcome = run(Map.of("LEASEFS_NO_AOT", "1", "LC_ALL", locale), script.toString(), "lös");
+      assertThat(outcome.exitCode()).isEqualTo(2);
+      assertThat(outcome.err()).as(locale).contains("lös");
+    }
   }
 
   @Test

@@ -1,5 +1,8 @@
 package io.leasefs.cli.output;
 
+import java.time.Duration;
+import io.leasefs.common.config.DataSize;
+import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.time.Instant;
@@ -16,7 +19,7 @@ public final class Quantities {
       DateTimeFormatter.ofPattern("HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /** A hundred years: sums with it do not overflow. */
-  private static final double LONGEST = 100 * 365 * 86_400e9;
+  private static final Duration LONGEST = Duration.ofDays(100 * 365);
 
   private Quantities() {}
 
@@ -71,63 +74,25 @@ public final class Quantities {
    * Reads {@code 10s}, {@code 1.5s}, {@code 200ms}, {@code 2m}, {@code 1h}, {@code 0}; nanoseconds.
    */
   public static long parseDuration(String text) {
-    String trimmed = text.trim().toLowerCase(Locale.ROOT);
-    int split = 0;
-    while (split < trimmed.length()
-        && (Character.isDigit(trimmed.charAt(split)) || trimmed.charAt(split) == '.')) {
-      split++;
-    }
-    double unit =
-        switch (trimmed.substring(split)) {
-          case "ns" -> 1;
-          case "us" -> 1e3;
-          case "ms" -> 1e6;
-          case "s", "" -> 1e9;
-          case "m" -> 60e9;
-          case "h" -> 3600e9;
-          case "d" -> 86_400e9;
-          default -> -1;
-        };
-    try {
-      if (unit > 0 && split > 0) {
-        return (long) Math.min(LONGEST, Double.parseDouble(trimmed.substring(0, split)) * unit);
-      }
-    } catch (NumberFormatException e) {
-      // falls through to the one error below
-    }
+try {
+return DurationText.parseCapped(text, LONGEST).toNanos();
+} catch (IllegalArgumentException e) {
     throw new LeaseFsException(
         ErrorCode.INVALID_ARGUMENT,
         "not a duration: '" + text + "'",
         "write it as 10s, 200ms, 2m or 1h");
+}
   }
 
   /** Reads {@code 4096}, {@code 64KiB}, {@code 64k}, {@code 1.5MiB}, {@code 1G}; bytes. */
   public static long parseSize(String text) {
-    String trimmed = text.trim().toLowerCase(Locale.ROOT);
-    int split = 0;
-    while (split < trimmed.length()
-        && (Character.isDigit(trimmed.charAt(split)) || trimmed.charAt(split) == '.')) {
-      split++;
-    }
-    long unit =
-        switch (trimmed.substring(split).trim()) {
-          case "", "b" -> 1L;
-          case "k", "kib", "kb" -> 1L << 10;
-          case "m", "mib", "mb" -> 1L << 20;
-          case "g", "gib", "gb" -> 1L << 30;
-          case "t", "tib", "tb" -> 1L << 40;
-          default -> -1L;
-        };
-    try {
-      if (unit > 0 && split > 0) {
-        return (long) (Double.parseDouble(trimmed.substring(0, split)) * unit);
-      }
-    } catch (NumberFormatException e) {
-      // falls through to the one error below
-    }
+try {
+return DataSize.parse(text).bytes();
+} catch (IllegalArgumentException e) {
     throw new LeaseFsException(
         ErrorCode.INVALID_ARGUMENT,
         "not a size: '" + text + "'",
         "write it as 4096, 64KiB or 1GiB");
+}
   }
 }
