@@ -80,7 +80,9 @@ class LauncherIT {
     assertThat(first.out()).startsWith("leasefs ");
     assertThat(first.err()).contains("could not all be made").doesNotContain("unbound");
     Path link = Files.createSymbolicLink(temporary.resolve("link"), temporary.resolve("lease fs"));
-    for (String spelling : List.of(script.toString(), link + "/./bin/leasefs", script.getParent() + "/../bin/leasefs")) {
+    for (String spelling :
+        List.of(
+            script.toString(), link + "/./bin/leasefs", script.getParent() + "/../bin/leasefs")) {
       Outcome again = run(Map.of("PATH", path), spelling, "version");
       assertThat(again.exitCode()).as(spelling).isZero();
       assertThat(again.err()).as(spelling).isEmpty();
@@ -92,14 +94,20 @@ class LauncherIT {
     Path timeout = Files.createDirectories(temporary.resolve("path")).resolve("timeout");
     Files.writeString(timeout, "#!/bin/sh\necho \"$@\" >&2\n", UTF_8);
     assertThat(timeout.toFile().setExecutable(true)).isTrue();
-    run(Map.of("PATH", timeout.getParent() + ":" + System.getenv("PATH")), script.toString(), "version");
-    assertThat(temporary.resolve("lease fs/lib/aot/service.log")).content().contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
+    run(
+        Map.of("PATH", timeout.getParent() + ":" + System.getenv("PATH")),
+        script.toString(),
+        "version");
+    assertThat(temporary.resolve("lease fs/lib/aot/service.log"))
+        .content()
+        .contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
   }
 
   @Test
   void argumentsAreUtf8WhateverTheLocale() throws Exception {
     for (String locale : List.of("C", "xx_XX.UTF-8")) {
-      Outcome outcome = run(Map.of("LEASEFS_NO_AOT", "1", "LC_ALL", locale), script.toString(), "lös");
+      Outcome outcome =
+          run(Map.of("LEASEFS_NO_AOT", "1", "LC_ALL", locale), script.toString(), "lös");
       assertThat(outcome.exitCode()).isEqualTo(2);
       assertThat(outcome.err()).as(locale).contains("lös");
     }

@@ -85,6 +85,7 @@ final class Chaos {
     world.setRestless(true);
     world
         .checks()
+        .leases
         .onGrant(
             (leader, to, termNanos) -> {
               holdGrant(leader, to, termNanos);
@@ -157,7 +158,7 @@ final class Chaos {
 
   /** Half of the harm is done to primaries: the others are seldom missed. */
   private ChunkNode anyChunkNode() {
-    List<ServerId> primaries = world.checks().primaries();
+    List<ServerId> primaries = world.checks().leases.primaries();
     if (!primaries.isEmpty() && loop.random().nextBoolean()) {
       return world.chunkNode(primaries.get(loop.random().nextInt(primaries.size())));
     }

@@ -14,7 +14,7 @@ import java.util.Set;
  * The rule of protocol section 8 for a member that a power cut has left without a chunk: born once
  * more it is uncertain, for it may have acknowledged what it has lost.
  */
-final class BirthRules {
+final class CreationRules {
   private final EventLoop loop;
 
   /** The newest entry of the masters' log when each server last lost power. */
@@ -23,7 +23,7 @@ final class BirthRules {
   /** Journals that a server has had since, with more than their header. */
   private final Map<ServerId, Set<String>> kept = new HashMap<>();
 
-  BirthRules(EventLoop loop) {
+  CreationRules(EventLoop loop) {
     this.loop = loop;
   }
 

@@ -51,7 +51,7 @@ final class LateReads {
           default -> mostNanos;
         };
     ReadMode mode = random.nextInt(4) == 0 ? ReadMode.STRICT : request.mode();
-    List<ServerId> members = world.checks().membersOf(request.chunk(), request.version());
+    List<ServerId> members = world.checks().cluster.membersOf(request.chunk(), request.version());
     if (members.isEmpty()) {
       return;
     }

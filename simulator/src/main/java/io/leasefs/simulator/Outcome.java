@@ -59,7 +59,7 @@ public record Outcome(
     List<String> newest,
     String drawn) {
   /** A gap that there was not. */
-  public static final long NONE = Checks.NONE;
+  public static final long NONE = LeaseRules.NONE;
 
   public Outcome {
     newest = List.copyOf(newest);

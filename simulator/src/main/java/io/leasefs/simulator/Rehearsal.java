@@ -18,7 +18,6 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.simulator.Checks.CopyName;
 import io.leasefs.simulator.Swarm.Fault;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
@@ -258,9 +257,9 @@ final class Rehearsal {
       boolean power) {
     ChunkHandle chunk = report.spec().handle();
     boolean forced = !power || report.spec().durability() == Durability.SYNCED;
-    CopyName name = new CopyName(live.core().self().server(), chunk, report.replica());
-    long promised = checks.promised(name);
-    long acknowledged = checks.acknowledged(name);
+    ReplicaName name = new ReplicaName(live.core().self().server(), chunk, report.replica());
+    long promised = checks.replicas.promised(name);
+    long acknowledged = checks.acknowledgements.acknowledged(name);
     String what =
         "the copy of chunk "
             + chunk

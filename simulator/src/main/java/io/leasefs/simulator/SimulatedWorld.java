@@ -212,7 +212,7 @@ final class SimulatedWorld {
     this.wires = new Wires(loop, swarm.wireNanos());
     this.terms = swarm.terms();
     this.checks = new Checks(loop, terms, Math.min(2, swarm.replication()), swarm.clocksInBound());
-    checks.newestLogIs(this::state);
+    checks.cluster.newestLogIs(this::state);
     addMaster(1);
     for (int i = 1; i <= swarm.chunkServers(); i++) {
       ServerId id = new ServerId("cs" + i);
@@ -234,7 +234,7 @@ final class SimulatedWorld {
             : new SimulatedGroup(
                 loop, wires, masterHosts(), swarm.slowLogNanos(), swarm.ttlNanos());
     if (group != null) {
-      checks.renewalsNeed(group::hasCommittedSince);
+      checks.leases.renewalsNeed(group::hasCommittedSince);
     }
     loop.onDeath(this::died);
     loop.onStep(this::stepped);
@@ -242,7 +242,7 @@ final class SimulatedWorld {
 
   /** What a task may have changed is checked at once. */
   private void stepped(Host host, String what) {
-    checks.leasesMayHaveEnded();
+    checks.leases.leasesMayHaveEnded();
     // Leases come and are renewed in tasks of the session alone.
     boolean session = what.equals(SESSION);
     ChunkNode node = session || what.equals(CORE) ? chunkNodes.get(host.name()) : null;
@@ -250,9 +250,9 @@ final class SimulatedWorld {
       return;
     }
     if (session) {
-      checks.sessionStepped(node.id);
+      checks.leases.sessionStepped(node.id);
     } else {
-      checks.coresStepped(node.id);
+      checks.replicas.coresStepped(node.id);
     }
   }
 
@@ -774,7 +774,7 @@ final class SimulatedWorld {
     node.troubled = true;
     node.disk.failForces(all ? ALL_FILES : CHUNKS, count);
     checks.forces.excuse(node.id);
-    checks.forgets(node.id);
+    checks.acknowledgements.forgets(node.id);
   }
 
   /** There is hardly any room on the disk, or none. */
@@ -798,7 +798,7 @@ final class SimulatedWorld {
     loop.note("LOST WRITES at " + node.host + ", " + count);
     node.disk.loseWrites(CONTENT, count);
     checks.forces.excuse(node.id);
-    checks.forgets(node.id);
+    checks.acknowledgements.forgets(node.id);
   }
 
   /** One bit of a chunk changes; no chunk is ever hit at more than one server. */
@@ -853,8 +853,8 @@ final class SimulatedWorld {
         rotten.put(name, node);
         node.disk.flipBit(name, position, random.nextInt(8));
         checks.forces.excuse(node.id);
-        checks.forgets(node.id);
-        checks.forgetsPromises(node.id);
+        checks.acknowledgements.forgets(node.id);
+        checks.replicas.forgetsPromises(node.id);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -999,8 +999,8 @@ final class SimulatedWorld {
     end(node.host, false);
     node.disk.cutPower();
     if (swarm.durability() == Durability.REPLICATED) {
-      checks.forgets(node.id);
-      checks.births.lostPower(node.id, state().read(StateView::lastApplied), node.disk);
+      checks.acknowledgements.forgets(node.id);
+      checks.creations.lostPower(node.id, state().read(StateView::lastApplied), node.disk);
     }
     node.host.setPowered(false);
   }

@@ -342,7 +342,7 @@ public final class Simulation {
         .state()
         .read(view -> view.file(view.lookUp(path)))
         .flatMap(file -> world.state().read(view -> view.chunk(file.chunks().getLast())))
-        .map(world.checks()::hasGoodMember)
+        .map(world.checks().convergence::hasGoodMember)
         .orElse(true);
   }
 
@@ -357,7 +357,7 @@ public final class Simulation {
     List<ChunkEntry> entries =
         world.state().read(view -> view.chunksAfter(new ChunkHandle(0), 10_000));
     for (ChunkEntry entry : entries) {
-      if (!world.checks().hasGoodMember(entry)) {
+      if (!world.checks().convergence.hasGoodMember(entry)) {
         loop.note("NO GOOD COPY of chunk " + entry.handle());
         hopeless = true;
         return true;
@@ -400,7 +400,7 @@ public final class Simulation {
   }
 
   private void rehearse() {
-    Optional<ServerId> turned = world.checks().turned();
+    Optional<ServerId> turned = world.checks().replicas.turned();
     if (loop.steps() >= nextRehearsal) {
       if (rehearses == null) {
         world.rehearse(rehearsal, rehearsing);
@@ -581,14 +581,15 @@ public final class Simulation {
       if (entry.pending().isPresent()) {
         return "chunk " + entry.handle() + " is still being changed: " + entry.pending().get();
       }
-      String difference = world.checks().difference(entry.handle(), entry.active().members());
+      String difference =
+          world.checks().convergence.difference(entry.handle(), entry.active().members());
       if (difference != null) {
         return difference;
       }
     }
     if (swarm.scrubs()) {
       for (ChunkEntry entry : entries) {
-        String damage = world.checks().damage(entry.handle(), entry.active().members());
+        String damage = world.checks().convergence.damage(entry.handle(), entry.active().members());
         if (damage != null) {
           return damage;
         }
@@ -604,7 +605,7 @@ public final class Simulation {
     if (!doomed.isEmpty() || !files.isEmpty()) {
       return "not purged: chunks " + doomed + ", files " + files;
     }
-    return world.checks().ownerless();
+    return world.checks().convergence.ownerless();
   }
 
   private Map<String, Integer> stops() {
@@ -635,13 +636,13 @@ public final class Simulation {
         loop.sinceTheBeginning(),
         book.acknowledged(),
         book.unknown(),
-        world.checks().grants(),
-        world.checks().tenures(),
-        world.checks().failovers(),
+        world.checks().leases.grants(),
+        world.checks().acknowledgements.tenures(),
+        world.checks().leases.failovers(),
         masters,
         world.elections(),
-        world.checks().handOverNanos(),
-        world.checks().earlyHandOverNanos(),
+        world.checks().leases.handOverNanos(),
+        world.checks().leases.earlyHandOverNanos(),
         faults,
         chaos.struck(),
         stops(),

@@ -191,7 +191,9 @@ class NeedsCopyTest {
     passUntil(
         5 * SECOND,
         "equal copies",
-        () -> world.checks().difference(chunk().handle(), chunk().active().members()) == null);
+        () ->
+            world.checks().convergence.difference(chunk().handle(), chunk().active().members())
+                == null);
     world.checks().all();
     assertThat(loop.violation()).isNull();
     assertThat(book.refused()).isZero();

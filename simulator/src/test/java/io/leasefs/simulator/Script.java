@@ -484,7 +484,8 @@ final class Script implements AutoCloseable {
       if (entry.pending().isPresent()) {
         return "chunk " + entry.handle() + " is still being changed: " + entry.pending().get();
       }
-      String difference = world.checks().difference(entry.handle(), entry.active().members());
+      String difference =
+          world.checks().convergence.difference(entry.handle(), entry.active().members());
       if (difference != null) {
         return difference;
       }

@@ -1,10 +1,10 @@
 package io.leasefs.cli.output;
 
-import java.time.Duration;
 import io.leasefs.common.config.DataSize;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -74,25 +74,25 @@ public final class Quantities {
    * Reads {@code 10s}, {@code 1.5s}, {@code 200ms}, {@code 2m}, {@code 1h}, {@code 0}; nanoseconds.
    */
   public static long parseDuration(String text) {
-try {
-return DurationText.parseCapped(text, LONGEST).toNanos();
-} catch (IllegalArgumentException e) {
-    throw new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
-        "not a duration: '" + text + "'",
-        "write it as 10s, 200ms, 2m or 1h");
-}
+    try {
+      return DurationText.parseCapped(text, LONGEST).toNanos();
+    } catch (IllegalArgumentException e) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "not a duration: '" + text + "'",
+          "write it as 10s, 200ms, 2m or 1h");
+    }
   }
 
   /** Reads {@code 4096}, {@code 64KiB}, {@code 64k}, {@code 1.5MiB}, {@code 1G}; bytes. */
   public static long parseSize(String text) {
-try {
-return DataSize.parse(text).bytes();
-} catch (IllegalArgumentException e) {
-    throw new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
-        "not a size: '" + text + "'",
-        "write it as 4096, 64KiB or 1GiB");
-}
+    try {
+      return DataSize.parse(text).bytes();
+    } catch (IllegalArgumentException e) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "not a size: '" + text + "'",
+          "write it as 4096, 64KiB or 1GiB");
+    }
   }
 }

@@ -1,0 +1,278 @@
+package io.leasefs.simulator;
+
+import static java.util.Objects.requireNonNull;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.chunkserver.replica.ReplicaCore;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.VersionStart;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.ServerEntry;
+import io.leasefs.simulator.ClusterView.ServerVersion;
+import io.leasefs.simulator.ClusterView.Version;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Checks that each replica keeps its promises and is created and deleted only when allowed. */
+final class ReplicaRules {
+  private final EventLoop loop;
+  private final ClusterView cluster;
+  private final SealRules seals;
+  private final SeedRules seeds;
+  private final ForceRules forces;
+  private final CreationRules creations;
+
+  /** What a copy has promised to the outside. */
+  private static final class Promise {
+    long promised;
+    long accepted;
+  }
+
+  private record Seen(
+      long steps, long promised, long accepted, long lastSerial, Heartbeat.ReplicaState state) {
+    boolean turnedTo(Seen now) {
+      return now.promised > promised
+          || now.accepted > accepted
+          || now.lastSerial < lastSerial
+          || now.state != state;
+    }
+  }
+
+  /** Version starts that were told, by whom. */
+  private final Set<ServerVersion> started = new HashSet<>();
+
+  /** What was seen of each core, and after which of its steps. */
+  private final IdentityHashMap<ReplicaCore, Seen> seen = new IdentityHashMap<>();
+
+  /** Of whose copies one has promised, started a version, been cut, or become something else. */
+  private @Nullable ServerId turned;
+
+  private final Map<ReplicaName, Promise> promises = new LinkedHashMap<>();
+
+  /** Copies that a process has told to be gone: it must not bear them again. */
+  private final Map<ServerId, Set<ChunkHandle>> gone = new TreeMap<>();
+
+  /** Which copy of a chunk a process had last: an old image of its disk has an earlier one. */
+  private final Map<ServerId, Map<ChunkHandle, ReplicaCore>> lastCopies = new TreeMap<>();
+
+  ReplicaRules(
+      EventLoop loop,
+      ClusterView cluster,
+      SealRules seals,
+      SeedRules seeds,
+      ForceRules forces,
+      CreationRules creations) {
+    this.loop = loop;
+    this.cluster = cluster;
+    this.seals = seals;
+    this.seeds = seeds;
+    this.forces = forces;
+    this.creations = creations;
+  }
+
+  /** The highest version that this copy has told that it promised; 0: none. */
+  long promised(ReplicaName copy) {
+    Promise promise = promises.get(copy);
+    return promise == null ? 0 : promise.promised;
+  }
+
+  /** The server may have lost what its replicas promised. */
+  void forgetsPromises(ServerId id) {
+    promises.keySet().removeIf(copy -> copy.server().equals(id));
+  }
+
+  void started(ServerId id) {
+    gone.remove(id);
+    lastCopies.remove(id);
+  }
+
+  /** Section 4: a member has started the version in the incarnation that is registered. */
+  void haveStarted(
+      ChunkHandle chunk, long version, List<Operation.Participant> members, Checks.Read now) {
+    for (Operation.Participant participant : members) {
+      ServerId server = participant.member().server();
+      long incarnation =
+          now.of(view -> view.server(server)).map(ServerEntry::incarnation).orElse(0L);
+      Heartbeat.LeaseName name = new Heartbeat.LeaseName(chunk, version);
+      if (!started.contains(new ServerVersion(server, incarnation, name))) {
+        loop.violated(
+            "I13",
+            name + " becomes active, and " + server + " has not started it as " + incarnation);
+      }
+    }
+  }
+
+  void sent(Heartbeat.Request request) {
+    for (Heartbeat.SealAnswer answer : request.sealAnswers()) {
+      loop.mix(answer.lastSerial());
+      seals.answers(request.server(), answer);
+      seeds.answers(request.server(), answer);
+      loop.remember(
+          () ->
+              request.server()
+                  + " answers the seal of chunk "
+                  + answer.chunk()
+                  + " version "
+                  + answer.version()
+                  + ": promised "
+                  + answer.promised()
+                  + " serial "
+                  + answer.lastSerial()
+                  + " "
+                  + answer.certainty());
+      if (answer.certainty() == Heartbeat.Certainty.DAMAGED) {
+        continue; // promised or not: nobody counts on it
+      }
+      told(
+          new ReplicaName(request.server(), answer.chunk(), answer.replica()),
+          answer.promised(),
+          answer.accepted());
+    }
+    request.replicasGone().forEach(chunk -> isGone(request.server(), chunk));
+    for (Heartbeat.VersionStarted start : request.versionStarts()) {
+      forces.tells(request.server(), start, cluster.core(request.server(), start.chunk()));
+      Heartbeat.LeaseName version = new Heartbeat.LeaseName(start.chunk(), start.version());
+      started.add(new ServerVersion(request.server(), request.incarnation(), version));
+      told(
+          new ReplicaName(request.server(), start.chunk(), start.replica()),
+          start.version(),
+          start.version());
+    }
+  }
+
+  /** Section 4: no copy is deleted that its chunk counts on. */
+  private void isGone(ServerId server, ChunkHandle chunk) {
+    ChunkServer running = cluster.servers.get(server);
+    if (running == null || running.copy(chunk).isPresent()) {
+      return; // it has got another one since
+    }
+    gone.computeIfAbsent(server, s -> new HashSet<>()).add(chunk);
+    ReplicaCore deleted = lastCopies.getOrDefault(server, Map.of()).get(chunk);
+    if (deleted == null || deleted.report().condemned()) {
+      return; // an order to make room may come when its learner has been given up
+    }
+    // Who is replaced at its own server has nothing that counts any more.
+    cluster
+        .logged(chunk)
+        .flatMap(entry -> entry.active().memberAt(server).filter(m -> !entry.isReplaced(m)))
+        .filter(deleted.self()::equals)
+        .ifPresent(
+            member ->
+                loop.violated("I19", member + " is a member of " + chunk + " and is deleted"));
+  }
+
+  private void told(ReplicaName copy, long promised, long accepted) {
+    Promise promise = promises.computeIfAbsent(copy, c -> new Promise());
+    promise.promised = Math.max(promise.promised, promised);
+    promise.accepted = Math.max(promise.accepted, accepted);
+  }
+
+  /** A chunkserver's copies have done something: those that have are looked at. */
+  void coresStepped(ServerId id) {
+    ChunkServer server = cluster.servers.get(id);
+    if (server != null) {
+      server.eachCore(
+          core -> {
+            Seen before = seen.get(core);
+            if (before == null || before.steps() != core.steps()) {
+              if (before == null) {
+                isNew(id, core);
+                creations.appears(id, core);
+              }
+              Seen now = look(core.steps(), check(id, core));
+              if (before != null && before.turnedTo(now)) {
+                turned = id;
+              }
+              seen.put(core, now);
+            }
+          });
+    }
+  }
+
+  private static Seen look(long steps, Heartbeat.ReplicaReport report) {
+    return new Seen(
+        steps, report.promised(), report.accepted(), report.lastSerial(), report.state());
+  }
+
+  /** The server whose copies have turned last, once. */
+  Optional<ServerId> turned() {
+    Optional<ServerId> last = Optional.ofNullable(turned);
+    turned = null;
+    return last;
+  }
+
+  /** Section 8: never a handle that this incarnation has deleted. */
+  private void isNew(ServerId id, ReplicaCore core) {
+    ChunkHandle chunk = core.report().spec().handle();
+    lastCopies.computeIfAbsent(id, s -> new HashMap<>()).put(chunk, core);
+    boolean born = core.self().replica().value() == chunk.value();
+    if (born && gone.getOrDefault(id, Set.of()).contains(chunk)) {
+      loop.violated("I3", id + " creates chunk " + chunk + " again, which it has deleted");
+    }
+  }
+
+  void checkAll() {
+    cluster.servers.forEach((id, server) -> server.eachCore(core -> check(id, core)));
+  }
+
+  /**
+   * I3, I7: no copy takes back what it has told; and what each core says of itself. I2: who has
+   * sealed leads no more, for his lease may have ended with the seal.
+   */
+  private Heartbeat.ReplicaReport check(ServerId id, ReplicaCore core) {
+    Heartbeat.ReplicaReport report = core.report();
+    if (report.state() == Heartbeat.ReplicaState.DAMAGED) {
+      return report;
+    }
+    ReplicaName name = new ReplicaName(id, report.spec().handle(), report.replica());
+    Promise promise = promises.get(name);
+    if (promise != null && report.promised() < promise.promised) {
+      loop.violated(
+          "I3", name + " promised " + promise.promised + " and has now " + report.promised());
+    }
+    if (report.state() == Heartbeat.ReplicaState.SEALED
+        && core.leads(requireNonNull(cluster.hosts.get(id)).nanos())) {
+      loop.violated("I2", name + " has sealed and leads all the same");
+    }
+    try {
+      core.invariant();
+    } catch (IllegalStateException e) {
+      loop.violated("CORE", id + ": " + e.getMessage());
+    }
+    return report;
+  }
+
+  /** I4: versions start at the same serial in every history. */
+  void histories() {
+    Map<Version, Long> starts = new LinkedHashMap<>();
+    for (Map.Entry<ServerId, ChunkServer> each : cluster.servers.entrySet()) {
+      for (ChunkServer.Copy copy : each.getValue().copies()) {
+        for (VersionStart start : copy.core().snapshot().history()) {
+          Version version = new Version(copy.stored().handle(), start.version());
+          Long other = starts.putIfAbsent(version, start.firstSerial());
+          if (other != null && other != start.firstSerial()) {
+            loop.violated(
+                "I4",
+                version
+                    + " starts at "
+                    + other
+                    + " and, at "
+                    + each.getKey()
+                    + ", at "
+                    + start.firstSerial());
+          }
+        }
+      }
+    }
+  }
+}
