@@ -13,6 +13,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.DiskFullException;
+import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
@@ -28,6 +29,7 @@ import io.leasefs.common.rpc.Traffic;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.clock.SystemClock;
+import io.leasefs.server.disk.DescriptorBudget;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
@@ -81,7 +83,6 @@ public final class ChunkServerMain {
 
   private static final int CORE_THREADS = 8;
   private static final int DISK_THREADS = 48;
-  private static final int OPEN_FILES = 1_000;
   private static final int PARALLEL_FORCES = 8;
   private static final long PEER_TIMEOUT_NANOS = 5_000_000_000L;
   private static final long MASTER_TIMEOUT_NANOS = 2_000_000_000L;
@@ -175,7 +176,7 @@ public final class ChunkServerMain {
             clock,
             chance,
             bootId,
-            OPEN_FILES,
+            DescriptorBudget.openFiles(),
             PARALLEL_FORCES);
     ChunkStore store = whole(folder, () -> ChunkStore.open(surroundings));
     process.onStop("store", store::stopClean);
@@ -274,6 +275,12 @@ public final class ChunkServerMain {
           ErrorCode.NO_SPACE,
           folder.path() + ": no room to note that this server starts: " + e.getMessage(),
           "nothing was lost; free some space and start it again",
+          e);
+    } catch (TransientDiskException e) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "cannot start: " + e.getMessage(),
+          "no data was lost; check the file's permissions and the limits of this process (ulimit -a)",
           e);
     } catch (IOException e) {
       throw new LeaseFsException(

@@ -3,6 +3,7 @@ package io.leasefs.chunkserver;
 import io.leasefs.chunkserver.read.BoundedExecutor;
 import io.leasefs.chunkserver.read.BufferPool;
 import io.leasefs.chunkserver.read.Pump;
+import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
@@ -191,8 +192,7 @@ final class ReadDesk {
           loop.handle(),
           offset,
           failure.toString());
-      return new LeaseFsException(
-          ErrorCode.CORRUPT, "chunk " + loop.handle() + " cannot be read here: " + failure);
+      return ReadFailure.of(loop.handle(), failure);
     }
   }
 }

@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.copy;
 
 import io.leasefs.chunkserver.read.BufferPool;
 import io.leasefs.chunkserver.read.Pump;
+import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.SnapshotCodec;
@@ -188,8 +189,7 @@ public final class CopySource {
         }
         return told;
       }
-      return new LeaseFsException(
-          ErrorCode.CORRUPT, "chunk " + request.chunk() + " cannot be read here: " + failure);
+      return ReadFailure.of(request.chunk(), failure);
     }
   }
 

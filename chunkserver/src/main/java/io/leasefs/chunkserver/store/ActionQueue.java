@@ -14,8 +14,8 @@ import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.JournalRecord.Applied;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.DiskFile;
-import io.leasefs.common.edge.DiskFullException;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.model.Durability;
 import io.leasefs.server.disk.ForceQueue;
 import java.io.IOException;
@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * <h2>Failure</h2>
  *
  * The first error ends it: {@link ReplicaEvent.DiskFailed} is told, nothing is tried again, every
- * later action is dropped. Unless the disk was merely full, whoever made the queue is told that no
+ * later action is dropped. Unless the error was transient, whoever made the queue is told that no
  * restart may trust this copy either.
  *
  * <p><b>Threads</b>: {@link #submit} from any; everything else runs on the executor, one run at a
@@ -127,7 +127,7 @@ public final class ActionQueue {
 
   private volatile boolean failed;
 
-  /** It stands still because there was no room, or to be reopened, and for no other reason. */
+  /** It stands still after a transient error, or to be reopened, and for no other reason. */
   private volatile boolean outOfSpace;
 
   private volatile boolean dirty;
@@ -312,7 +312,7 @@ public final class ActionQueue {
       file.data().force();
       file.journal().file().force();
     } catch (IOException e) {
-      fail(new IOException("force: " + e.getMessage(), e)); // no room or not: it has lost pages
+      fail(e);
       return false;
     }
     ByteBuffer scratch = scratchPool.take();
@@ -707,7 +707,7 @@ public final class ActionQueue {
 
   private void fail(Exception cause) {
     if (failed) {
-      if (outOfSpace && !(cause instanceof DiskFullException)) {
+      if (outOfSpace && !(cause instanceof TransientDiskException)) {
         outOfSpace = false; // it waited for room, and has lost something since
         distrust.run();
       }
@@ -720,7 +720,7 @@ public final class ActionQueue {
         file.header().spec().handle(),
         String.valueOf(cause.getMessage()),
         trace);
-    if (cause instanceof DiskFullException) {
+    if (cause instanceof TransientDiskException) {
       outOfSpace = true;
     } else {
       distrust.run();

@@ -532,6 +532,13 @@ final class ChunkFile {
     String fresh = names.journal() + ChunkNames.NEW;
     disk.delete(fresh);
     DiskFile file = openFiles.open(fresh, names.journal(), true);
+    try (var _ = openFiles.closeUnlessRenamed(file)) {
+      return compactInto(file, fresh, snapshot, scratch);
+    }
+  }
+
+  private DiskFile compactInto(DiskFile file, String fresh, Snapshot snapshot, ByteBuffer scratch)
+      throws IOException {
     Journal next = Journal.create(file, header);
     Journal.Batch batch = next.batch(scratch);
     var _ = batch.add(new Checkpoint(snapshot, content.tableCopy().toArray()), NOTHING);

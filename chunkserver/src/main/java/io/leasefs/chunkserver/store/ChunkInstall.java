@@ -70,6 +70,7 @@ public final class ChunkInstall {
           table.length() + " of " + snapshot.lengthBytes() + " bytes have arrived");
     }
     data.force();
+    data.close();
     StoredChunk chunk = store.installed(header, promised, snapshot, table, learner);
     over = true; // not before: what failed half way is still to be thrown away
     return chunk;

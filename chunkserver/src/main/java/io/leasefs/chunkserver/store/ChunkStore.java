@@ -16,6 +16,7 @@ import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.DiskFullException;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -25,6 +26,7 @@ import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.server.disk.Errno;
 import io.leasefs.server.disk.ForceQueue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -51,9 +53,10 @@ import org.slf4j.LoggerFactory;
  * the new boot id written, so a crash in between finds the old one again.
  *
  * <p><b>A start on a sick disk</b>: a copy for whose recovery there is no room counts as damaged
- * until there is; one of which a read, write or force failed is damaged for ever. For that a mark
- * is left beside it, or, where that fails, a word in the disk's own file. The rest is served. Only
- * what cannot be had without the disk's own file, the incarnation above all, stops a start.
+ * until there is; one of which a read, write or force failed is damaged until a {@link
+ * Readmission}. For that a mark is left beside it, or, where that fails, a word in the disk's own
+ * file. The rest is served. Only what cannot be had without the disk's own file, the incarnation
+ * above all, stops a start.
  *
  * <p>Any thread; calls block on the disk. The server and the simulator use the same class.
  */
@@ -120,6 +123,9 @@ public final class ChunkStore {
    */
   private final TreeSet<ChunkHandle> unsettled = new TreeSet<>();
 
+  /** True if a transient error postponed the check of a {@link DiskState#legacyMarks} replica. */
+  private boolean legacyMarksLeft;
+
   private long flushedAt;
   private boolean flushing;
 
@@ -152,7 +158,13 @@ public final class ChunkStore {
         found.orElseGet(
             () ->
                 new DiskState(
-                    drawId(with.random()), 0, Lineage.UNKNOWN, with.bootId(), true, List.of()));
+                    drawId(with.random()),
+                    0,
+                    Lineage.UNKNOWN,
+                    with.bootId(),
+                    true,
+                    List.of(),
+                    false));
     boolean powerCut = !before.boot().equals(with.bootId()) && !before.clean();
     ChunkStore store = new ChunkStore(with, before, powerCut);
     store.prepareFolders();
@@ -202,7 +214,8 @@ public final class ChunkStore {
             lineage,
             settled ? with.bootId() : state.boot(),
             clean && settled,
-            List.copyOf(unmarked));
+            List.copyOf(unmarked),
+            legacyMarksLeft);
     next.write(disk);
     state = next;
     owesMarks = false;
@@ -266,6 +279,8 @@ public final class ChunkStore {
       }
       Optional<ChunkHandle> handle = ChunkNames.ofJournal(name);
       if (handle.isPresent()) {
+        readmitIfMarked(
+            handle.get(), names.contains(name.replace(ChunkNames.JOURNAL, ChunkNames.FAILED)));
         recover(handle.get());
       }
     }
@@ -293,7 +308,31 @@ public final class ChunkStore {
     unmarked.removeIf(handle -> !chunks.containsKey(handle) && !unreadable.containsKey(handle));
   }
 
-  private void recover(ChunkHandle handle) {
+  private void readmitIfMarked(ChunkHandle handle, boolean hasMarker) {
+    boolean legacy;
+    synchronized (this) {
+      if (!hasMarker && !unmarked.contains(handle)) {
+        return;
+      }
+      legacy = state.legacyMarks();
+    }
+    try {
+      if (Readmission.attempt(disk, openFiles, handle, legacy)) {
+        LOG.info("replica marked as failed was verified and readmitted chunk={}", handle);
+        synchronized (this) {
+          unmarked.remove(handle);
+        }
+      }
+    } catch (IOException e) {
+      LOG.warn(
+          "replica marked as failed cannot be verified chunk={} error={}", handle, e.getMessage());
+      synchronized (this) {
+        legacyMarksLeft |= legacy && e instanceof TransientDiskException;
+      }
+    }
+  }
+
+  private void recover(ChunkHandle handle) throws TransientDiskException {
     StoredChunk chunk;
     try {
       chunk = recoverOrDistrust(handle);
@@ -324,15 +363,16 @@ public final class ChunkStore {
    * Where there is only no room, nothing is lost: what the journal and the data file have is as
    * after a crash, and the copy is damaged no longer than until it can be recovered.
    */
-  private StoredChunk recoverOrDistrust(ChunkHandle handle) throws UnreadableJournalException {
+  private StoredChunk recoverOrDistrust(ChunkHandle handle)
+      throws UnreadableJournalException, TransientDiskException {
     try {
       Recovery.Recovered whole = recovery(handle, null);
       return stored(whole.image(), whole.file(), whole.damaged());
     } catch (UnreadableJournalException e) {
       throw e;
-    } catch (DiskFullException e) {
+    } catch (TransientDiskException e) {
       LOG.error(
-          "no room to recover the chunk: it counts as damaged until there is chunk={} error={}",
+          "replica is unavailable until its recovery can be retried chunk={} error={}",
           handle,
           e.getMessage());
       if (powerCut) {
@@ -352,11 +392,15 @@ public final class ChunkStore {
 
   /** As far as it can be read, whatever is the matter with it; nothing is written. */
   private StoredChunk damaged(ChunkHandle handle, IOException why)
-      throws UnreadableJournalException {
+      throws UnreadableJournalException, TransientDiskException {
     try {
       Recovery.Recovered found = recovery(handle, String.valueOf(why.getMessage()));
       return stored(found.image(), found.file(), found.damaged());
     } catch (IOException e) {
+      if (e instanceof TransientDiskException refused && !(e instanceof DiskFullException)) {
+        throw refused; // stops the start: reported as unreadable, an intact replica would be
+        // deleted
+      }
       throw new UnreadableJournalException(String.valueOf(e.getMessage()));
     }
   }
@@ -488,6 +532,12 @@ public final class ChunkStore {
    * ever, durably when this returns. Before any copy is put to work.
    */
   public void giveUpOpenCopies() throws IOException {
+    synchronized (this) {
+      if (state.legacyMarks()) {
+        legacyMarksLeft = false; // the marks set below must never be lifted
+        write(0, false);
+      }
+    }
     for (StoredChunk chunk : chunks()) {
       if (chunk.queue().isFailed() || !chunk.image().endsInSeal()) {
         LOG.warn("copy on an old image of the disk is given up chunk={}", chunk.handle());
@@ -504,7 +554,7 @@ public final class ChunkStore {
    */
   public void stopClean() throws IOException {
     try {
-      disk.forceAll();
+      openFiles.forceAll();
     } catch (IOException e) {
       // The next start, too, would find its force to succeed.
       for (StoredChunk chunk : chunks()) {
@@ -548,6 +598,8 @@ public final class ChunkStore {
         if (!disk.exists(ChunkNames.folder(255))) {
           failed = "the folders in '" + ChunkNames.ROOT + "' are gone";
         }
+      } catch (TransientDiskException e) {
+        LOG.warn("data directory cannot be checked error={}", e.getMessage());
       } catch (IOException e) {
         failed = String.valueOf(e.getMessage());
       }
@@ -558,10 +610,7 @@ public final class ChunkStore {
   /** A file could not be made: for want of room, of file handles, or because the disk is broken. */
   private void judge(IOException cause, ChunkHandle handle) {
     String text = String.valueOf(cause.getMessage());
-    boolean broken =
-        text.contains("Input/output error")
-            || text.contains("Read-only file system")
-            || !hasFolder(handle);
+    boolean broken = Errno.EIO.caused(cause) || Errno.EROFS.caused(cause) || !hasFolder(handle);
     if (broken && failed == null) {
       failed = text;
     }
@@ -571,7 +620,7 @@ public final class ChunkStore {
     try {
       return disk.exists(new ChunkNames(handle).folder());
     } catch (IOException e) {
-      return false;
+      return e instanceof TransientDiskException;
     }
   }
 
@@ -675,12 +724,15 @@ public final class ChunkStore {
     }
     String unnamed = names.journal() + ChunkNames.NEW;
     disk.delete(unnamed);
-    Journal journal = Journal.create(openFiles.open(unnamed, names.journal(), true), header);
-    var _ = journal.append(standing);
-    journal.file().force();
-    disk.rename(unnamed, names.journal());
-    openFiles.renamed(journal.file());
-    return journal;
+    DiskFile file = openFiles.open(unnamed, names.journal(), true);
+    try (var _ = openFiles.closeUnlessRenamed(file)) {
+      Journal journal = Journal.create(file, header);
+      var _ = journal.append(standing);
+      journal.file().force();
+      disk.rename(unnamed, names.journal());
+      openFiles.renamed(file);
+      return journal;
+    }
   }
 
   private synchronized void reserve(ChunkHandle handle) {
@@ -741,8 +793,8 @@ public final class ChunkStore {
    * Goes on from what the disk has of a chunk that was {@link #outOfSpace}; its core may be stopped
    * once this has returned. Where the disk fails over it the copy is opened as a damaged one.
    *
-   * @throws DiskFullException where there is no room still: it stays as it is, and may be tried
-   *     again
+   * @throws TransientDiskException if the resource is still lacking: it stays as it is, and may be
+   *     tried again
    * @throws UnreadableJournalException where nothing can be read of it any more: it counts as
    *     {@link #unreadable} from now on
    */
@@ -751,7 +803,7 @@ public final class ChunkStore {
     Recovery.Recovered recovered;
     try {
       recovered = recovery(handle, null);
-    } catch (DiskFullException e) {
+    } catch (TransientDiskException e) {
       throw e;
     } catch (IOException e) {
       recovered = reopenAsFailed(old, e);
@@ -843,15 +895,18 @@ public final class ChunkStore {
     String fresh = names.journal() + ChunkNames.NEW;
     disk.delete(fresh);
     DiskFile file = openFiles.open(fresh, names.journal(), true);
-    Journal journal = Journal.create(file, header);
-    var _ = journal.append(new Checkpoint(snapshot, table.toArray()));
-    var _ = journal.append(new Promised(promised));
-    var _ = journal.append(new Standing(Certainty.CERTAIN, learner));
-    journal.writeWatermark(journal.end(), snapshot.serial());
-    file.force();
-    disk.rename(fresh, names.journal());
-    disk.forceFolder(names.folder());
-    openFiles.renamed(file);
+    Journal journal;
+    try (var _ = openFiles.closeUnlessRenamed(file)) {
+      journal = Journal.create(file, header);
+      var _ = journal.append(new Checkpoint(snapshot, table.toArray()));
+      var _ = journal.append(new Promised(promised));
+      var _ = journal.append(new Standing(Certainty.CERTAIN, learner));
+      journal.writeWatermark(journal.end(), snapshot.serial());
+      file.force();
+      disk.rename(fresh, names.journal());
+      disk.forceFolder(names.folder());
+      openFiles.renamed(file);
+    }
     ReplicaImage image =
         new ReplicaImage(
             header.spec(),
@@ -862,13 +917,14 @@ public final class ChunkStore {
             snapshot,
             snapshot.serial(),
             List.of());
-    ChunkContent content = new ChunkContent(openFiles.lazy(names.data()), table, snapshot.serial());
+    DiskFile data = openFiles.lazy(names.data());
+    ChunkContent content = new ChunkContent(data, table, snapshot.serial());
     ChunkFile chunk =
         new ChunkFile(
             disk,
             openFiles,
             header,
-            openFiles.lazy(names.data()),
+            data,
             journal,
             content,
             new Standing(Certainty.CERTAIN, learner),
@@ -945,7 +1001,7 @@ public final class ChunkStore {
 
   private void forceAll(Flush flush) {
     try {
-      disk.forceAll();
+      openFiles.forceAll();
       flush.end();
     } catch (IOException e) {
       LOG.error("flush failed disk={} error={}", diskId(), e.getMessage());

@@ -28,6 +28,7 @@ import java.util.Optional;
  * mark 9c41d2e07ab3f658
  * boot 4f2c1f5e-8f0e-4a52-9c5d-0c3a3c2b1a00
  * clean no
+ * marks checked
  * failed 51c 77
  * crc 1e1c5ce2
  * </pre>
@@ -42,6 +43,8 @@ import java.util.Optional;
  *     to each copy
  * @param clean true where everything was flushed before the last stop
  * @param failed copies that are not to be trusted, and beside which no mark of that could be left
+ * @param legacyMarks true if failure marks may come from a version that also set them after
+ *     transient errors; such a version ignores and drops the line {@code marks checked}
  */
 record DiskState(
     DiskId id,
@@ -49,7 +52,8 @@ record DiskState(
     Lineage lineage,
     String boot,
     boolean clean,
-    List<ChunkHandle> failed) {
+    List<ChunkHandle> failed,
+    boolean legacyMarks) {
   static final String NAME = "disk";
   static final int FORMAT = 3;
 
@@ -94,6 +98,7 @@ record DiskState(
             + "\nclean "
             + (clean ? "yes" : "no")
             + "\n"
+            + (legacyMarks ? "" : "marks checked\n")
             + failedLine();
     return body + "crc " + checksum(body) + "\n";
   }
@@ -154,7 +159,8 @@ record DiskState(
               false),
           values.getOrDefault("boot", ""),
           values.getOrDefault("clean", "").equals("yes"),
-          handles(values.getOrDefault("failed", "")));
+          handles(values.getOrDefault("failed", "")),
+          !values.containsKey("marks"));
     } catch (IllegalArgumentException e) {
       throw damaged();
     }

@@ -2,28 +2,43 @@ package io.leasefs.chunkserver.store;
 
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps few file handles for many files: opens a file with its first use, and closes the least
- * recently used ones above the limit, unless they are in use or have bytes that were not forced (a
- * failed write-back must be told to somebody). Any thread.
+ * A bounded cache of file descriptors: opens a file on first use and closes the least recently used
+ * ones above the limit. A file with unsynced writes is synced before it is closed, because a later
+ * descriptor might not see a write-back error. Thread-safe.
  */
 final class OpenFiles {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
+
+  /** How many of the oldest files are searched for one that can be closed without an fsync. */
+  private static final int EVICTION_CANDIDATES = 64;
 
   private final Disk disk;
   private final int limit;
 
   /** Files with a handle, least recently used first; guarded by itself. */
   private final Map<LazyFile, Boolean> open = new LinkedHashMap<>(16, 0.75f, true);
+
+  /** Numbers completed writes. */
+  private final AtomicLong writes = new AtomicLong();
+
+  /** Writes up to this number were made durable by {@link #forceAll}. */
+  private final AtomicLong flushedThrough = new AtomicLong();
+
+  /** An fsync that failed during eviction, until {@link #forceAll} has reported it. */
+  private final AtomicReference<@Nullable IOException> evictionFailure = new AtomicReference<>();
 
   OpenFiles(Disk disk, int limit) {
     this.disk = disk;
@@ -53,11 +68,30 @@ final class OpenFiles {
     return file;
   }
 
+  /** Closes a file from {@link #open} on leaving the block, unless it was {@link #renamed}. */
+  Closeable closeUnlessRenamed(DiskFile file) {
+    return () -> {
+      if (!((LazyFile) file).renamed) {
+        file.close();
+      }
+    };
+  }
+
   /** The file has its later name now. */
   void renamed(DiskFile file) {
     LazyFile lazy = (LazyFile) file;
+    lazy.renamed = true;
     lazy.done();
     touch(lazy);
+  }
+
+  /** Closes a file whose content is either durable or no longer needed. */
+  static void closeQuietly(DiskFile file) {
+    try {
+      file.close();
+    } catch (IOException e) {
+      LOG.warn("close failed file={} error={}", file, e.getMessage());
+    }
   }
 
   int count() {
@@ -66,34 +100,65 @@ final class OpenFiles {
     }
   }
 
+  /** Syncs the whole disk; files written before can then be closed without an fsync each. */
+  void forceAll() throws IOException {
+    long through = writes.get();
+    disk.forceAll();
+    IOException failure = evictionFailure.getAndSet(null);
+    if (failure != null) {
+      throw failure;
+    }
+    flushedThrough.accumulateAndGet(through, Math::max);
+  }
+
   private void touch(LazyFile used) {
     LazyFile victim = null;
     synchronized (open) {
       open.put(used, true);
       if (open.size() > limit) {
-        Iterator<LazyFile> oldest = open.keySet().iterator();
-        for (int tries = 0; tries < 64 && victim == null && oldest.hasNext(); tries++) {
-          LazyFile candidate = oldest.next();
-          if (candidate != used && candidate.mayClose()) {
-            victim = candidate;
-            oldest.remove();
-          }
+        victim = chooseVictim(used);
+        open.remove(victim);
+      }
+    }
+    if (victim != null && !victim.evict()) {
+      synchronized (open) {
+        open.put(victim, true);
+      }
+    }
+  }
+
+  private @Nullable LazyFile chooseVictim(LazyFile used) {
+    LazyFile oldestDirty = null;
+    Iterator<LazyFile> oldest = open.keySet().iterator();
+    for (int tries = 0; tries < EVICTION_CANDIDATES && oldest.hasNext(); tries++) {
+      LazyFile candidate = oldest.next();
+      if (candidate != used && candidate.isIdle()) {
+        if (!candidate.isDirty()) {
+          return candidate;
+        }
+        if (oldestDirty == null) {
+          oldestDirty = candidate;
         }
       }
     }
-    if (victim != null) {
-      victim.closeIdle();
-    }
+    return oldestDirty;
   }
 
   private final class LazyFile implements DiskFile {
     private final String name;
+    private volatile boolean renamed;
 
     // Guarded by this.
     private @Nullable DiskFile handle;
     private int users;
-    private boolean dirty;
+    private long lastUnsyncedWrite;
     private boolean closed;
+
+    /** Serializes fsyncs: the kernel reports an error to only one of two concurrent calls. */
+    private final Object syncLock = new Object();
+
+    /** Outlives the descriptor; guarded by {@link #syncLock}. */
+    private @Nullable IOException syncFailure;
 
     LazyFile(String name) {
       this.name = name;
@@ -125,26 +190,70 @@ final class OpenFiles {
       users--;
     }
 
-    private synchronized boolean mayClose() {
-      return users == 0 && !dirty;
+    private synchronized boolean isIdle() {
+      return users == 0;
     }
 
-    private synchronized void closeIdle() {
+    private synchronized boolean isDirty() {
+      return lastUnsyncedWrite > flushedThrough.get();
+    }
+
+    /** Releases the descriptor; false if the file was used again in the meantime. */
+    private boolean evict() {
+      DiskFile dirty;
+      synchronized (this) {
+        dirty = isDirty() ? handle : null;
+        users++;
+      }
+      try {
+        if (dirty != null) {
+          sync(dirty);
+        }
+      } catch (IOException e) {
+        synchronized (this) {
+          if (!closed) {
+            evictionFailure.set(e);
+          }
+        }
+      } finally {
+        done();
+      }
+      return closeIfIdle();
+    }
+
+    private synchronized boolean closeIfIdle() {
       DiskFile idle = handle;
-      if (users > 0 || dirty || idle == null) {
-        return; // used again meanwhile; it is put back with that use
+      if (idle == null) {
+        return true;
+      }
+      if (users > 0 || isDirty()) {
+        return false;
       }
       handle = null;
-      try {
-        idle.close();
-      } catch (IOException e) {
-        // Nothing was written since the last force, so nothing is lost; the handle is gone.
-        LOG.warn("close failed file={} error={}", name, e.getMessage());
+      closeQuietly(idle);
+      return true;
+    }
+
+    private void sync(DiskFile used) throws IOException {
+      synchronized (syncLock) {
+        synchronized (this) {
+          lastUnsyncedWrite = 0;
+        }
+        if (syncFailure != null) {
+          throw new IOException(name + ": an earlier fsync failed", syncFailure);
+        }
+        try {
+          used.force();
+        } catch (IOException e) {
+          syncFailure = e;
+          throw e;
+        }
       }
     }
 
-    private synchronized void soil() {
-      dirty = true;
+    private synchronized void doneWriting() {
+      lastUnsyncedWrite = writes.incrementAndGet();
+      users--;
     }
 
     @Override
@@ -161,10 +270,9 @@ final class OpenFiles {
     public void write(ByteBuffer source, long position) throws IOException {
       DiskFile used = use();
       try {
-        soil();
         used.write(source, position);
       } finally {
-        done();
+        doneWriting();
       }
     }
 
@@ -172,10 +280,9 @@ final class OpenFiles {
     public void write(ByteBuffer[] sources, long position) throws IOException {
       DiskFile used = use();
       try {
-        soil();
         used.write(sources, position);
       } finally {
-        done();
+        doneWriting();
       }
     }
 
@@ -193,10 +300,9 @@ final class OpenFiles {
     public void truncate(long length) throws IOException {
       DiskFile used = use();
       try {
-        soil();
         used.truncate(length);
       } finally {
-        done();
+        doneWriting();
       }
     }
 
@@ -204,13 +310,7 @@ final class OpenFiles {
     public void force() throws IOException {
       DiskFile used = use();
       try {
-        synchronized (this) {
-          dirty = false;
-        }
-        used.force();
-      } catch (IOException e) {
-        soil();
-        throw e;
+        sync(used);
       } finally {
         done();
       }

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,6 +87,9 @@ final class Recovery {
   private boolean lostTail;
   private @Nullable String damage;
 
+  /** Set by {@link #verifyMarked}: no payload is assumed to be intact. */
+  private boolean verifying;
+
   /**
    * @param powerCut true where the kernel was restarted since this disk was last written, and
    *     nobody has said that all was flushed before
@@ -125,6 +129,39 @@ final class Recovery {
       findLostPayload(data);
     }
     return damage == null ? goOn(data, journalFile) : asDamaged(data, journalFile);
+  }
+
+  /** Whether the journal is intact and, if required, ends in a seal. Writes nothing. */
+  boolean hasIntactJournal(boolean requireSeal) throws IOException {
+    try (DiskFile journalFile = openFiles.lazy(names.journal())) {
+      readJournal(journalFile, journalFile.size());
+    }
+    return damage == null && (!requireSeal || (endsSealed() && !brokenTail));
+  }
+
+  /**
+   * Recovers a replica in spite of its failure mark, and checks every byte against its checksum. An
+   * open replica is recorded as uncertain, because nothing proves that its last record is the last
+   * one it acknowledged.
+   *
+   * @return whether everything matches
+   */
+  boolean verifyMarked() throws IOException {
+    verifying = true;
+    try (DiskFile journalFile = openFiles.lazy(names.journal());
+        DiskFile data = openFiles.lazy(names.data())) {
+      readJournal(journalFile, journalFile.size());
+      if (damage == null) {
+        findLostPayload(data);
+      }
+      if (damage != null) {
+        return false;
+      }
+      BlockTable table = goOn(data, journalFile).file().content().tableCopy();
+      verify(data, table, new TreeSet<>(IntStream.range(0, table.blocks()).boxed().toList()));
+      data.force();
+      return damage == null;
+    }
   }
 
   // ---------------------------------------------------------------- reading
@@ -268,6 +305,7 @@ final class Recovery {
   private boolean isLost(DiskFile data, long size, Entry entry) throws IOException {
     long serial = entry.mutation().serial();
     boolean suspect = powerCut && serial > watermark.dataSerial();
+    suspect |= verifying;
     long offset = entry.mutation().offset();
     int length = entry.mutation().payloadBytes();
     if (!suspect && size >= entry.end()) {
@@ -400,6 +438,7 @@ final class Recovery {
   private Standing decideStanding() {
     boolean replicated = requireHeader().spec().durability() == Durability.REPLICATED;
     boolean uncertain = powerCut && (brokenTail || lostTail || (replicated && !endsSealed()));
+    uncertain |= verifying && (brokenTail || !endsSealed());
     Certainty before = standing.certainty();
     return new Standing(
         uncertain && before == Certainty.CERTAIN ? Certainty.UNCERTAIN : before,
@@ -444,7 +483,7 @@ final class Recovery {
    * the data file is cut off.
    */
   private void redo(DiskFile data, DiskFile journal, boolean cutOff) throws IOException {
-    boolean twins = powerCut || cutOff;
+    boolean twins = powerCut || cutOff || verifying;
     long through = appliedSerial();
     for (Entry entry : tail) {
       boolean overwrite = entry.changesFile() && entry.mutation().serial() <= through;
@@ -499,7 +538,7 @@ final class Recovery {
         // a read may be short
       }
       if (bytes.hasRemaining() || Crc32c.of(bytes.flip()) != table.crc(block)) {
-        damage("block " + block + " does not match after its overwrite was redone");
+        damage("block " + block + " does not match its checksum");
       }
     }
   }

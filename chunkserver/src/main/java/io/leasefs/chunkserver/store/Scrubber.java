@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.store;
 
+import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.model.ChunkHandle;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -95,6 +96,8 @@ public final class Scrubber {
       bad.addAll(chunk.badBlocks(blockAt, count));
       blockAt += count;
       bytesVerified += count * BlockTable.BLOCK;
+    } catch (TransientDiskException e) {
+      blockAt = Long.MAX_VALUE; // says nothing about the replica; the next round tries again
     } catch (IOException e) {
       blockAt = Long.MAX_VALUE;
       if (store.chunk(chunk.handle()).isPresent()) { // else it was deleted under us

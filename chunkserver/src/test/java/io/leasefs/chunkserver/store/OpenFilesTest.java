@@ -34,25 +34,32 @@ class OpenFilesTest {
   }
 
   @Test
-  void keepsFilesWithUnforcedBytesOpen() throws IOException {
+  void syncsWrittenFilesBeforeClosingThemAndRemembersAFailure() throws IOException {
+    disk.failForces("f0", 1);
     List<DiskFile> all = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       DiskFile file = files.create("f" + i);
       file.write(ByteBuffer.wrap(new byte[] {(byte) i}), 0);
       all.add(file);
     }
-    assertThat(files.count()).isEqualTo(8);
-    disk.failForces("f0", 1);
-    assertThatThrownBy(() -> all.get(0).force()).isInstanceOf(IOException.class);
-    for (int i = 1; i < 8; i++) {
-      all.get(i).force();
-    }
-    // f0 stays: its failure must not be forgotten by closing it.
-    files.create("g").close();
-    var _ = files.create("h");
-    var _ = files.create("i");
-    assertThat(files.count()).isLessThan(8);
+    assertThat(files.count()).isEqualTo(3);
+    assertThat(disk.forcedLength("f1")).isEqualTo(1);
+    assertThatThrownBy(() -> all.get(0).force()).hasMessageContaining("earlier fsync failed");
+    assertThatThrownBy(files::forceAll).isInstanceOf(IOException.class);
     all.get(0).close();
     assertThatThrownBy(() -> all.get(0).size()).hasMessageContaining("closed");
+  }
+
+  @Test
+  void needsNoFsyncToCloseFilesAfterTheWholeDiskWasSynced() throws IOException {
+    for (int i = 0; i < 3; i++) {
+      files.create("f" + i).write(ByteBuffer.allocate(1), 0);
+    }
+    files.forceAll();
+    List<SimulatedDisk.Operation> seen = new ArrayList<>();
+    disk.setHook((operation, name) -> seen.add(operation));
+    var _ = files.create("g");
+    assertThat(seen).containsExactly(SimulatedDisk.Operation.OPEN);
+    assertThat(files.count()).isEqualTo(3);
   }
 }

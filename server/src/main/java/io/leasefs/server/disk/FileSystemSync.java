@@ -1,5 +1,7 @@
 package io.leasefs.server.disk;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -9,9 +11,16 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
+import java.lang.ref.Cleaner;
+import java.lang.ref.Reference;
+import java.nio.charset.Charset;
 import java.nio.file.Path;
 
-/** Linux' {@code syncfs}, by foreign-function calls: java.nio has nothing like it. */
+/**
+ * Linux's {@code syncfs} on one long-lived descriptor. The kernel reports each write-back error
+ * once to every descriptor that was open when it happened; a descriptor opened later misses errors
+ * that another process has already seen.
+ */
 final class FileSystemSync {
   private static final int O_RDONLY = 0;
   private static final int O_CLOEXEC = 0x80000;
@@ -32,42 +41,70 @@ final class FileSystemSync {
   private static final MethodHandle CLOSE =
       function("close", FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
 
-  private FileSystemSync() {}
+  private static final Cleaner CLEANER = Cleaner.create();
+
+  private final int descriptor;
+
+  /** Opens the directory; the descriptor is closed when this object is collected. */
+  FileSystemSync(Path directory) throws IOException {
+    byte[] name =
+        (directory + "\0").getBytes(Charset.forName(System.getProperty("native.encoding"), UTF_8));
+    int opened =
+        call(
+            "open",
+            (arena, state) ->
+                (int)
+                    OPEN.invokeExact(
+                        state,
+                        arena.allocateFrom(ValueLayout.JAVA_BYTE, name),
+                        O_RDONLY | O_CLOEXEC));
+    descriptor = opened;
+    CLEANER.register(this, () -> close(opened));
+  }
 
   @SuppressWarnings("restricted") // the JVM is started with enable-native-access
-  private static MethodHandle function(
-      String name, FunctionDescriptor type, Linker.Option... options) {
+  static MethodHandle function(String name, FunctionDescriptor type, Linker.Option... options) {
     Linker linker = Linker.nativeLinker();
     return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), type, options);
   }
 
   /**
-   * Makes everything written to the file system that holds this folder durable.
+   * Makes everything written to the file system durable.
    *
    * @throws IOException where the kernel says no; since Linux 5.8 also where a write-back failed
    */
-  static void sync(Path folder) throws IOException {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(STATE);
-      int descriptor =
-          (int)
-              OPEN.invokeExact(state, arena.allocateFrom(folder.toString()), O_RDONLY | O_CLOEXEC);
-      check(descriptor, "open", state);
-      try {
-        check((int) SYNCFS.invokeExact(state, descriptor), "syncfs", state);
-      } finally {
-        var _ = (int) CLOSE.invokeExact(descriptor);
-      }
-    } catch (IOException | RuntimeException e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException("syncfs cannot be called", e);
+  synchronized void sync() throws IOException {
+    try {
+      var _ = call("syncfs", (_, state) -> (int) SYNCFS.invokeExact(state, descriptor));
+    } finally {
+      Reference.reachabilityFence(this);
     }
   }
 
-  private static void check(int result, String function, MemorySegment state) throws IOException {
-    if (result < 0) {
-      throw new IOException(function + " failed, errno " + (int) STATE_ERRNO.get(state, 0L));
+  private interface Call {
+    int invoke(Arena arena, MemorySegment state) throws Throwable;
+  }
+
+  private static int call(String function, Call call) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment state = arena.allocate(STATE);
+      int result = call.invoke(arena, state);
+      if (result < 0) {
+        throw new IOException(function + ": " + Errno.describe((int) STATE_ERRNO.get(state, 0L)));
+      }
+      return result;
+    } catch (IOException | RuntimeException | Error e) {
+      throw e;
+    } catch (Throwable e) {
+      throw new IllegalStateException(function + " cannot be called", e);
+    }
+  }
+
+  private static void close(int descriptor) {
+    try {
+      var _ = (int) CLOSE.invokeExact(descriptor);
+    } catch (Throwable e) {
+      throw new IllegalStateException("close cannot be called", e);
     }
   }
 }

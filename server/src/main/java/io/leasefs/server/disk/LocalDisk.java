@@ -1,16 +1,26 @@
 package io.leasefs.server.disk;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.DiskFullException;
+import io.leasefs.common.edge.TransientDiskException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -21,9 +31,10 @@ import java.util.Set;
  *
  * <p>Any thread, but never interrupt one that is inside a call: an interrupt closes the channel
  * (java.nio's contract), and the file with it for everybody. Every error names file and operation;
- * a full disk is a {@link DiskFullException}, but for a force: pages for which no room was found
- * then are lost like any others. Once a force of a file has failed, each later one on the same open
- * file fails too: the kernel reports a lost page only once (PostgreSQL's "fsyncgate").
+ * a lack of resources is a {@link TransientDiskException}, except in a force: pages for which no
+ * room was found then are lost like any others. Once a force of a file has failed, each later one
+ * on the same open file fails too: the kernel reports a lost page only once (PostgreSQL's
+ * "fsyncgate").
  */
 public final class LocalDisk implements Disk {
   private static final Set<StandardOpenOption> OPEN =
@@ -33,10 +44,16 @@ public final class LocalDisk implements Disk {
 
   private final Path root;
 
+  // Both are obtained once, so that flushes and space reports need no free file descriptor.
+  private final FileSystemSync sync;
+  private final FileStore store;
+
   /** Creates the root folder where it is missing. */
   public LocalDisk(Path root) throws IOException {
     this.root = root.toAbsolutePath().normalize();
     Files.createDirectories(this.root);
+    this.sync = new FileSystemSync(this.root);
+    this.store = Files.getFileStore(this.root);
   }
 
   /** Where the names start. */
@@ -55,8 +72,18 @@ public final class LocalDisk implements Disk {
   }
 
   @Override
-  public boolean exists(String name) {
-    return Files.exists(path(name));
+  public boolean exists(String name) throws IOException {
+    Path path = path(name);
+    try {
+      // Files.exists would report every error as a missing file.
+      return path.getFileSystem().provider().readAttributesIfExists(path, BasicFileAttributes.class)
+          != null;
+    } catch (IOException e) {
+      if (Errno.ENOTDIR.caused(e)) {
+        return false;
+      }
+      throw named("stat", path, e);
+    }
   }
 
   @Override
@@ -93,14 +120,15 @@ public final class LocalDisk implements Disk {
   @Override
   public List<String> list(String folder) throws IOException {
     Path path = path(folder);
-    if (!Files.isDirectory(path)) {
-      return List.of();
-    }
     List<String> names = new ArrayList<>();
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
       for (Path entry : entries) {
         names.add(String.valueOf(entry.getFileName()));
       }
+    } catch (NoSuchFileException | NotDirectoryException e) {
+      return List.of();
+    } catch (DirectoryIteratorException e) {
+      throw named("list", path, requireNonNull(e.getCause()));
     } catch (IOException e) {
       throw named("list", path, e);
     }
@@ -112,7 +140,13 @@ public final class LocalDisk implements Disk {
   public void forceFolder(String folder) throws IOException {
     Path path = path(folder);
     // Linux takes fsync of a folder through a channel opened for reading; java.nio allows that.
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+    FileChannel channel;
+    try {
+      channel = FileChannel.open(path, StandardOpenOption.READ);
+    } catch (IOException e) {
+      throw named("open", path, e);
+    }
+    try (channel) {
       channel.force(true);
     } catch (IOException e) {
       throw notForced("force folder", path, e);
@@ -122,7 +156,7 @@ public final class LocalDisk implements Disk {
   @Override
   public void forceAll() throws IOException {
     try {
-      FileSystemSync.sync(root);
+      sync.sync();
     } catch (IOException e) {
       throw notForced("force all", root, e);
     }
@@ -130,16 +164,12 @@ public final class LocalDisk implements Disk {
 
   @Override
   public long freeBytes() throws IOException {
-    return store().getUsableSpace();
+    return store.getUsableSpace();
   }
 
   @Override
   public long totalBytes() throws IOException {
-    return store().getTotalSpace();
-  }
-
-  private FileStore store() throws IOException {
-    return Files.getFileStore(root);
+    return store.getTotalSpace();
   }
 
   private Path path(String name) {
@@ -156,18 +186,25 @@ public final class LocalDisk implements Disk {
   }
 
   static IOException named(String operation, Path path, IOException cause) {
-    String message = operation + " " + path + ": " + cause.getMessage();
-    if (isFull(cause)) {
-      DiskFullException full = new DiskFullException(message);
-      full.initCause(cause);
-      return full;
+    String message = operation + " " + path + ": " + reason(cause);
+    IOException failure;
+    if (Errno.isDiskFull(cause)) {
+      failure = new DiskFullException(message);
+    } else if (Errno.isLimitReached(cause) || cause instanceof AccessDeniedException) {
+      failure = new TransientDiskException(message);
+    } else {
+      failure = new IOException(message);
     }
-    return new IOException(message, cause);
+    failure.initCause(cause);
+    return failure;
   }
 
-  /** java.nio has no type for ENOSPC and EDQUOT, only the C library's text. */
-  private static boolean isFull(IOException cause) {
-    String text = String.valueOf(cause.getMessage());
-    return text.contains("No space left on device") || text.contains("Disk quota exceeded");
+  private static String reason(IOException cause) {
+    return switch (cause) {
+      case AccessDeniedException _ -> "Permission denied";
+      case NoSuchFileException _ -> "No such file or directory";
+      case FileSystemException e -> requireNonNullElse(e.getReason(), e.toString());
+      default -> requireNonNullElse(cause.getMessage(), cause.toString());
+    };
   }
 }
