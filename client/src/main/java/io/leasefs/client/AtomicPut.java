@@ -8,9 +8,8 @@ import io.leasefs.common.model.FileStatus;
 import java.util.Optional;
 
 /**
- * A file that appears whole or not at all: written as a hidden sibling, renamed at {@link #commit}.
- * Closed without a commit, the sibling is removed. For one thread at a time; {@link #close} from
- * any.
+ * Writes a file that appears complete or not at all. The bytes go to a hidden file in the same
+ * directory, which {@link #commit()} renames. Closing without a commit discards them. Thread-safe.
  */
 public final class AtomicPut implements AutoCloseable {
   private final LeaseFs files;
@@ -26,24 +25,34 @@ public final class AtomicPut implements AutoCloseable {
     this.sibling = sibling;
     this.replace = replace;
     this.writer = writer;
+    writer.stage();
   }
 
-  /** Write here; do not close it yourself. */
+  /** Returns the writer for the content. It may be closed before the commit. */
   public FileWriter writer() {
     return writer;
   }
 
   /**
-   * All bytes are in: the file gets its name. Fails with ALREADY_EXISTS where it may not replace.
+   * Returns the writer as a stream that throws {@code IOException}. It may be closed before the
+   * commit.
+   */
+  public LeaseFsOutputStream outputStream() {
+    return new LeaseFsOutputStream(writer);
+  }
+
+  /**
+   * Flushes and publishes the file. Fails with ALREADY_EXISTS if the target exists and may not be
+   * replaced. Calling it again repeats the first outcome.
    */
   public FileStatus commit() {
     return commit(Optional.empty());
   }
 
   /**
-   * The same.
+   * Like {@link #commit()}, with a modification time.
    *
-   * @param modifiedMillis the file's time of modification, where it is not now
+   * @param modifiedMillis milliseconds since the epoch; empty for the current time
    */
   public synchronized FileStatus commit(Optional<Long> modifiedMillis) {
     try {
@@ -56,8 +65,8 @@ public final class AtomicPut implements AutoCloseable {
   }
 
   /**
-   * What a failure to write means here: nothing has the target's name yet, so whether or not the
-   * bytes arrived, the file is certainly not there.
+   * Translates a failure of the writer into one that names the target and says it was not
+   * published.
    */
   public LeaseFsException notPut(LeaseFsException failure) {
     boolean unknown = failure.code() == ErrorCode.OUTCOME_UNKNOWN;
@@ -68,7 +77,7 @@ public final class AtomicPut implements AutoCloseable {
         failure);
   }
 
-  /** Removes the sibling, unless committed. Never fails: the end of the session removes it too. */
+  /** Discards the content unless it was committed. Never throws. */
   @Override
   public synchronized void close() {
     if (ended) {

@@ -1,23 +1,28 @@
 package io.leasefs.client;
 
 import io.leasefs.client.data.AsyncReader;
-import io.leasefs.client.data.BufferPool;
+import io.leasefs.client.data.ReadCancellation;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.ReadOnlyBufferException;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads a file: in sequence with read-ahead, or at any position. Every byte has been checked
- * against its checksum. Positional reads may run on many threads at once; the sequential ones take
- * turns.
+ * Reads a file sequentially, with read-ahead, or at any position. All bytes are verified against
+ * their checksums.
+ *
+ * <p>Thread-safe: positional reads run in parallel, sequential reads one at a time. Failures are
+ * unchecked {@link LeaseFsException}s; {@link LeaseFsInputStream} throws {@code IOException}
+ * instead.
  */
 public final class FileReader implements AutoCloseable {
   private static final int PART = Frame.MAX_PAYLOAD;
@@ -27,7 +32,9 @@ public final class FileReader implements AutoCloseable {
   private final int maxParts;
 
   private final ArrayDeque<Part> ahead = new ArrayDeque<>();
+  private final byte[] oneByte = new byte[1];
   private long position;
+  private long knownLength;
   private int wantedParts = 1;
   private volatile boolean closed;
 
@@ -40,15 +47,17 @@ public final class FileReader implements AutoCloseable {
     this.maxParts = 1 + readAheadParts;
   }
 
+  /** Returns the path the file was opened by. */
   public FilePath path() {
     return reader.path();
   }
 
+  /** Returns the file's id, which does not change on rename. */
   public FileId file() {
     return reader.file();
   }
 
-  /** The file's length now, bytes; of a file that is being written, what is committed. */
+  /** Returns the current length in bytes, including what open writers have flushed. */
   public long length() {
     return Waits.join(reader.length());
   }
@@ -56,19 +65,32 @@ public final class FileReader implements AutoCloseable {
   // positional
 
   /**
-   * Reads at a position, whatever the sequential reads do.
+   * Reads at an offset without moving the sequential position. The buffer is never touched after
+   * this method returns or throws.
    *
-   * @return bytes read, fewer than the target has room for only at the end of the file; -1 at it
+   * @return the number of bytes read, which fills the buffer unless the file ends first; -1 at the
+   *     end of the file
    */
   public int read(long at, ByteBuffer target) {
     checkOpen();
     if (!target.hasRemaining()) {
       return 0;
     }
-    return Waits.join(reader.read(at, target));
+    if (target.isReadOnly()) {
+      throw new ReadOnlyBufferException();
+    }
+    ByteBuffer view = target.duplicate();
+    ReadCancellation cancellation = new ReadCancellation();
+    CompletableFuture<Integer> read = reader.read(at, view, cancellation);
+    try {
+      return Waits.join(read);
+    } finally {
+      cancellation.cancel();
+      target.position(view.position());
+    }
   }
 
-  /** Fills the target from the position; fails with INVALID_ARGUMENT where the file ends before. */
+  /** Fills the buffer from an offset. Fails with INVALID_ARGUMENT if the file ends first. */
   public void readFully(long at, ByteBuffer target) {
     int wanted = target.remaining();
     int got = 0;
@@ -85,22 +107,20 @@ public final class FileReader implements AutoCloseable {
 
   // sequential
 
-  /** Where the next sequential read begins. */
+  /** Returns the offset of the next sequential read. */
   public synchronized long position() {
     return position;
   }
 
-  /** Moves the sequential position; any place, past the end too. */
+  /** Sets the offset of the next sequential read. It may be past the end of the file. */
   public synchronized void seek(long to) {
     if (to < 0) {
       throw new IllegalArgumentException("negative position: " + to);
     }
-    if (to != position) {
-      position = to;
-    }
+    position = to;
   }
 
-  /** Reads on; answers how many bytes came, -1 at the end of the file. */
+  /** Reads sequentially and returns the number of bytes read, or -1 at the end of the file. */
   public synchronized int read(ByteBuffer target) {
     checkOpen();
     if (!target.hasRemaining()) {
@@ -117,7 +137,8 @@ public final class FileReader implements AutoCloseable {
     int skip = (int) (position - part.from());
     if (filled <= skip) {
       dropAhead();
-      return -1;
+      // A part fetched before a seek does not prove that the file still ends there.
+      return skip > 0 ? read(target) : -1;
     }
     int count = Math.min(target.remaining(), filled - skip);
     ByteBuffer bytes = part.buffer().duplicate();
@@ -130,9 +151,38 @@ public final class FileReader implements AutoCloseable {
     return count;
   }
 
+  /** Like {@link #read(ByteBuffer)}, into part of an array. */
   public int read(byte[] bytes, int from, int length) {
     Objects.checkFromIndexSize(from, length, bytes.length);
     return read(ByteBuffer.wrap(bytes, from, length));
+  }
+
+  /** Returns a lower bound on the remaining bytes that is zero only at the end of the file. */
+  synchronized int available() {
+    return (int) Math.min(Integer.MAX_VALUE, remaining(1));
+  }
+
+  /** Moves forward without reading, at most to the end of the file. */
+  synchronized long skip(long bytes) {
+    long skipped = Math.max(0, Math.min(bytes, remaining(bytes)));
+    position += skipped;
+    return skipped;
+  }
+
+  /** Asks the cluster only if fewer than {@code wanted} bytes are known to remain. */
+  private long remaining(long wanted) {
+    checkOpen();
+    if (knownLength - position < wanted) {
+      knownLength = reader.sealedEnd();
+    }
+    if (knownLength - position < wanted) {
+      knownLength = length();
+    }
+    return Math.max(0, knownLength - position);
+  }
+
+  synchronized int readByte() {
+    return read(oneByte, 0, 1) < 0 ? -1 : oneByte[0] & 0xff;
   }
 
   /** The first part ahead, which holds the position; those behind it are under way too. */
@@ -163,7 +213,7 @@ public final class FileReader implements AutoCloseable {
 
   private void consumed(Part part, int filled) {
     ahead.removeFirst();
-    pool.giveBack(part.buffer());
+    pool.give(part.buffer());
     if (filled < part.bytes()) {
       // What follows was asked for from beyond a gap.
       dropAhead();
@@ -177,24 +227,36 @@ public final class FileReader implements AutoCloseable {
   private void dropAhead() {
     for (Part part : ahead) {
       // Its buffer is in use until the answer is there.
-      Futures.onDone(part.filled(), count -> pool.giveBack(part.buffer()), failure -> {});
+      Futures.onDone(part.filled(), count -> pool.give(part.buffer()), failure -> {});
     }
     ahead.clear();
   }
 
-  /** The sequential reads as a stream; closing it closes this reader. */
+  /**
+   * Returns a stream that shares this reader's position and closes it. Its failures are unchecked;
+   * prefer {@link LeaseFs#newInputStream}.
+   */
   public InputStream stream() {
     return new InputStream() {
-      private final byte[] one = new byte[1];
 
       @Override
       public int read() {
-        return FileReader.this.read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        return readByte();
       }
 
       @Override
       public int read(byte[] bytes, int from, int length) {
         return FileReader.this.read(bytes, from, length);
+      }
+
+      @Override
+      public int available() {
+        return FileReader.this.available();
+      }
+
+      @Override
+      public long skip(long bytes) {
+        return FileReader.this.skip(bytes);
       }
 
       @Override

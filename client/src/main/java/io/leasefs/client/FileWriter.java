@@ -1,14 +1,17 @@
 package io.leasefs.client;
 
 import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.BufferPool;
+import io.leasefs.client.data.FileSync;
 import io.leasefs.client.data.WriteCore;
 import io.leasefs.client.data.Written;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.AppendResult;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SealedChunk;
@@ -21,15 +24,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes bytes to the end of a file. Small writes are gathered into frames of 1 MiB, several of
- * which are under way at a time. What {@link #flush} has returned for is at every replica (in the
- * kernel, or on disk where the file is {@code synced}) and visible to every reader.
+ * Appends a stream of bytes to a file. Writes are buffered into 1 MiB frames, several of which are
+ * in flight at once.
  *
- * <p>For one thread at a time (a second one waits). Every failure is a {@link LeaseFsException};
- * after one nothing more can be written.
+ * <p>Thread-safe; calls run one at a time. Failures are unchecked {@link LeaseFsException}s; {@link
+ * LeaseFsOutputStream} throws {@code IOException} instead. After a failure or an interrupted wait
+ * the writer accepts no more bytes, and the file holds a prefix of what was written.
  */
 public final class FileWriter extends OutputStream {
   private final AsyncAppender appender;
+  private final FileSync fileSync;
+  private final OpenWriters openWriters;
   private final BufferPool pool;
   private final int maxUnderWay;
   private final boolean sealsAtClose;
@@ -40,48 +45,61 @@ public final class FileWriter extends OutputStream {
   private @Nullable LeaseFsException failure;
   private Optional<SealedChunk> seal = Optional.empty();
   private @Nullable FileStatus closedAs;
+  private Optional<AppendResult> newest = Optional.empty();
   private boolean closed;
   private boolean publishing;
   private long written;
   private long acknowledged;
   private long inDoubt;
 
+  /** Belongs to an {@link AtomicPut}: only its commit or abort closes the file. */
+  private boolean staged;
+
+  /** The application has called {@link #close()}. */
+  private boolean streamClosed;
+
+  private volatile boolean waiting;
+
   private record UnderWay(CompletableFuture<Written> future, @Nullable ByteBuffer buffer) {}
 
   FileWriter(
       AsyncAppender appender,
+      FileSync fileSync,
+      OpenWriters openWriters,
       BufferPool pool,
       int maxUnderWay,
       boolean sealsAtClose,
       boolean endsSession) {
     this.appender = appender;
+    this.fileSync = fileSync;
+    this.openWriters = openWriters;
     this.pool = pool;
     this.maxUnderWay = maxUnderWay;
     this.sealsAtClose = sealsAtClose;
     this.endsSession = endsSession;
   }
 
-  /** The file, as it was when opened. */
+  /** Returns the file's status at the time it was opened. */
   public FileStatus status() {
     return appender.status();
   }
 
-  /** The file's identity, which outlives its name. */
+  /** Returns the file's id, which does not change on rename. */
   public FileId file() {
     return appender.status().id();
   }
 
-  /** Bytes written through this writer, acknowledged or not. */
+  /** Returns the number of bytes passed to this writer, acknowledged or not. */
   public synchronized long written() {
     return written;
   }
 
-  /** Bytes of this writer that are known to be in the file. */
+  /** Returns the number of bytes from this writer that are known to be in the file. */
   public synchronized long acknowledged() {
     return acknowledged;
   }
 
-  /** Once closed: bytes behind the acknowledged ones, of which a beginning may be in the file. */
+  /** Once closed, returns how many bytes after the acknowledged ones may also be in the file. */
   public synchronized long inDoubt() {
     return inDoubt;
   }
@@ -112,7 +130,7 @@ public final class FileWriter extends OutputStream {
     write(bytes, 0, bytes.length);
   }
 
-  /** Writes all remaining bytes. */
+  /** Writes the buffer's remaining bytes and advances its position. */
   public synchronized void write(ByteBuffer bytes) {
     while (bytes.hasRemaining()) {
       ByteBuffer buffer = room();
@@ -159,13 +177,16 @@ public final class FileWriter extends OutputStream {
   private void settleFirst() {
     UnderWay first = underWay.removeFirst();
     try {
-      Written done = Waits.join(first.future());
+      Written done = await(first.future());
       seal = done.seal();
+      if (done.result().isPresent()) {
+        newest = done.result();
+      }
       ByteBuffer buffer = first.buffer();
       if (buffer != null) {
         acknowledged += buffer.limit();
         if (done.sentOnce()) {
-          pool.giveBack(buffer);
+          pool.give(buffer);
         }
       }
     } catch (LeaseFsException failed) {
@@ -180,8 +201,17 @@ public final class FileWriter extends OutputStream {
     }
   }
 
+  private <T> T await(CompletableFuture<T> future) {
+    waiting = true;
+    try {
+      return Waits.change(future);
+    } finally {
+      waiting = false;
+    }
+  }
+
   private void check() {
-    if (closed) {
+    if (closed || streamClosed) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, status().path() + ": the writer is closed");
     }
@@ -194,9 +224,16 @@ public final class FileWriter extends OutputStream {
     }
   }
 
-  /** Waits until all bytes written so far are at every replica and visible. */
+  /**
+   * Waits until every replica has all bytes written so far and readers can see them, like HDFS
+   * {@code hflush}.
+   */
   @Override
   public synchronized void flush() {
+    if (streamClosed) {
+      throwFailure();
+      return; // Wrappers flush when they close, even if this stream was closed first.
+    }
     check();
     ByteBuffer buffer = current;
     if (buffer != null && buffer.position() > 0) {
@@ -209,24 +246,64 @@ public final class FileWriter extends OutputStream {
   }
 
   /**
-   * As {@link #flush}. How much an acknowledgement survives is the file's own {@link
-   * io.leasefs.common.model.Durability}: on a {@code synced} file every one is on disk.
+   * Flushes, then waits until the replicas of all the file's chunks have fsynced them, like HDFS
+   * {@code hsync}. The bytes then survive a power failure of the whole cluster, whatever the file's
+   * {@link Durability}.
    */
-  public void sync() {
+  public synchronized void sync() {
+    check();
     flush();
+    if (status().durability() != Durability.SYNCED) {
+      try {
+        await(fileSync.sync(newest));
+      } catch (LeaseFsException failed) {
+        failure = failed;
+        throwFailure();
+      }
+    }
   }
 
   /**
-   * Waits for all bytes and closes. Closing again does nothing. Fails where a byte could not be
-   * written; the file is closed in any case.
+   * Flushes and closes the file. The writer is closed even if this fails; closing again has no
+   * effect. For the writer of an {@link AtomicPut} this only ends the stream, and the commit does
+   * the rest.
    */
   @Override
-  public void close() {
-    close(Optional.empty());
+  public synchronized void close() {
+    streamClosed = true;
+    if (!staged) {
+      close(Optional.empty());
+    }
+  }
+
+  /** Hands the file's fate to an {@link AtomicPut}. */
+  synchronized void stage() {
+    staged = true;
+  }
+
+  /**
+   * The client is closing. A thread blocked in this writer is not waited for: it gets the failure.
+   */
+  void closeWithClient() {
+    if (waiting) {
+      return;
+    }
+    synchronized (this) {
+      // An uncommitted put is discarded with the session.
+      if (!staged) {
+        close();
+      }
+    }
   }
 
   /** The same; the file gets its name with it. Where it cannot, it is closed without. */
-  FileStatus publish(Publication publication) {
+  synchronized FileStatus publish(Publication publication) {
+    if (closed) {
+      throwFailure();
+      if (!publishing) {
+        throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the put was aborted");
+      }
+    }
     close(Optional.of(publication));
     return closedAs().orElseThrow();
   }
@@ -241,6 +318,7 @@ public final class FileWriter extends OutputStream {
       return;
     }
     closed = true;
+    openWriters.remove(this);
     ByteBuffer last = current;
     if (failure == null && last != null && last.position() > 0) {
       ship(last, sealsAtClose);
@@ -259,6 +337,10 @@ public final class FileWriter extends OutputStream {
     } catch (LeaseFsException failed) {
       if (failure == null) {
         failure = failed;
+      } else {
+        LeaseFsException both = failure.saying(String.valueOf(failure.getMessage()));
+        both.addSuppressed(failed);
+        throw both;
       }
     }
     throwFailure();
@@ -267,7 +349,7 @@ public final class FileWriter extends OutputStream {
   /** Where another writer has reopened the chunk that we sealed, its seal is no more. */
   private FileStatus closeOpening(Optional<Publication> publication) {
     try {
-      return Waits.join(appender.close(seal, publication, endsSession));
+      return await(appender.close(seal, publication, endsSession));
     } catch (LeaseFsException failed) {
       if (seal.isPresent() && failed.code() == ErrorCode.STALE_VERSION) {
         seal = Optional.empty();
@@ -284,21 +366,25 @@ public final class FileWriter extends OutputStream {
     }
   }
 
-  /** Gives up: what is not acknowledged may or may not be in the file. Never fails. */
+  /** Closes without flushing. Unacknowledged bytes may or may not be in the file. Never throws. */
   public synchronized void abort() {
     if (closed) {
       return;
     }
     closed = true;
+    openWriters.remove(this);
+    for (UnderWay frame : underWay) {
+      inDoubt += frame.buffer() == null ? 0 : frame.buffer().limit();
+    }
     underWay.clear();
     try {
-      closedAs = Waits.join(appender.close(Optional.empty(), endsSession));
+      closedAs = await(appender.close(Optional.empty(), endsSession));
     } catch (LeaseFsException ignored) {
       // The session's end closes it.
     }
   }
 
-  /** The file as it was closed, with its length; empty while open. */
+  /** Returns the file's status after closing, or empty if it has not been closed. */
   public synchronized Optional<FileStatus> closedAs() {
     return Optional.ofNullable(closedAs);
   }

@@ -2,11 +2,12 @@ package io.leasefs.client;
 
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncReader;
-import io.leasefs.client.data.BufferPool;
 import io.leasefs.client.data.ChunkReads;
+import io.leasefs.client.data.FileSync;
 import io.leasefs.client.data.OpenFiles;
 import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.client.meta.ClientSession;
@@ -24,16 +25,19 @@ import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ServerAddress;
+import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -41,12 +45,18 @@ import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /**
- * A LeaseFS cluster, as a program uses it. Any thread. Calls block until answered, at most as long
- * as the configured timeout without progress, and fail with {@link LeaseFsException}, whose code
- * says what to do. Reading needs no session; the first change opens one, renewed while this is
- * open.
+ * A client of a LeaseFS cluster. It is thread-safe, and one instance is enough for a process.
+ *
+ * <p>Calls block, retry across failovers, and fail once they have made no progress for the
+ * configured timeout. Streams throw {@link IOException}; everything else throws the unchecked
+ * {@link LeaseFsException}. An interrupt ends a blocked call and stays set; an interrupted change
+ * fails with OUTCOME_UNKNOWN because it may still take effect.
+ *
+ * <p>Paths are absolute and separated by {@code /}.
  */
 public final class LeaseFs implements AutoCloseable {
   private static final int LIST_PAGE = 1000;
@@ -62,13 +72,16 @@ public final class LeaseFs implements AutoCloseable {
   private final ChunkReads chunkReads;
   private final LocationCache locations = new LocationCache(CACHED_FILES);
   private final BufferPool pool = new BufferPool(Frame.MAX_PAYLOAD, KEPT_BUFFERS);
-  private boolean greeted;
+  private final Callbacks callbacks = new Callbacks();
+  private final OpenWriters openWriters = new OpenWriters();
+  private final AtomicBoolean disconnected = new AtomicBoolean();
+  private volatile boolean greeted;
 
   private LeaseFs(LeaseFsConfig config, Network network, RandomSource random) {
     this.config = config;
     this.scheduler = new ThreadScheduler();
     this.edges = new ClientEdges(new NanoTimeClock(), scheduler, random, network);
-    long timeoutNanos = config.timeout().toNanos();
+    long timeoutNanos = config.timeoutNanos();
     // Drawn anew by each process: its requests and frames are numbered from 1, and with an identity
     // that had been used before they would be taken for repetitions.
     ClientId client = new ClientId(random.nextLong(), random.nextLong());
@@ -88,31 +101,33 @@ public final class LeaseFs implements AutoCloseable {
   /** The longest that one call may take before another master, or the same again, is asked. */
   private static final long CALL_TIMEOUT_NANOS = 10_000_000_000L;
 
-  /** A client of the cluster at these masters. Connects when the first call needs it. */
+  /** Creates a client. It connects on the first call that needs the cluster. */
   public static LeaseFs connect(LeaseFsConfig config) {
-    long call = Math.min(config.timeout().toNanos(), CALL_TIMEOUT_NANOS);
+    long call = Math.min(config.timeoutNanos(), CALL_TIMEOUT_NANOS);
     return connect(config, new RemoteNetwork(call));
   }
 
-  /** A client over a network of its own, which it closes. Connects when the first call needs it. */
+  /** Creates a client over a custom transport, which it closes when it is closed. */
   public static LeaseFs connect(LeaseFsConfig config, Network network) {
     SecureRandom random = new SecureRandom();
     return new LeaseFs(config, network, random::nextLong);
   }
 
-  /** The same, telling somebody while masters do not answer. */
+  /** Creates a client that reports failed attempts to reach a master to a listener. */
   public static LeaseFs connect(LeaseFsConfig config, Patience patience) {
     LeaseFs client = connect(config);
     client.router.patience(patience);
     return client;
   }
 
-  /** Waits for an answer of {@link #admin} or {@link #chunkServer}; its failure is thrown. */
+  /** Waits for a future from this library and throws its failure as a {@link LeaseFsException}. */
   public static <T> T join(CompletableFuture<T> answer) {
-    return Waits.join(answer);
+    return Waits.delivered(answer);
   }
 
-  /** What the cluster says of itself; asked once, and checked against the configured id. */
+  /**
+   * Returns the cluster's id and defaults. Fails with WRONG_CLUSTER if another id is configured.
+   */
   public Greeting greeting() {
     Greeting greeting = Waits.join(router.greeting());
     config
@@ -128,13 +143,13 @@ public final class LeaseFs implements AutoCloseable {
                       + greeting.clusterId()
                       + ", not "
                       + id,
-                  "use the context of that cluster, or none");
+                  "check the master address and the configured cluster id");
             });
     return greeting;
   }
 
   /** Once per client, where a cluster id was given. */
-  private synchronized void checkCluster() {
+  private void checkCluster() {
     if (!greeted && config.clusterId().isPresent()) {
       Greeting unused = greeting();
       greeted = true;
@@ -143,19 +158,22 @@ public final class LeaseFs implements AutoCloseable {
 
   // writing ----------------------------------------------------------------------------------
 
-  /** Creates a file with the defaults; fails with ALREADY_EXISTS or NOT_FOUND (no such folder). */
+  /**
+   * Creates a file with the default options. Fails with ALREADY_EXISTS, or NOT_FOUND if its
+   * directory is missing.
+   */
   public FileWriter create(String path) {
     return create(path, CreateOptions.DEFAULT);
   }
 
-  /** Creates a file and opens it. */
+  /** Creates a file and opens it for writing. */
   public FileWriter create(String path, CreateOptions options) {
     return create(FilePath.parse(path), options, config.shortLived());
   }
 
   private FileWriter create(FilePath path, CreateOptions options, boolean endsSession) {
     checkCluster();
-    return writer(Waits.join(openFiles.create(request(path, options, true))), true, endsSession);
+    return writer(opened(openFiles.create(request(path, options, true))), true, endsSession);
   }
 
   private static CreateFile request(FilePath path, CreateOptions options, boolean firstChunk) {
@@ -169,25 +187,71 @@ public final class LeaseFs implements AutoCloseable {
         firstChunk);
   }
 
-  /** Opens a file to write on at its end. */
+  /** Opens an existing file for appending. */
   public FileWriter append(String path) {
     return append(path, 0);
   }
 
   /**
-   * The same under a fencing token: once accepted, smaller ones are refused for ever.
+   * Opens an existing file for appending with a fencing token. From then on, writers with a smaller
+   * token fail with FENCED.
    *
-   * @param token 0 = none
+   * @param token 0 for none
    */
   public FileWriter append(String path, long token) {
     checkCluster();
-    AsyncAppender appender = Waits.join(openFiles.openForWrite(FilePath.parse(path), token));
+    AsyncAppender appender = opened(openFiles.openForWrite(FilePath.parse(path), token));
     return writer(appender, appender.status().openWriters() <= 1, config.shortLived());
   }
 
   private FileWriter writer(AsyncAppender appender, boolean sealsAtClose, boolean endsSession) {
-    int underWay = (int) Math.max(1, config.writeWindowBytes() / Frame.MAX_PAYLOAD);
-    return new FileWriter(appender, pool, underWay, sealsAtClose, endsSession);
+    int underWay = (int) Math.min(Integer.MAX_VALUE, config.writeWindowBytes() / Frame.MAX_PAYLOAD);
+    FileSync sync = new FileSync(edges, router, config.timeoutNanos(), appender);
+    FileWriter writer =
+        new FileWriter(appender, sync, openWriters, pool, underWay, sealsAtClose, endsSession);
+    openWriters.add(writer, writer::closeWithClient);
+    return writer;
+  }
+
+  /**
+   * Waits for a file to open. If the wait is interrupted, the file is closed once it has opened.
+   */
+  private static AsyncAppender opened(CompletableFuture<AsyncAppender> opening) {
+    try {
+      return Waits.change(opening);
+    } catch (LeaseFsException failure) {
+      Futures.ignore(opening.thenCompose(late -> late.close(Optional.empty(), false)));
+      throw failure;
+    }
+  }
+
+  /**
+   * Creates a file with the default options and returns a stream to it. The file must not exist.
+   */
+  public LeaseFsOutputStream newOutputStream(String path) throws IOException {
+    return newOutputStream(path, CreateOptions.DEFAULT);
+  }
+
+  /**
+   * Creates a file and returns a stream to it. The file must not exist; {@link #put} can replace
+   * one.
+   */
+  public LeaseFsOutputStream newOutputStream(String path, CreateOptions options)
+      throws IOException {
+    try {
+      return new LeaseFsOutputStream(create(path, options));
+    } catch (LeaseFsException failure) {
+      throw IoExceptions.of(failure);
+    }
+  }
+
+  /** Returns a stream that appends to an existing file. */
+  public LeaseFsOutputStream newAppendStream(String path) throws IOException {
+    try {
+      return new LeaseFsOutputStream(append(path));
+    } catch (LeaseFsException failure) {
+      throw IoExceptions.of(failure);
+    }
   }
 
   /** Opens a file for record appends. */
@@ -195,11 +259,15 @@ public final class LeaseFs implements AutoCloseable {
     return recordAppender(path, 0);
   }
 
-  /** The same under a fencing token; 0 = none. */
+  /** Opens a file for record appends with a fencing token; see {@link #append(String, long)}. */
   public RecordAppender recordAppender(String path, long token) {
     checkCluster();
-    AsyncAppender appender = Waits.join(openFiles.openForWrite(FilePath.parse(path), token));
-    return new RecordAppender(appender, 2 * config.writeWindowBytes(), config.shortLived());
+    AsyncAppender appender = opened(openFiles.openForWrite(FilePath.parse(path), token));
+    long maxBytes = 2 * Math.min(config.writeWindowBytes(), Long.MAX_VALUE / 2);
+    RecordAppender records =
+        new RecordAppender(appender, callbacks, openWriters, maxBytes, config.shortLived());
+    openWriters.add(records, records::close);
+    return records;
   }
 
   /** Creates an empty file, or sets the time of an existing one to {@code modifiedMillis}. */
@@ -207,8 +275,8 @@ public final class LeaseFs implements AutoCloseable {
     checkCluster();
     FilePath file = FilePath.parse(path);
     try {
-      AsyncAppender appender = Waits.join(openFiles.create(request(file, options, false)));
-      return Waits.join(appender.close(Optional.empty(), config.shortLived()));
+      AsyncAppender appender = opened(openFiles.create(request(file, options, false)));
+      return Waits.change(appender.close(Optional.empty(), config.shortLived()));
     } catch (LeaseFsException failure) {
       if (failure.code() != ErrorCode.ALREADY_EXISTS) {
         throw failure;
@@ -219,19 +287,18 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
-   * Begins a file that appears whole, at the commit, or not at all.
+   * Starts writing a file that appears only when it is committed.
    *
-   * @param replace an existing file goes to the trash at the commit
+   * @param replace whether the commit moves an existing file to the trash instead of failing
    */
   public AtomicPut put(String path, CreateOptions options, boolean replace) {
     FilePath target = FilePath.parse(path);
-    Optional<FileStatus> existing = find(path);
+    Optional<FileStatus> existing = ifFound(() -> loggedStatus(path));
     if (existing.isPresent() && existing.get().folder()) {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a folder");
     }
     if (existing.isPresent() && !replace) {
-      throw new LeaseFsException(
-          ErrorCode.ALREADY_EXISTS, path + ": exists already", "replace it with -f");
+      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, path + ": exists already");
     }
     FilePath sibling = HiddenSibling.of(target, edges.random().nextLong());
     try {
@@ -244,43 +311,52 @@ public final class LeaseFs implements AutoCloseable {
 
   // reading ----------------------------------------------------------------------------------
 
+  /**
+   * Opens a file as a seekable stream. Throws {@link java.io.FileNotFoundException} if it does not
+   * exist.
+   */
+  public LeaseFsInputStream newInputStream(String path) throws IOException {
+    try {
+      return new LeaseFsInputStream(open(path));
+    } catch (LeaseFsException failure) {
+      throw IoExceptions.of(failure);
+    }
+  }
+
   /** Opens a file for reading; fails with NOT_FOUND or IS_A_DIRECTORY. */
   public FileReader open(String path) {
     return open(path, config.readMode());
   }
 
-  /** The same with a freshness of its own. */
+  /** Opens a file for reading with the given consistency instead of the configured one. */
   public FileReader open(String path, ReadMode mode) {
     checkCluster();
     return new FileReader(
-        Waits.join(asyncReader(FilePath.parse(path), mode)), pool, config.readAheadParts());
+        Waits.join(AsyncReader.open(FilePath.parse(path), source(mode), mode)),
+        pool,
+        config.readAheadParts());
   }
 
-  private CompletableFuture<AsyncReader> asyncReader(FilePath path, ReadMode mode) {
-    return router
-        .greeting()
-        .thenCompose(
-            greeting ->
-                AsyncReader.open(
-                    path,
-                    new AsyncReader.Source(
-                        edges,
-                        router,
-                        locations,
-                        chunkReads,
-                        RetryPolicy.DEFAULT,
-                        mode == ReadMode.STRICT ? 0 : greeting.leaseTtlNanos(),
-                        config.timeout().toNanos()),
-                    mode));
+  private AsyncReader.Source source(ReadMode mode) {
+    long cachedNanos = mode == ReadMode.STRICT ? 0 : greeting().leaseTtlNanos();
+    return new AsyncReader.Source(
+        edges,
+        router,
+        locations,
+        chunkReads,
+        RetryPolicy.DEFAULT,
+        cachedNanos,
+        config.timeoutNanos());
   }
 
   // names ------------------------------------------------------------------------------------
 
-  /** What is there; the length of a file that is being written comes from its primary. */
+  /**
+   * Returns the status of a file or directory, or fails with NOT_FOUND. The length includes what
+   * open writers have flushed.
+   */
   public FileStatus stat(String path) {
-    checkCluster();
-    FilePath parsed = FilePath.parse(path);
-    FileStatus status = Waits.join(router.ask("stat " + path, master -> master.stat(parsed)));
+    FileStatus status = loggedStatus(path);
     if (status.folder() || status.openWriters() == 0 || status.chunkCount() == 0) {
       return status;
     }
@@ -301,13 +377,37 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   private CompletableFuture<Long> lengthOf(FileStatus status) {
-    return asyncReader(status.path(), config.readMode()).thenCompose(AsyncReader::length);
+    ReadMode mode = config.readMode();
+    return new AsyncReader(status.id(), status.path(), source(mode), mode).length();
   }
 
-  /** The same, or empty where there is nothing by that name. */
-  public Optional<FileStatus> find(String path) {
+  /** The master's view, without the bytes of an open last chunk. */
+  private FileStatus loggedStatus(String path) {
+    checkCluster();
+    FilePath parsed = FilePath.parse(path);
+    return Waits.join(router.ask("stat " + path, master -> master.stat(parsed)));
+  }
+
+  /** Returns whether a file or directory exists. Throws if the master cannot answer. */
+  public boolean exists(String path) {
     try {
-      return Optional.of(stat(path));
+      return ifFound(() -> loggedStatus(path)).isPresent();
+    } catch (LeaseFsException failure) {
+      if (failure.code() == ErrorCode.NOT_A_DIRECTORY) {
+        return false;
+      }
+      throw failure;
+    }
+  }
+
+  /** Like {@link #stat}, but returns empty if the path does not exist. */
+  public Optional<FileStatus> find(String path) {
+    return ifFound(() -> stat(path));
+  }
+
+  private static Optional<FileStatus> ifFound(Supplier<FileStatus> lookup) {
+    try {
+      return Optional.of(lookup.get());
     } catch (LeaseFsException failure) {
       if (failure.code() == ErrorCode.NOT_FOUND) {
         return Optional.empty();
@@ -317,7 +417,8 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
-   * At most {@code limit} entries of a folder by name, above {@code after}; a file gives itself.
+   * Returns up to {@code limit} entries of a directory whose names sort after {@code after}.
+   * Listing a file returns that file.
    */
   public List<FileStatus> list(String path, String after, int limit) {
     checkCluster();
@@ -326,11 +427,16 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
-   * All entries of a folder by name, fetched in pages as they are taken. The first page is fetched
-   * here, so a missing folder fails here.
+   * Iterates over a directory in name order, fetching pages as needed. This call fetches the first
+   * page, so it fails if the directory is missing.
    */
   public Iterator<FileStatus> list(String path) {
     return new Listing(path);
+  }
+
+  /** Like {@link #list(String)}, for a for-each loop. Each iteration lists the directory again. */
+  public Iterable<FileStatus> entries(String path) {
+    return () -> list(path);
   }
 
   private final class Listing implements Iterator<FileStatus> {
@@ -361,114 +467,165 @@ public final class LeaseFs implements AutoCloseable {
     }
   }
 
-  /** Creates a folder; with {@code parents} missing ones above too, and an existing one is fine. */
+  /** Creates a directory and any missing parents. An existing directory is not an error. */
+  public FileStatus mkdirs(String path) {
+    return mkdir(path, true, 0755);
+  }
+
+  /** Creates a directory. Its parent must exist and the path must not. */
+  public FileStatus mkdir(String path) {
+    return mkdir(path, false, 0755);
+  }
+
+  /**
+   * Creates a directory.
+   *
+   * @param parents whether to create missing parents and accept an existing directory
+   * @param mode permission bits; stored but not enforced
+   */
   public FileStatus mkdir(String path, boolean parents, int mode) {
     checkCluster();
     FilePath parsed = FilePath.parse(path);
-    return Waits.join(
+    return Waits.change(
         router.change("mkdir " + path, (master, id) -> master.mkdir(id, parsed, parents, mode)));
   }
 
-  /** Moves a file or folder; with {@code replace} an existing target file goes to the trash. */
+  /**
+   * Moves a file or directory atomically.
+   *
+   * @param replace whether an existing target file is moved to the trash instead of failing
+   */
   public FileStatus rename(String from, String to, boolean replace) {
     checkCluster();
     FilePath source = FilePath.parse(from);
     FilePath target = FilePath.parse(to);
-    return Waits.join(
+    return Waits.change(
         router.change(
             "rename " + from, (master, id) -> master.rename(id, source, target, replace)));
   }
 
-  /** Moves to the trash, or for good where {@code skipTrash} is set. */
+  /** Moves a file or an empty directory to the trash. */
+  public void delete(String path) {
+    delete(path, false, false);
+  }
+
+  /**
+   * Deletes a file or directory.
+   *
+   * @param recursive whether a non-empty directory may be deleted
+   * @param skipTrash whether to delete permanently
+   */
   public void delete(String path, boolean recursive, boolean skipTrash) {
     checkCluster();
     delete(FilePath.parse(path), recursive, skipTrash);
   }
 
   void delete(FilePath path, boolean recursive, boolean skipTrash) {
-    Waits.join(
+    Waits.change(
         router.change(
             "delete " + path, (master, id) -> master.delete(id, path, recursive, skipTrash)));
   }
 
-  /** The newest trashed file or folder of this path comes back. */
+  /** Restores the most recently deleted file or directory with this path from the trash. */
   public FileStatus restore(String path) {
     checkCluster();
     FilePath parsed = FilePath.parse(path);
-    return Waits.join(router.change("restore " + path, (master, id) -> master.restore(id, parsed)));
+    return Waits.change(
+        router.change("restore " + path, (master, id) -> master.restore(id, parsed)));
   }
 
-  /** Sets what is given. */
+  /** Changes the attributes that are present and leaves the others. */
   public FileStatus setAttributes(String path, Attributes attributes) {
     checkCluster();
     FilePath parsed = FilePath.parse(path);
-    return Waits.join(
+    return Waits.change(
         router.change(
             "set attributes of " + path,
             (master, id) -> master.setAttributes(id, parsed, attributes)));
   }
 
-  /** Totals below a path. */
+  /** Returns the totals of a file or directory tree. */
   public Usage usage(String path) {
     checkCluster();
     FilePath parsed = FilePath.parse(path);
     return Waits.join(router.ask("usage of " + path, master -> master.usage(parsed)));
   }
 
-  /** What lies in the trash, newest first. */
+  /** Returns the entries in the trash, newest first. */
   public List<Trashed> trash() {
     checkCluster();
     return Waits.join(router.ask("list of the trash", master -> master.trash()));
   }
 
-  /** Drops what has lain in the trash for longer; answers how many entries. */
+  /** Permanently deletes trash entries older than the given age and returns their number. */
   public int emptyTrash(long olderThanMillis) {
     checkCluster();
-    return Waits.join(
+    return Waits.change(
         router.change("empty the trash", (master, id) -> master.emptyTrash(id, olderThanMillis)));
   }
 
-  /** A file's chunks, all of them. */
+  /** Returns all chunks of a file with their locations. */
   public FileLayout layout(String path) {
     checkCluster();
     FilePath parsed = FilePath.parse(path);
-    List<ChunkLayout> chunks = new ArrayList<>();
-    while (true) {
+    String what = "layout of " + path;
+    FileLayout page = Waits.join(router.ask(what, master -> master.layout(parsed, 0, LIST_PAGE)));
+    // Later pages go by id: the path may name another file by then.
+    FileId file = page.file();
+    List<ChunkLayout> chunks = new ArrayList<>(page.chunks());
+    while (!page.complete() && !page.chunks().isEmpty()) {
       int from = chunks.size();
-      FileLayout page =
-          Waits.join(
-              router.ask("layout of " + path, master -> master.layout(parsed, from, LIST_PAGE)));
+      page = Waits.join(router.ask(what, master -> master.layout(file, from, LIST_PAGE)));
       chunks.addAll(page.chunks());
-      if (page.complete() || page.chunks().isEmpty()) {
-        return new FileLayout(page.file(), page.status(), chunks, page.complete());
-      }
     }
+    return new FileLayout(file, page.status(), chunks, page.complete());
   }
 
   // the cluster ------------------------------------------------------------------------------
 
-  /** The operator's view; answers come as futures, see {@link #join}. */
+  /**
+   * Returns the administration interface. Its futures complete on the callback thread; see {@link
+   * #join}.
+   */
   public AdminApi admin() {
     checkCluster();
-    return new RoutedAdmin(router);
+    return new RoutedAdmin(router, callbacks);
   }
 
-  /** One chunkserver itself: its replicas, its events. */
+  /**
+   * Returns the low-level interface of one chunkserver. Its futures complete on the callback
+   * thread, but sinks and stream listeners run on a network thread and must not block.
+   */
   public ChunkApi chunkServer(ServerAddress address) {
-    return edges.network().chunkServer(address);
+    return callbacks.wrap(ChunkApi.class, edges.network().chunkServer(address));
   }
 
-  /** Who this client is to the masters. */
+  /** Returns the id by which the masters know this client. */
   public ClientId client() {
     return router.client();
   }
 
   /**
-   * Ends all that is under way: who waits is told so. Files still open for writing are not flushed;
-   * their session runs out and closes them.
+   * Flushes and closes open writers and appenders, then disconnects. Uncommitted puts are
+   * discarded, and other calls still in progress fail. Closing again has no effect.
+   *
+   * @throws LeaseFsException if a writer could not be flushed or closed; the client is closed
+   *     anyway
    */
   @Override
   public void close() {
+    try {
+      openWriters.closeAll(this::disconnect);
+    } finally {
+      disconnect();
+      callbacks.close();
+    }
+  }
+
+  private void disconnect() {
+    if (disconnected.getAndSet(true)) {
+      return;
+    }
     session.stop();
     router.close();
     openFiles.end();

@@ -11,17 +11,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How a client works. Start from {@link #of} and change what is needed.
+ * Client settings. Start with {@link #of(String)} and use the {@code with} methods.
  *
- * @param masters at least one
- * @param clusterId where set, another cluster is refused with WRONG_CLUSTER
- * @param timeout bound on each wait without progress
- * @param writeWindowBytes most payload of one file under way, at least 1 MiB
- * @param readAheadParts parts of 1 MiB that a sequential read asks for ahead, 0 to 64
- * @param readMode how fresh reads are
- * @param shortLived true for a process of few operations: its session ends with its last close
- * @param writesOn true: an append whose primary is silent goes on in a new chunk; false: it waits
- *     for the chunk's next primary
+ * @param masters the master addresses; at least one
+ * @param clusterId if present, any other cluster is rejected with WRONG_CLUSTER
+ * @param timeout how long a call may go without progress
+ * @param writeWindowBytes the unacknowledged bytes allowed per file; at least 1 MiB
+ * @param readAheadParts how many 1 MiB parts a sequential read prefetches; 0 to 64
+ * @param readMode the consistency of reads
+ * @param shortLived whether the session ends when the last open file is closed
+ * @param writesOn whether appends continue in a new chunk when the primary fails, instead of
+ *     waiting for its lease to expire
  */
 public record LeaseFsConfig(
     List<ServerAddress> masters,
@@ -38,10 +38,16 @@ public record LeaseFsConfig(
     check(!timeout.isNegative() && !timeout.isZero(), "the timeout must be above zero: " + timeout);
     check(
         writeWindowBytes >= Frame.MAX_PAYLOAD,
-        "the write window holds at least 1 MiB: " + writeWindowBytes);
+        "the write window must be at least 1 MiB: " + writeWindowBytes);
     check(
         readAheadParts >= 0 && readAheadParts <= 64,
-        "0 to 64 parts are read ahead: " + readAheadParts);
+        "read-ahead must be 0 to 64 parts: " + readAheadParts);
+  }
+
+  /** The timeout, capped at ten years so that deadline arithmetic cannot overflow. */
+  long timeoutNanos() {
+    Duration max = Duration.ofDays(3650);
+    return (timeout.compareTo(max) > 0 ? max : timeout).toNanos();
   }
 
   private static void check(boolean holds, String message) {
@@ -50,7 +56,7 @@ public record LeaseFsConfig(
     }
   }
 
-  /** The defaults: 30 s, 8 MiB under way per file, four parts read ahead. */
+  /** Returns the defaults: a 30 s timeout, an 8 MiB write window and 4 MiB of read-ahead. */
   public static LeaseFsConfig of(List<ServerAddress> masters) {
     return new LeaseFsConfig(
         masters,
@@ -72,7 +78,7 @@ public record LeaseFsConfig(
     return of(addresses);
   }
 
-  /** The same, with this cluster only. */
+  /** Returns a copy that accepts only this cluster. */
   public LeaseFsConfig withClusterId(String id) {
     return new LeaseFsConfig(
         masters,
@@ -85,7 +91,7 @@ public record LeaseFsConfig(
         writesOn);
   }
 
-  /** The same, with this bound on each wait. */
+  /** Returns a copy with this timeout. */
   public LeaseFsConfig withTimeout(Duration bound) {
     return new LeaseFsConfig(
         masters,
@@ -98,31 +104,31 @@ public record LeaseFsConfig(
         writesOn);
   }
 
-  /** The same, with so much payload of one file under way. */
+  /** Returns a copy with this write window. */
   public LeaseFsConfig withWriteWindowBytes(long bytes) {
     return new LeaseFsConfig(
         masters, clusterId, timeout, bytes, readAheadParts, readMode, shortLived, writesOn);
   }
 
-  /** The same, with so many parts read ahead. */
+  /** Returns a copy that prefetches this many 1 MiB parts. */
   public LeaseFsConfig withReadAheadParts(int parts) {
     return new LeaseFsConfig(
         masters, clusterId, timeout, writeWindowBytes, parts, readMode, shortLived, writesOn);
   }
 
-  /** The same, with reads of this freshness. */
+  /** Returns a copy with this read consistency. */
   public LeaseFsConfig withReadMode(ReadMode mode) {
     return new LeaseFsConfig(
         masters, clusterId, timeout, writeWindowBytes, readAheadParts, mode, shortLived, writesOn);
   }
 
-  /** The same, with appends that go on in a new chunk, or wait for the chunk's next primary. */
+  /** Returns a copy with this value of {@link #writesOn()}. */
   public LeaseFsConfig withWritesOn(boolean goOn) {
     return new LeaseFsConfig(
         masters, clusterId, timeout, writeWindowBytes, readAheadParts, readMode, shortLived, goOn);
   }
 
-  /** The same, for a process of few operations. */
+  /** Returns a copy with this value of {@link #shortLived()}. */
   public LeaseFsConfig withShortLived(boolean isShort) {
     return new LeaseFsConfig(
         masters, clusterId, timeout, writeWindowBytes, readAheadParts, readMode, isShort, writesOn);

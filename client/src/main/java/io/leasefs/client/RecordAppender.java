@@ -10,58 +10,79 @@ import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Phaser;
-import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 
 /**
- * Appends records to a file that many may append to at once: each record whole, in one chunk,
- * exactly once, at a place that the file chooses. Any thread; records of one thread keep their
- * order. An append that runs out of time fails with TIMED_OUT where the record is not in the file,
- * and with OUTCOME_UNKNOWN where it may be. A final refusal, such as FENCED, speaks of the last
- * attempt only: an earlier one may have been applied.
+ * Appends records to a file that many clients may append to at once. Each record is written exactly
+ * once, contiguously and within one chunk, at an offset the cluster chooses.
+ *
+ * <p>Thread-safe; the records of one thread keep their order. An append that times out or is
+ * interrupted fails with TIMED_OUT if the record is not in the file and with OUTCOME_UNKNOWN if it
+ * may be. Other failures, such as FENCED, describe the last attempt only: an earlier one may have
+ * been applied.
  */
 public final class RecordAppender implements AutoCloseable {
-  /** The most bytes in a record. */
+  /** The maximum size of a record: 1 MiB. */
   public static final int MAX_RECORD_BYTES = Frame.MAX_PAYLOAD;
 
-  /** The most records under way; one more waits. */
-  private static final int MAX_UNDER_WAY = 4096;
-
-  private static final int KIB = 1024;
-
   private final AsyncAppender appender;
+  private final Callbacks callbacks;
+  private final OpenWriters openWriters;
   private final boolean endsSession;
-  private final Semaphore records = new Semaphore(MAX_UNDER_WAY);
-  private final Semaphore kibibytes;
-  private final int allKibibytes;
+  private final AppendPermits permits;
   private final Phaser underWay = new Phaser(1);
+  private final Set<CompletableFuture<AppendResult>> undelivered = ConcurrentHashMap.newKeySet();
   private boolean closed;
 
-  RecordAppender(AsyncAppender appender, long maxBytesUnderWay, boolean endsSession) {
+  RecordAppender(
+      AsyncAppender appender,
+      Callbacks callbacks,
+      OpenWriters openWriters,
+      long maxBytesUnderWay,
+      boolean endsSession) {
     this.appender = appender;
+    this.callbacks = callbacks;
+    this.openWriters = openWriters;
     this.endsSession = endsSession;
-    this.allKibibytes = (int) Math.min(1 << 30, Math.max(1025, maxBytesUnderWay / KIB));
-    this.kibibytes = new Semaphore(allKibibytes);
+    this.permits = new AppendPermits(maxBytesUnderWay);
   }
 
-  /** The file, as it was when opened. */
+  /** Returns the file's status at the time it was opened. */
   public FileStatus status() {
     return appender.status();
   }
 
-  /** Appends all remaining bytes as one record and waits for its place. */
+  /**
+   * Appends the buffer's remaining bytes as one record and returns its location. The buffer's
+   * position does not change.
+   */
   public AppendResult append(ByteBuffer record) {
-    return Waits.join(appendAsync(record));
+    return Waits.change(submit(record, Runnable::run));
+  }
+
+  /** Appends the array as one record and returns its location. */
+  public AppendResult append(byte[] record) {
+    return append(ByteBuffer.wrap(record));
   }
 
   /**
-   * The same without waiting, but for room: at most 4096 records and the write window's bytes are
-   * under way.
+   * Starts an append. Blocks only while 4,096 records or twice the write window are in flight. The
+   * future completes on the client's callback thread; cancelling it does not withdraw the record.
    *
-   * @param record its bytes must not change until the answer is there
+   * @param record copied before this method returns; its position does not change
    */
   public CompletableFuture<AppendResult> appendAsync(ByteBuffer record) {
+    return submit(record, callbacks);
+  }
+
+  private CompletableFuture<AppendResult> submit(ByteBuffer record, Executor completer) {
     int length = record.remaining();
     if (length > MAX_RECORD_BYTES) {
       throw new LeaseFsException(
@@ -69,50 +90,44 @@ public final class RecordAppender implements AutoCloseable {
           status().path() + ": a record of " + length + " bytes; at most " + MAX_RECORD_BYTES,
           "split it, or write a file");
     }
-    int cost = 1 + length / KIB;
-    acquire(records, 1);
-    acquire(kibibytes, cost);
+    ByteBuffer copy = ByteBuffer.allocate(length).put(record.duplicate()).flip();
+    try {
+      permits.acquire(length);
+    } catch (InterruptedException cause) {
+      throw Waits.interrupted(ErrorCode.TIMED_OUT, cause);
+    }
+    CompletableFuture<AppendResult> result = new CompletableFuture<>();
     CompletableFuture<Written> written;
     synchronized (this) {
       if (closed) {
+        permits.release(length);
         throw new LeaseFsException(
             ErrorCode.INVALID_ARGUMENT, status().path() + ": the appender is closed");
       }
       underWay.register();
-      written = appender.append(record.slice());
+      undelivered.add(result);
+      written = appender.append(copy);
     }
-    CompletableFuture<AppendResult> result = new CompletableFuture<>();
+    Consumer<Runnable> deliver =
+        completion -> {
+          underWay.arriveAndDeregister();
+          completer.execute(
+              () -> {
+                permits.release(length);
+                completion.run();
+                undelivered.remove(result);
+              });
+        };
     Futures.onDone(
         written,
-        done -> {
-          settled(cost);
-          result.complete(done.result().orElseThrow());
-        },
-        failure -> {
-          settled(cost);
-          result.completeExceptionally(failure);
-        });
+        done -> deliver.accept(() -> result.complete(done.result().orElseThrow())),
+        failure -> deliver.accept(() -> result.completeExceptionally(failure)));
     return result;
   }
 
-  private void settled(int cost) {
-    records.release();
-    kibibytes.release(cost);
-    underWay.arriveAndDeregister();
-  }
-
-  private static void acquire(Semaphore semaphore, int permits) {
-    try {
-      semaphore.acquire(permits);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new LeaseFsException(ErrorCode.TIMED_OUT, "interrupted while waiting for room");
-    }
-  }
-
   /**
-   * Waits for all records under way, then closes. Closing again does nothing. Interrupted, it fails
-   * with OUTCOME_UNKNOWN, and the file stays open for as long as the session.
+   * Waits until every append's future is complete, then closes the file. Closing again has no
+   * effect. If interrupted, it abandons pending records and fails with OUTCOME_UNKNOWN.
    */
   @Override
   public void close() {
@@ -122,12 +137,24 @@ public final class RecordAppender implements AutoCloseable {
       }
       closed = true;
     }
+    openWriters.remove(this);
     try {
       int unused = underWay.awaitAdvanceInterruptibly(underWay.arrive());
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "interrupted with records under way");
+      for (CompletableFuture<AppendResult> result : undelivered) {
+        awaitDelivery(result);
+      }
+    } catch (InterruptedException cause) {
+      Futures.ignore(appender.close(Optional.empty(), endsSession));
+      throw Waits.interrupted(ErrorCode.OUTCOME_UNKNOWN, cause);
     }
-    FileStatus ignored = Waits.join(appender.close(Optional.empty(), endsSession));
+    FileStatus ignored = Waits.change(appender.close(Optional.empty(), endsSession));
+  }
+
+  private static void awaitDelivery(CompletableFuture<?> result) throws InterruptedException {
+    try {
+      result.get();
+    } catch (ExecutionException | CancellationException reported) {
+      // The record's own future reports it.
+    }
   }
 }

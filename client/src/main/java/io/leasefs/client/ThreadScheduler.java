@@ -1,6 +1,8 @@
 package io.leasefs.client;
 
 import io.leasefs.common.edge.Scheduler;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -8,11 +10,14 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The client's one thread, a daemon, made when the first timer is set. */
+/** The client's timer: one daemon thread, started on first use. */
 final class ThreadScheduler implements Scheduler, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ThreadScheduler.class);
 
   private final ScheduledThreadPoolExecutor executor;
+
+  /** Tasks that have neither run nor been cancelled, each under its own key. */
+  private final Map<Object, Runnable> pending = new ConcurrentHashMap<>();
 
   ThreadScheduler() {
     executor =
@@ -29,18 +34,26 @@ final class ThreadScheduler implements Scheduler, AutoCloseable {
 
   @Override
   public Cancellable after(long delayNanos, Runnable task) {
+    Object key = new Object();
+    pending.put(key, task);
     try {
       Future<?> future =
-          executor.schedule(() -> run(task), Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
-      return () -> future.cancel(false);
+          executor.schedule(() -> run(key), Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
+      return () -> {
+        pending.remove(key);
+        future.cancel(false);
+      };
     } catch (RejectedExecutionException closed) {
-      // Nobody waits any more: whoever looks again finds the client closed.
-      run(task);
+      run(key);
       return () -> {};
     }
   }
 
-  private static void run(Runnable task) {
+  private void run(Object key) {
+    Runnable task = pending.remove(key);
+    if (task == null) {
+      return;
+    }
     try {
       task.run();
     } catch (RuntimeException bug) {
@@ -48,10 +61,12 @@ final class ThreadScheduler implements Scheduler, AutoCloseable {
     }
   }
 
+  /**
+   * Runs pending tasks at once, so that requests waiting to retry find the client closed and fail.
+   */
   @Override
   public void close() {
-    for (Runnable waiting : executor.shutdownNow()) {
-      waiting.run();
-    }
+    executor.shutdown();
+    pending.keySet().forEach(this::run);
   }
 }

@@ -3,28 +3,60 @@ package io.leasefs.client;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 
-/** Waiting for a future that ends by itself in bounded time. */
+/** Blocks for futures that have their own time limit. An interrupt ends the wait and stays set. */
 final class Waits {
   private Waits() {}
 
+  /** Waits for an internal future of a request that changes nothing. */
   static <T> T join(CompletableFuture<T> future) {
+    return join(future, ErrorCode.TIMED_OUT);
+  }
+
+  private static <T> T join(CompletableFuture<T> future, ErrorCode ifInterrupted) {
+    try {
+      if (Callbacks.isCurrentThread() && !future.isDone()) {
+        // Future.get would make the pool start a thread for every blocked callback.
+        CountDownLatch done = new CountDownLatch(1);
+        Futures.onDone(future, value -> done.countDown(), failure -> done.countDown());
+        done.await();
+      }
+      return get(future);
+    } catch (InterruptedException cause) {
+      throw interrupted(ifInterrupted, cause);
+    }
+  }
+
+  /** Waits for an internal future of a change, which may still take effect after an interrupt. */
+  static <T> T change(CompletableFuture<T> future) {
+    return join(future, ErrorCode.OUTCOME_UNKNOWN);
+  }
+
+  /** Waits for a future that {@link Callbacks} completes. */
+  static <T> T delivered(CompletableFuture<T> future) {
+    try {
+      return get(future);
+    } catch (InterruptedException cause) {
+      throw interrupted(ErrorCode.OUTCOME_UNKNOWN, cause);
+    }
+  }
+
+  private static <T> T get(CompletableFuture<T> future) throws InterruptedException {
     try {
       return future.get();
     } catch (ExecutionException failed) {
       LeaseFsException failure = Futures.failureOf(failed);
-      // A fresh trace, of the caller who waited.
-      throw failure.saying(message(failure));
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new LeaseFsException(ErrorCode.TIMED_OUT, "interrupted while waiting for the cluster");
+      // A new exception carries the waiting thread's stack trace.
+      throw failure.saying(Objects.requireNonNullElse(failure.getMessage(), failure.code().name()));
     }
   }
 
-  private static String message(LeaseFsException failure) {
-    String message = failure.getMessage();
-    return message == null ? failure.code().name() : message;
+  static LeaseFsException interrupted(ErrorCode code, InterruptedException cause) {
+    Thread.currentThread().interrupt();
+    return new LeaseFsException(code, "interrupted while waiting for the cluster", null, cause);
   }
 }

@@ -2,7 +2,6 @@ package io.leasefs.simulator;
 
 import io.leasefs.client.data.ChunkWrites;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.edge.Mailbox;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.Frame;
@@ -10,6 +9,7 @@ import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -103,7 +103,7 @@ final class RawWriter implements ChunkWrites.Listener {
   private final ChunkWrites streams;
   private final RawFile file;
   private final Random random;
-  private final Mailbox mailbox = new Mailbox();
+  private final SerialExecutor mailbox = SerialExecutor.direct();
   private final int width;
 
   /** By sequence: what keeps the floor down. */
@@ -205,7 +205,7 @@ final class RawWriter implements ChunkWrites.Listener {
 
   /** One task at a time, also where one is stopped in the middle. */
   private void run(Runnable task) {
-    mailbox.run(
+    mailbox.execute(
         () -> {
           try {
             task.run();

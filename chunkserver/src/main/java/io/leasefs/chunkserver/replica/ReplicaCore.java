@@ -8,6 +8,7 @@ import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerMessage.MemberProgress;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
@@ -16,6 +17,7 @@ import io.leasefs.common.model.SessionId;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -702,6 +704,18 @@ public final class ReplicaCore {
   /** True while it is primary and its lease is valid at this instant. */
   public boolean leads(long now) {
     return primary != null && primary.leadsAt(now);
+  }
+
+  /**
+   * Whether this replica is healthy and holds everything acknowledged up to the seal or, without
+   * one, in the version.
+   */
+  public boolean holdsAcknowledged(long version, Optional<ChunkSeal> seal) {
+    if (seal.isEmpty()) {
+      return replica.actsIn(version);
+    }
+    SealPoint own = replica.log.seal();
+    return replica.sound() && own != null && own.seal().equals(seal);
   }
 
   /** True where the order to delete this copy still applies to it. */

@@ -36,7 +36,8 @@ public final class AsyncReader {
       long cachedNanos,
       long timeoutNanos) {}
 
-  private AsyncReader(FileId file, FilePath path, Source source, ReadMode mode) {
+  /** Creates a reader of a file whose id is already known. */
+  public AsyncReader(FileId file, FilePath path, Source source, ReadMode mode) {
     this.file = file;
     this.path = path;
     this.source = source;
@@ -74,10 +75,16 @@ public final class AsyncReader {
    * is right once the future is done.
    */
   public CompletableFuture<Integer> read(long position, ByteBuffer target) {
+    return read(position, target, new ReadCancellation());
+  }
+
+  /** Like {@link #read(long, ByteBuffer)}, but can be cancelled. */
+  public CompletableFuture<Integer> read(
+      long position, ByteBuffer target, ReadCancellation cancellation) {
     if (position < 0) {
       throw new IllegalArgumentException("negative position: " + position);
     }
-    RangeRead read = new RangeRead(position, target);
+    RangeRead read = new RangeRead(position, target, cancellation);
     read.go();
     return read.result;
   }
@@ -90,7 +97,7 @@ public final class AsyncReader {
   /** The file's length now; an open last chunk's primary is asked. */
   public CompletableFuture<Long> length() {
     long started = now();
-    RangeRead probe = new RangeRead(Long.MAX_VALUE, ByteBuffer.allocate(0));
+    RangeRead probe = new RangeRead(Long.MAX_VALUE, ByteBuffer.allocate(0), new ReadCancellation());
     probe.notBefore = started;
     CompletableFuture<Long> result = new CompletableFuture<>();
     probe.length(result);
@@ -108,10 +115,13 @@ public final class AsyncReader {
     private final long startedAt = now();
     private final CompletableFuture<Integer> result = new CompletableFuture<>();
     private final long from;
+    private final ReadCancellation cancellation;
     private long notBefore = startedAt - source.cachedNanos();
     private int failures;
+    private long progressAt = startedAt;
 
-    RangeRead(long from, ByteBuffer target) {
+    RangeRead(long from, ByteBuffer target, ReadCancellation cancellation) {
+      this.cancellation = cancellation;
       this.from = from;
       this.target = target;
       this.start = target.position();
@@ -158,7 +168,7 @@ public final class AsyncReader {
         part.limit((int) Math.min(part.limit(), part.position() + left));
       }
       Futures.onDone(
-          source.reads().read(chunk, at - chunk.fileOffset(), part, mode),
+          source.reads().read(chunk, at - chunk.fileOffset(), part, mode, cancellation),
           end -> {
             target.position(part.position());
             partRead(chunk, askedAt, end);
@@ -171,6 +181,7 @@ public final class AsyncReader {
 
     private void partRead(ChunkLayout chunk, long askedAt, ReadEnd end) {
       failures = 0;
+      progressAt = now();
       if (chunk.seal().isPresent() || !target.hasRemaining()) {
         go();
       } else if (end.sealed()) {
@@ -189,13 +200,13 @@ public final class AsyncReader {
       if (found.chunk().isPresent()) {
         ChunkLayout last = found.chunk().get();
         Futures.onDone(
-            source.reads().read(last, 0, target, mode),
+            source.reads().read(last, 0, target, mode, cancellation),
             end -> answer.complete(last.fileOffset() + end.committedLength()),
             failure -> failed(failure, () -> length(answer), answer));
       } else if (!found.isEnd()) {
         fetch(found.missingPage(), () -> length(answer), answer);
       } else {
-        answer.complete(source.cache().sealedLength(file));
+        answer.complete(found.sealedEnd());
       }
     }
 
@@ -222,7 +233,7 @@ public final class AsyncReader {
             case RETRY, REFRESH, BACK_OFF -> false;
           };
       long pause = source.policy().pauseNanos(failures, source.edges().random().nextLong());
-      boolean late = now() + pause > startedAt + source.timeoutNanos();
+      boolean late = now() + pause > progressAt + source.timeoutNanos();
       if (isFinal || late) {
         String what = path + ": " + failure.getMessage();
         if (failure.getCause() instanceof LeaseFsException why && why.code() == ErrorCode.CORRUPT) {

@@ -60,8 +60,13 @@ public final class ChunkReads {
    * more, with UNREACHABLE where nobody answers.
    */
   public CompletableFuture<ReadEnd> read(
-      ChunkLayout chunk, long offset, ByteBuffer target, ReadMode mode) {
-    Reading reading = new Reading(chunk, offset, target, mode, candidates(chunk, mode));
+      ChunkLayout chunk,
+      long offset,
+      ByteBuffer target,
+      ReadMode mode,
+      ReadCancellation cancellation) {
+    Reading reading =
+        new Reading(chunk, offset, target, mode, candidates(chunk, mode), cancellation);
     reading.next();
     return reading.result;
   }
@@ -103,6 +108,7 @@ public final class ChunkReads {
     private final int start;
     private final ReadMode mode;
     private final List<Location> candidates;
+    private final ReadCancellation cancellation;
     private final CompletableFuture<ReadEnd> result = new CompletableFuture<>();
 
     /** Replicas that were left at a bad block: past it they are as good as any. */
@@ -118,7 +124,9 @@ public final class ChunkReads {
         long offset,
         ByteBuffer target,
         ReadMode mode,
-        List<Location> candidates) {
+        List<Location> candidates,
+        ReadCancellation cancellation) {
+      this.cancellation = cancellation;
       this.chunk = chunk;
       this.offset = offset;
       this.target = target;
@@ -132,6 +140,11 @@ public final class ChunkReads {
     }
 
     void next() {
+      if (cancellation.isCancelled()) {
+        result.completeExceptionally(
+            new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the read was cancelled"));
+        return;
+      }
       if (turn >= candidates.size()) {
         takeBackThoseThatArePastTheirBadBlock();
       }
@@ -245,7 +258,7 @@ public final class ChunkReads {
 
       @Override
       public synchronized boolean isOpen() {
-        return !left;
+        return !left && !cancellation.isCancelled();
       }
 
       private synchronized boolean leave() {
@@ -266,7 +279,9 @@ public final class ChunkReads {
             return;
           }
           heard = true;
-          badPiece = take(part);
+          synchronized (cancellation) {
+            badPiece = cancellation.isCancelled() ? -1 : take(part);
+          }
         }
         if (badPiece >= 0) {
           long block = badPiece / Frame.PIECE;
@@ -331,7 +346,8 @@ public final class ChunkReads {
                   master ->
                       master.reportDamaged(
                           chunk.handle(), location.member().server(), at / Frame.PIECE)));
-        } else if (failure.code().reaction() == ErrorCode.Reaction.RETRY) {
+        } else if (failure.code().reaction() == ErrorCode.Reaction.RETRY
+            && !cancellation.isCancelled()) {
           avoidUntil.put(location.address(), edges.clock().nanos() + AVOID_NANOS);
         }
         note(failure);

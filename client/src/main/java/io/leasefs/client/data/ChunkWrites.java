@@ -1,10 +1,10 @@
 package io.leasefs.client.data;
 
-import io.leasefs.client.edge.Mailbox;
 import io.leasefs.client.edge.Network;
 import io.leasefs.common.api.ChunkApi.FrameStream;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerAddress;
 import java.util.List;
@@ -57,7 +57,7 @@ public final class ChunkWrites {
 
   private final class Stream {
     private final ServerAddress server;
-    private final Mailbox mailbox = new Mailbox();
+    private final SerialExecutor mailbox = SerialExecutor.direct();
     private final Map<ChunkHandle, Listener> listeners = new ConcurrentHashMap<>();
     private @Nullable FrameStream stream;
     private boolean ended;
@@ -67,7 +67,7 @@ public final class ChunkWrites {
     }
 
     void send(Frame frame, Listener listener) {
-      mailbox.run(
+      mailbox.execute(
           () -> {
             if (ended) {
               ChunkWrites.this.send(server, frame, listener);
@@ -89,11 +89,11 @@ public final class ChunkWrites {
     }
 
     private void broken(String reason) {
-      mailbox.run(() -> end(reason.startsWith("reset")));
+      mailbox.execute(() -> end(reason.startsWith("reset")));
     }
 
     void close() {
-      mailbox.run(
+      mailbox.execute(
           () -> {
             if (stream != null) {
               stream.close();

@@ -2,10 +2,10 @@ package io.leasefs.client.data;
 
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.edge.Mailbox;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -34,7 +34,7 @@ final class FileWrites
   private final ChunkWrites streams;
   private final OpenFiles owner;
   private final WriteCore<CompletableFuture<Written>> core;
-  private final Mailbox mailbox = new Mailbox();
+  private final SerialExecutor mailbox = SerialExecutor.direct();
 
   // in the mailbox
   private long token;
@@ -80,7 +80,7 @@ final class FileWrites
   CompletableFuture<Written> append(
       ByteBuffer payload, Checksums checksums, boolean endsChunk, @Nullable WriteStream stream) {
     CompletableFuture<Written> ticket = new CompletableFuture<>();
-    mailbox.run(
+    mailbox.execute(
         () -> {
           if (closed) {
             ticket.completeExceptionally(closedFailure());
@@ -93,7 +93,7 @@ final class FileWrites
 
   /** The file was opened once more, with this token. */
   void openedAgain(long newToken) {
-    mailbox.run(
+    mailbox.execute(
         () -> {
           token = Math.max(token, newToken);
           carryOut(core.tokenRaised(newToken, now()));
@@ -102,7 +102,7 @@ final class FileWrites
 
   CompletableFuture<Written> seal(@Nullable WriteStream stream) {
     CompletableFuture<Written> ticket = new CompletableFuture<>();
-    mailbox.run(
+    mailbox.execute(
         () -> {
           if (closed) {
             ticket.completeExceptionally(closedFailure());
@@ -121,12 +121,12 @@ final class FileWrites
 
   /** The process's session has ended, says the master. */
   void sessionEnded(SessionId ended) {
-    mailbox.run(() -> carryOut(core.sessionEnded(ended, now())));
+    mailbox.execute(() -> carryOut(core.sessionEnded(ended, now())));
   }
 
   /** Nobody writes any more; the last used sequence goes back to the owner. */
   void end() {
-    mailbox.run(
+    mailbox.execute(
         () -> {
           if (!owner.forgotten(this, core.nextSequence())) {
             return;
@@ -166,7 +166,7 @@ final class FileWrites
       timer.cancel();
     }
     timerAt = at;
-    timer = edges.scheduler().after(Math.max(0, at - now()), () -> mailbox.run(this::tick));
+    timer = edges.scheduler().after(Math.max(0, at - now()), () -> mailbox.execute(this::tick));
   }
 
   private void tick() {
@@ -182,12 +182,12 @@ final class FileWrites
 
   @Override
   public void answered(NamedAnswer answer) {
-    mailbox.run(() -> carryOut(core.answered(answer, now())));
+    mailbox.execute(() -> carryOut(core.answered(answer, now())));
   }
 
   @Override
   public void broken(ServerAddress server, boolean reset) {
-    mailbox.run(() -> carryOut(core.broken(server, reset, now())));
+    mailbox.execute(() -> carryOut(core.broken(server, reset, now())));
   }
 
   // what the core wants
@@ -205,8 +205,8 @@ final class FileWrites
             action.waitNanos(),
             master ->
                 master.chunkLayout(action.chunk(), action.knownVersion(), action.waitNanos())),
-        layout -> mailbox.run(() -> carryOut(core.layoutArrived(layout, now()))),
-        failure -> mailbox.run(() -> carryOut(core.layoutFailed(failure, now()))));
+        layout -> mailbox.execute(() -> carryOut(core.layoutArrived(layout, now()))),
+        failure -> mailbox.execute(() -> carryOut(core.layoutFailed(failure, now()))));
   }
 
   @Override
@@ -217,12 +217,12 @@ final class FileWrites
             path() + ": next chunk",
             (master, id) -> master.addChunk(id, opened.id(), action.afterIndex(), action.seal())),
         added ->
-            mailbox.run(
+            mailbox.execute(
                 () -> {
                   left.ifPresent(chunk -> streams.forget(chunk, this));
                   carryOut(core.chunkAdded(added.layout(), added.birth(), now()));
                 }),
-        failure -> mailbox.run(() -> carryOut(core.addFailed(failure, now()))));
+        failure -> mailbox.execute(() -> carryOut(core.addFailed(failure, now()))));
   }
 
   @Override
@@ -241,14 +241,14 @@ final class FileWrites
             path() + ": opening it in a new session",
             (master, id) -> master.openForWrite(id, path(), token)),
         open ->
-            mailbox.run(
+            mailbox.execute(
                 () -> {
                   owner.reopened(this, opened, open);
                   carryOut(
                       core.reopened(
                           open.session(), core.nextSequence(), open.last(), open.birth(), now()));
                 }),
-        failure -> mailbox.run(() -> carryOut(core.reopenFailed(failure, now()))));
+        failure -> mailbox.execute(() -> carryOut(core.reopenFailed(failure, now()))));
   }
 
   @Override

@@ -861,8 +861,7 @@ public final class WriteCore<T> {
             ErrorCode.OUTCOME_UNKNOWN,
             message,
             "it may or may not be in the file: read its end before writing it again")
-        : new LeaseFsException(
-            ErrorCode.TIMED_OUT, message, "'leasefs why' tells what a chunk waits for");
+        : new LeaseFsException(ErrorCode.TIMED_OUT, message);
   }
 
   private void giveUp(Write<T> write, LeaseFsException failure) {

@@ -5,6 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /** Ends of futures, with the one exception that crosses modules. */
@@ -45,5 +46,15 @@ public final class Futures {
   /** Nobody waits for the answer; a failure is nothing to act on. */
   public static void ignore(CompletableFuture<?> future) {
     onDone(future, answer -> {}, failure -> {});
+  }
+
+  /** Returns a future with the same outcome that is completed by the executor. */
+  public static <T> CompletableFuture<T> completeOn(Executor executor, CompletableFuture<T> from) {
+    CompletableFuture<T> to = new CompletableFuture<>();
+    onDone(
+        from,
+        value -> executor.execute(() -> to.complete(value)),
+        failure -> executor.execute(() -> to.completeExceptionally(failure)));
+    return to;
   }
 }

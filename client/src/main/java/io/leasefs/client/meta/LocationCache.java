@@ -28,7 +28,8 @@ public final class LocationCache {
   private record Page(FileLayout layout, long askedAt) {}
 
   /** What is known about a place in a file. */
-  public record Found(Optional<ChunkLayout> chunk, int missingPage, boolean isEnd, long askedAt) {}
+  public record Found(
+      Optional<ChunkLayout> chunk, int missingPage, boolean isEnd, long askedAt, long sealedEnd) {}
 
   public LocationCache(int maxFiles) {
     this.maxFiles = maxFiles;
@@ -75,10 +76,10 @@ public final class LocationCache {
         if (page.askedAt() < notBefore) {
           break;
         }
-        return new Found(chunk, -1, chunk.isEmpty(), page.askedAt());
+        return new Found(chunk, -1, chunk.isEmpty(), page.askedAt(), sealedEnd(page));
       }
     }
-    return new Found(Optional.empty(), index, false, 0);
+    return new Found(Optional.empty(), index, false, 0, 0);
   }
 
   private static Optional<ChunkLayout> within(FileLayout layout, long offset) {
@@ -100,7 +101,11 @@ public final class LocationCache {
     if (pages == null || pages.isEmpty()) {
       return 0;
     }
-    List<ChunkLayout> chunks = pages.lastEntry().getValue().layout().chunks();
+    return sealedEnd(pages.lastEntry().getValue());
+  }
+
+  private static long sealedEnd(Page page) {
+    List<ChunkLayout> chunks = page.layout().chunks();
     if (chunks.isEmpty()) {
       return 0;
     }

@@ -4,18 +4,21 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import java.util.Optional;
 
-/** Is told while masters do not answer, and may end the waiting. Any thread; must not block. */
+/**
+ * Observes failed attempts to reach a master and may end the retries. Called on network threads;
+ * must not block.
+ */
 @FunctionalInterface
 public interface Patience {
-  /** Goes on as long as there is time. */
+  /** Retries until the timeout. */
   Patience UNTIL_THE_LIMIT = (asked, failure, waitedNanos, leftNanos) -> Optional.empty();
 
   /**
-   * An attempt has failed, and another would follow.
+   * Called after a failed attempt that would be retried.
    *
-   * @param waitedNanos since the request began
-   * @param leftNanos until it is given up
-   * @return what the request ends with; empty to go on
+   * @param waitedNanos the time since the request began
+   * @param leftNanos the time until the timeout
+   * @return the failure to end the request with, or empty to retry
    */
   Optional<LeaseFsException> after(
       ServerAddress asked, LeaseFsException failure, long waitedNanos, long leftNanos);

@@ -1,6 +1,8 @@
 package io.leasefs.common.api;
 
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
@@ -110,6 +112,17 @@ public interface ChunkApi {
 
   /** What the chunk was when the read was served. */
   record ReadEnd(long committedLength, long version, boolean sealed) {}
+
+  /**
+   * Forces this server's replica to disk, with every mutation acknowledged in the given version or
+   * before it. Fails with NOT_FOUND, or with STALE_VERSION if the replica may lack one of them.
+   *
+   * @param seal present if the chunk is sealed: any replica with this seal qualifies
+   */
+  default CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this chunkserver does not support sync"));
+  }
 
   /** Opens a stream to a peer; messages of one chunk keep their order. */
   PeerStream peer(Consumer<PeerMessage> answers, Consumer<String> broken);

@@ -25,9 +25,12 @@ import io.leasefs.proto.v1.ReadHeaderProto;
 import io.leasefs.proto.v1.ReadRequestProto;
 import io.leasefs.proto.v1.ReplicaStatusProto;
 import io.leasefs.proto.v1.StoreChunksRequest;
+import io.leasefs.proto.v1.SyncRequest;
+import io.leasefs.proto.v1.SyncResponse;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -93,6 +96,20 @@ public final class ChunkServerEndpoint extends RpcService {
                             new DiskId(request.getDisk()),
                             ProtoCodec.each(request.getChunksList(), SmallFilesCodec::toModel)),
                     stored -> Done.getDefaultInstance()))
+            .addMethod(
+                ChunkServiceGrpc.getSyncMethod(),
+                UnaryReply.<SyncRequest, SyncResponse, SyncResponse>handler(
+                    "Sync",
+                    request ->
+                        chunks
+                            .sync(
+                                new ChunkHandle(request.getChunk()),
+                                request.getVersion(),
+                                request.hasSeal()
+                                    ? Optional.of(ProtoCodec.toModel(request.getSeal()))
+                                    : Optional.empty())
+                            .thenApply(done -> SyncResponse.getDefaultInstance()),
+                    response -> response))
             .addMethod(
                 ChunkServiceGrpc.getInspectMethod(),
                 UnaryReply.<InspectRequest, ChunkApi.ReplicaStatus, ReplicaStatusProto>handler(

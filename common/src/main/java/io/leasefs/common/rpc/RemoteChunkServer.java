@@ -7,6 +7,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerAddress;
@@ -21,6 +22,7 @@ import io.leasefs.proto.v1.NamedAnswerProto;
 import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.ReadHeaderProto;
 import io.leasefs.proto.v1.StoreChunksRequest;
+import io.leasefs.proto.v1.SyncRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -159,6 +161,16 @@ public final class RemoteChunkServer implements ChunkApi {
         header.hasImage()
             ? ChunkCodec.toModelCopyPart(true, header.getImage(), message.payload())
             : ChunkCodec.toModelCopyPart(false, header.getData(), message.payload()));
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    SyncRequest.Builder request =
+        SyncRequest.newBuilder().setChunk(chunk.value()).setVersion(version);
+    seal.ifPresent(known -> request.setSeal(ProtoCodec.toProto(known)));
+    return calls
+        .unary(ChunkServiceGrpc.getSyncMethod(), request.build(), 0, response -> response)
+        .thenAccept(response -> {});
   }
 
   @Override

@@ -1,0 +1,78 @@
+package io.leasefs.client;
+
+import io.leasefs.client.edge.Futures;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Completes the futures that applications see, so that their callbacks never run on a network
+ * thread.
+ *
+ * <p>One daemon thread completes them in order. If a callback waits for another such future, the
+ * fork-join pool adds a thread, so the wait cannot deadlock. Library calls need no callback thread
+ * to finish.
+ */
+final class Callbacks implements Executor, AutoCloseable {
+  private final ForkJoinPool pool = new ForkJoinPool(1, Worker::new, null, true);
+
+  /** Keeps submission order, which the pool's per-submitter queues do not. */
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+  private static final class Worker extends ForkJoinWorkerThread {
+    Worker(ForkJoinPool pool) {
+      super(pool);
+      setName("leasefs-client-callback");
+    }
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    tasks.add(task);
+    try {
+      pool.execute(() -> tasks.remove().run());
+    } catch (RejectedExecutionException closed) {
+      tasks.remove().run();
+    }
+  }
+
+  /** Returns a future with the same outcome that completes on the callback thread. */
+  <T> CompletableFuture<T> deliver(CompletableFuture<T> internal) {
+    return Futures.completeOn(this, internal);
+  }
+
+  /** Returns a view of the interface whose futures complete on the callback thread. */
+  @SuppressWarnings("ReferenceEquality") // A view equals only itself.
+  <T> T wrap(Class<T> api, T target) {
+    return api.cast(
+        Proxy.newProxyInstance(
+            api.getClassLoader(),
+            new Class<?>[] {api},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("equals")) {
+                return proxy == arguments[0];
+              }
+              try {
+                Object result = method.invoke(target, arguments);
+                return result instanceof CompletableFuture<?> future ? deliver(future) : result;
+              } catch (InvocationTargetException failed) {
+                throw failed.getTargetException();
+              }
+            }));
+  }
+
+  static boolean isCurrentThread() {
+    return Thread.currentThread() instanceof Worker;
+  }
+
+  @Override
+  public void close() {
+    pool.shutdown();
+  }
+}

@@ -1,0 +1,32 @@
+package io.leasefs.client;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import org.jspecify.annotations.Nullable;
+
+/** Translates the library's unchecked failures for the {@code java.io} streams. */
+final class IoExceptions {
+  private IoExceptions() {}
+
+  static IOException of(LeaseFsException failure) {
+    String message = failure.getMessage();
+    IOException checked;
+    if (wasInterrupted(failure)) {
+      checked = new InterruptedIOException(message);
+    } else if (failure.code() == ErrorCode.NOT_FOUND) {
+      checked = new FileNotFoundException(message);
+    } else {
+      checked = new IOException(message);
+    }
+    checked.initCause(failure);
+    return checked;
+  }
+
+  private static boolean wasInterrupted(@Nullable Throwable failure) {
+    return failure != null
+        && (failure instanceof InterruptedException || wasInterrupted(failure.getCause()));
+  }
+}
