@@ -39,6 +39,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.Durability;
@@ -666,6 +667,33 @@ public final class ChunkServer implements ChunkApi {
                   ErrorCode.STARTING, "chunk " + chunk + " is not at " + config.name() + " yet"));
     }
     return loop;
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    CompletableFuture<Void> future = new CompletableFuture<>();
+    table
+        .stripe(chunk)
+        .execute(
+            () -> {
+              ReplicaLoop loop = find(chunk, future);
+              if (loop == null) {
+                return;
+              }
+              if (loop.core().holdsAcknowledged(version, seal)) {
+                loop.afterDisk(() -> loop.stored().queue().sync(future));
+              } else {
+                future.completeExceptionally(
+                    new LeaseFsException(
+                        ErrorCode.STALE_VERSION,
+                        "the replica of chunk "
+                            + chunk
+                            + " on "
+                            + config.name()
+                            + " is not up to date"));
+              }
+            });
+    return future;
   }
 
   @Override

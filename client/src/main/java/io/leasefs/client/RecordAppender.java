@@ -82,6 +82,7 @@ public final class RecordAppender implements AutoCloseable {
     return submit(record, callbacks);
   }
 
+  @SuppressWarnings("UndefinedEquals") // Futures are tracked by identity.
   private CompletableFuture<AppendResult> submit(ByteBuffer record, Executor completer) {
     int length = record.remaining();
     if (length > MAX_RECORD_BYTES) {

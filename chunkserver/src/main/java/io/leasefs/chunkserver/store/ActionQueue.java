@@ -16,6 +16,8 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.edge.TransientDiskException;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Durability;
 import io.leasefs.server.disk.ForceQueue;
 import java.io.IOException;
@@ -537,6 +539,33 @@ public final class ActionQueue {
 
   // ---------------------------------------------------------------- forces
 
+  /** Forces everything written so far to disk, whatever the chunk's durability. Any thread. */
+  public void sync(CompletableFuture<Void> done) {
+    Runnable refuse =
+        () ->
+            done.completeExceptionally(
+                new LeaseFsException(ErrorCode.UNREACHABLE, "cannot fsync " + file.data()));
+    mail(
+        () -> {
+          if (!failed) {
+            orFail(file::forceNames);
+          }
+          if (failed) {
+            refuse.run();
+            return;
+          }
+          AtomicInteger left = new AtomicInteger(2);
+          Runnable forced =
+              () -> {
+                if (left.decrementAndGet() == 0) {
+                  done.complete(null);
+                }
+              };
+          force(file.data(), forced, refuse);
+          force(file.journal().file(), forced, refuse);
+        });
+  }
+
   private void force(Group group) throws IOException {
     file.forceNames();
     boolean withData = synced && dataUnforced;
@@ -571,6 +600,10 @@ public final class ActionQueue {
 
   /** Asks the disk's queue; {@code next} runs on this queue's turn, unless it failed. */
   private void force(DiskFile which, Runnable next) {
+    force(which, next, () -> {});
+  }
+
+  private void force(DiskFile which, Runnable next, Runnable ifFailed) {
     forcesInFlight.incrementAndGet();
     forces.force(
         which,
@@ -583,6 +616,9 @@ public final class ActionQueue {
                     fail(failure);
                   } else if (!failed) {
                     next.run();
+                  }
+                  if (failed) {
+                    ifFailed.run();
                   }
                 }));
   }
