@@ -35,21 +35,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Pure. Times are nanoseconds of the holder's clock. Stepped by the session's executor alone.
  */
 public final class SessionCore {
-  /** Urgent requests are no closer to each other than this: what comes together goes together. */
-  static final long URGENT_GAP_NANOS = 2_000_000;
-
   /** A registration without answer counts as failed after this. */
   static final long REGISTRATION_TIMEOUT_NANOS = 2_000_000_000;
 
   private static final long MOST_RAISED_BY = 1L << 20;
-
-  /** The longest pause between two tries, with all masters silent. */
-  static final long MAX_BACKOFF_NANOS = 1_000_000_000;
-
-  private static final long MIN_BACKOFF_NANOS = 20_000_000;
-
-  /** A silent master is borne four times as long at most: less than T, so that others come in. */
-  private static final int MOST_PATIENCE_SHIFT = 2;
 
   /** The last heartbeat of a stopping server is waited for this long. */
   static final long STOP_NANOS = 150_000_000;
@@ -143,25 +132,14 @@ public final class SessionCore {
 
   private long listSequence = -1;
 
-  private int masterIndex;
-  private @Nullable ServerAddress hint;
-  private int failuresInARow;
-  private int hops;
-
-  /** The patience with a silent master is doubled so often. */
-  private int patienceShift;
-
+  private final MasterSelector masters;
+  private final HeartbeatPacer pacer = new HeartbeatPacer();
   private long resumeAt;
 
   private long attempt;
   private long attemptDeadline;
 
   private long connection;
-  private long sequence;
-  private long lastSentAt;
-
-  /** When the oldest request was sent that nothing has answered; -1 where there is none. */
-  private long unansweredSince = -1;
 
   /** The master wants a full report, and the replicas have been asked. */
   private boolean collecting;
@@ -198,6 +176,7 @@ public final class SessionCore {
    */
   public SessionCore(Identity identity, String clusterId, long storedTerm, long storedOrdinal) {
     this.identity = identity;
+    this.masters = new MasterSelector(identity.masters);
     this.clusterId = clusterId;
     this.term = storedTerm;
     this.ordinal = storedOrdinal;
@@ -264,7 +243,7 @@ public final class SessionCore {
   private void notStored(long now) {
     actions.add(new SessionAction.Disconnect(connection));
     phase = Phase.WAITING;
-    resumeAt = now + MAX_BACKOFF_NANOS;
+    resumeAt = now + MasterSelector.MAX_BACKOFF_NANOS;
   }
 
   private void register(long now) {
@@ -274,7 +253,7 @@ public final class SessionCore {
     actions.add(
         new SessionAction.Register(
             attempt,
-            target(),
+            masters.current(),
             new Registration.Request(
                 clusterId,
                 identity.server,
@@ -321,7 +300,7 @@ public final class SessionCore {
     registered = true;
     restoring = false;
     raiseBy = 1;
-    failuresInARow = 0;
+    masters.succeeded(false);
     HeldLeases known = leases;
     if (known == null) {
       // What lies below a replica's promise its core refuses, in one step with the promise.
@@ -356,7 +335,12 @@ public final class SessionCore {
       default -> {
         actions.add(
             new SessionAction.Complain(
-                "registration at " + target() + " failed: " + failed.code() + ": " + failed.why()));
+                "registration at "
+                    + masters.current()
+                    + " failed: "
+                    + failed.code()
+                    + ": "
+                    + failed.why()));
         nextMaster(now);
       }
     }
@@ -405,41 +389,22 @@ public final class SessionCore {
 
   // ---- which master --------------------------------------------------------------------------
 
-  private ServerAddress target() {
-    return hint != null ? hint : identity.masters.get(masterIndex % identity.masters.size());
-  }
-
-  /** That one is not the leader: goes where it points to, but not round and round. */
   private void follow(Optional<ServerAddress> leader, long now) {
-    hops++;
-    if (leader.isPresent() && !leader.get().equals(target()) && hops <= 3) {
-      hint = leader.get();
+    if (masters.redirect(leader)) {
       resume(now);
     } else {
       nextMaster(now);
     }
   }
 
-  /** The next one in the list; at once within the first round, then after a growing pause. */
   private void nextMaster(long now) {
-    hops = 0;
-    if (hint != null) {
-      hint = null;
-    } else {
-      masterIndex = (masterIndex + 1) % identity.masters.size();
-    }
-    failuresInARow++;
-    if (failuresInARow < identity.masters.size()) {
+    long pause = masters.failed(registered, terms);
+    if (pause == 0) {
       resume(now);
-      return;
+    } else {
+      phase = Phase.WAITING;
+      resumeAt = now + pause;
     }
-    int rounds = failuresInARow / identity.masters.size();
-    if (registered && failuresInARow % identity.masters.size() == 0) {
-      patienceShift = Math.min(MOST_PATIENCE_SHIFT, patienceShift + 1);
-    }
-    long most = registered ? terms.heartbeatNanos() : MAX_BACKOFF_NANOS;
-    phase = Phase.WAITING;
-    resumeAt = now + Math.min(most, MIN_BACKOFF_NANOS << Math.min(rounds, 10));
   }
 
   private void resume(long now) {
@@ -455,10 +420,10 @@ public final class SessionCore {
   private void connect() {
     phase = Phase.CONNECTED;
     connection++;
-    unansweredSince = -1;
+    pacer.connected();
     sendSoon = true;
     untilTermStored.clear();
-    actions.add(new SessionAction.Connect(connection, target()));
+    actions.add(new SessionAction.Connect(connection, masters.current()));
   }
 
   private void broken(long which, long now) {
@@ -514,12 +479,8 @@ public final class SessionCore {
   }
 
   private void send(HeldLeases known, long now) {
-    sequence++;
-    lastSentAt = now;
+    long sequence = pacer.send(now);
     sendSoon = false;
-    if (unansweredSince < 0) {
-      unansweredSince = now;
-    }
     if (fullReportDue && fullReportSequence < 0) {
       fullReportSequence = sequence;
     }
@@ -640,17 +601,8 @@ public final class SessionCore {
 
   private void processGood(
       HeldLeases known, Heartbeat.Response response, HeldLeases.Outcome outcome, long now) {
-    hops = 0;
-    failuresInARow = 0;
+    masters.succeeded(pacer.answered(response.answersSequence(), now) < terms.rpcTimeoutNanos());
     ordinal = Math.max(ordinal, response.appliedOrdinal());
-    if (response.answersSequence() >= sequence) {
-      if (unansweredSince >= 0) {
-        answeredAfter(now - unansweredSince);
-      }
-      unansweredSince = -1;
-    } else if (unansweredSince >= 0) {
-      unansweredSince = now;
-    }
     // Asked again while a report is under way: it is, and will be the newest there is.
     if (response.status() == Heartbeat.Status.NEED_FULL_REPORT && !fullReportDue) {
       wantFullReport();
@@ -771,15 +723,14 @@ public final class SessionCore {
   /** Whatever is due now; and when to look again. */
   private void act(long now) {
     if (phase == Phase.REGISTERING && now >= attemptDeadline) {
-      actions.add(new SessionAction.Complain("registration at " + target() + ": no answer"));
+      actions.add(
+          new SessionAction.Complain("registration at " + masters.current() + ": no answer"));
       nextMaster(now);
     }
     if (phase == Phase.WAITING && now >= resumeAt) {
       resume(now);
     }
-    if (phase == Phase.CONNECTED
-        && unansweredSince >= 0
-        && now - unansweredSince >= patienceNanos()) {
+    if (phase == Phase.CONNECTED && now >= pacer.timeoutAt(masters.timeoutNanos(terms))) {
       actions.add(new SessionAction.Disconnect(connection));
       nextMaster(now);
     }
@@ -801,28 +752,10 @@ public final class SessionCore {
     }
   }
 
-  /**
-   * How long a silent master is borne. Where there is no other, leaving it can only help against a
-   * dead connection, and looks to the master like the end of this process: so twice as long. And
-   * twice as long after each whole round in which nobody answered in time: perhaps they all need
-   * longer, and who is always left before it has answered is never heard.
-   */
-  private long patienceNanos() {
-    boolean onlyOne = hint == null && identity.masters.size() == 1;
-    return (onlyOne ? 2 * terms.rpcTimeoutNanos() : terms.rpcTimeoutNanos()) << patienceShift;
-  }
-
-  /** The newest request was answered after so long. */
-  private void answeredAfter(long nanos) {
-    if (nanos < terms.rpcTimeoutNanos()) {
-      patienceShift = 0;
-    }
-  }
-
   private long nextSendAt() {
     HeldLeases known = leases;
     boolean urgent = sendSoon || outbox.hasUnsent() || (known != null && known.hasNews());
-    return lastSentAt + (urgent ? URGENT_GAP_NANOS : terms.heartbeatNanos());
+    return pacer.nextSendAt(urgent, terms.heartbeatNanos());
   }
 
   private long wakeAt() {
@@ -831,10 +764,7 @@ public final class SessionCore {
           case NEW, STORING, STOPPED -> Long.MAX_VALUE;
           case REGISTERING -> attemptDeadline;
           case WAITING -> resumeAt;
-          case CONNECTED ->
-              unansweredSince < 0
-                  ? nextSendAt()
-                  : Math.min(nextSendAt(), unansweredSince + patienceNanos());
+          case CONNECTED -> Math.min(nextSendAt(), pacer.timeoutAt(masters.timeoutNanos(terms)));
         };
     return stopping ? Math.min(wake, stopDeadline) : wake;
   }

@@ -665,6 +665,19 @@ class SessionCoreTest {
     assertThat(lastSent().replicasGone()).isEmpty();
   }
 
+  @Test
+  void slowMasterIsNotFloodedWithUrgentHeartbeats() {
+    connect();
+    int before = all(SessionAction.Send.class).size();
+    for (int chunk = 1; chunk <= 50; chunk++) {
+      step(new SessionEvent.Told(new News.Changed(copy(chunk, chunk))));
+      pass(3);
+    }
+    assertThat(all(SessionAction.Send.class)).hasSize(before + HeartbeatPacer.WINDOW);
+    answer(Status.OK);
+    assertThat(lastSent().replicas()).contains(copy(50, 50));
+  }
+
   private static ReplicaReport copy(long chunk, long replica) {
     return new ReplicaReport(
         new ChunkSpec(new ChunkHandle(chunk), new FileId(3), 1 << 20, Durability.REPLICATED),

@@ -22,6 +22,9 @@ public final class Heartbeat {
    * From a chunkserver, every h and whenever it has something urgent.
    *
    * @param highestOrdinal of the masters' log that it has heard of
+   * @param inventoryEpoch raised when the server needs to send a new full report; 0 from a server
+   *     that sends its full report in one request ({@code fullReport})
+   * @param knownDeadWatermark the newest {@link Response#deadWatermark} that it has received
    */
   public record Request(
       String clusterId,
@@ -43,7 +46,74 @@ public final class Heartbeat {
       List<DiskReport> disks,
       long openChunks,
       long pausesSeen,
-      long highestOrdinal) {}
+      long highestOrdinal,
+      long inventoryEpoch,
+      Optional<ReportPage> page,
+      long knownDeadWatermark) {
+    /** A request from a server that does not support paged reports. */
+    public Request(
+        String clusterId,
+        ServerId server,
+        long incarnation,
+        long sequence,
+        long highestTerm,
+        SessionId session,
+        long heldDigest,
+        Optional<List<HeldLease>> heldInFull,
+        List<LeaseName> released,
+        List<LeaseName> revocationsAcknowledged,
+        List<SealAnswer> sealAnswers,
+        List<VersionStarted> versionStarts,
+        List<FailedMember> failedMembers,
+        boolean fullReport,
+        List<ReplicaReport> replicas,
+        List<ChunkHandle> replicasGone,
+        List<DiskReport> disks,
+        long openChunks,
+        long pausesSeen,
+        long highestOrdinal) {
+      this(
+          clusterId,
+          server,
+          incarnation,
+          sequence,
+          highestTerm,
+          session,
+          heldDigest,
+          heldInFull,
+          released,
+          revocationsAcknowledged,
+          sealAnswers,
+          versionStarts,
+          failedMembers,
+          fullReport,
+          replicas,
+          replicasGone,
+          disks,
+          openChunks,
+          pausesSeen,
+          highestOrdinal,
+          0,
+          Optional.empty(),
+          0);
+    }
+  }
+
+  /** Requests the next page of a full report: about {@code limit} replicas above {@code after}. */
+  public record PageRequest(ChunkHandle after, int limit) {}
+
+  /** All replicas that a server has with {@code after < handle <= through}, in any order. */
+  public record ReportPage(ChunkHandle after, ChunkHandle through, List<ReplicaReport> replicas) {
+    /** The {@code after} of the first page. */
+    public static final ChunkHandle START = new ChunkHandle(0);
+
+    /** The {@code through} of the last page. */
+    public static final ChunkHandle END = new ChunkHandle(Long.MAX_VALUE);
+
+    public boolean covers(ChunkHandle chunk) {
+      return chunk.value() > after.value() && chunk.value() <= through.value();
+    }
+  }
 
   /** A chunk lease by name. */
   public record LeaseName(ChunkHandle chunk, long version) {}
@@ -167,7 +237,42 @@ public final class Heartbeat {
       List<Command> commands,
       long deadWatermark,
       List<SessionId> deadExceptions,
-      long appliedOrdinal) {}
+      long appliedOrdinal,
+      Optional<PageRequest> pageRequest) {
+    /** A response that requests no report page. */
+    public Response(
+        String clusterId,
+        long term,
+        ServerId leader,
+        long number,
+        long answersSequence,
+        Status status,
+        Optional<ServerAddress> leaderHint,
+        long ttlNanos,
+        List<LeaseGrant> grants,
+        List<LeaseName> revocations,
+        List<Command> commands,
+        long deadWatermark,
+        List<SessionId> deadExceptions,
+        long appliedOrdinal) {
+      this(
+          clusterId,
+          term,
+          leader,
+          number,
+          answersSequence,
+          status,
+          leaderHint,
+          ttlNanos,
+          grants,
+          revocations,
+          commands,
+          deadWatermark,
+          deadExceptions,
+          appliedOrdinal,
+          Optional.empty());
+    }
+  }
 
   /** An order of the master. Each names what it expects, and is checked again where it arrives. */
   public sealed interface Command {

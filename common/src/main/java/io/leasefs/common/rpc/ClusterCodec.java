@@ -133,7 +133,10 @@ final class ClusterCodec {
             .addAllDisks(each(value.disks(), ClusterCodec::toProto))
             .setOpenChunks(value.openChunks())
             .setPausesSeen(value.pausesSeen())
-            .setHighestOrdinal(value.highestOrdinal());
+            .setHighestOrdinal(value.highestOrdinal())
+            .setInventoryEpoch(value.inventoryEpoch())
+            .setKnownDeadWatermark(value.knownDeadWatermark());
+    value.page().ifPresent(page -> builder.setPage(ReportPageCodec.toProto(page)));
     value
         .heldInFull()
         .ifPresent(
@@ -166,7 +169,10 @@ final class ClusterCodec {
         each(value.getDisksList(), ClusterCodec::toModel),
         value.getOpenChunks(),
         value.getPausesSeen(),
-        value.getHighestOrdinal());
+        value.getHighestOrdinal(),
+        value.getInventoryEpoch(),
+        value.hasPage() ? Optional.of(ReportPageCodec.toModel(value.getPage())) : Optional.empty(),
+        value.getKnownDeadWatermark());
   }
 
   static HeldLeaseProto toProto(Heartbeat.HeldLease value) {
@@ -351,6 +357,7 @@ final class ClusterCodec {
             .setDeadWatermark(value.deadWatermark())
             .addAllDeadExceptions(each(value.deadExceptions(), SessionId::value))
             .setAppliedOrdinal(value.appliedOrdinal());
+    value.pageRequest().ifPresent(page -> builder.setPageRequest(ReportPageCodec.toProto(page)));
     value.leaderHint().ifPresent(hint -> builder.setLeaderHint(ProtoCodec.toProto(hint)));
     return builder.build();
   }
@@ -372,7 +379,10 @@ final class ClusterCodec {
         each(value.getCommandsList(), ClusterCodec::toModel),
         value.getDeadWatermark(),
         each(value.getDeadExceptionsList(), SessionId::new),
-        value.getAppliedOrdinal());
+        value.getAppliedOrdinal(),
+        value.hasPageRequest()
+            ? Optional.of(ReportPageCodec.toModel(value.getPageRequest()))
+            : Optional.empty());
   }
 
   static CommandProto toProto(Heartbeat.Command value) {

@@ -1,0 +1,19 @@
+package io.leasefs.chunkserver.session;
+
+import io.leasefs.common.model.Lineage;
+import java.io.IOException;
+
+/** Keeps the server's incarnation on its disks. The methods block; one thread calls at a time. */
+public interface IncarnationStore {
+  /** Raises the incarnation by at least {@code by}, durably, and returns it. */
+  long raiseIncarnation(long by) throws IOException;
+
+  /** Records that the master has accepted the current incarnation. */
+  void confirmIncarnation() throws IOException;
+
+  /** Lets the master recognize a disk that was restored from an older image. */
+  Lineage lineage();
+
+  /** Discards the open replicas, which cannot be trusted on a restored disk. */
+  void giveUpOpenCopies() throws IOException;
+}

@@ -1,0 +1,83 @@
+package io.leasefs.chunkserver.session;
+
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ServerAddress;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Chooses the master to talk to, how long to wait for it, and how long to pause between tries. */
+final class MasterSelector {
+  static final long MAX_BACKOFF_NANOS = 1_000_000_000;
+  private static final long MIN_BACKOFF_NANOS = 20_000_000;
+  private static final int MAX_REDIRECTS = 3;
+
+  /** Keeps the timeout below the lease TTL, so that other masters are tried in time. */
+  private static final int MAX_TIMEOUT_DOUBLINGS = 2;
+
+  private final List<ServerAddress> masters;
+  private int index;
+  private @Nullable ServerAddress hint;
+  private int failures;
+  private int redirects;
+  private int timeoutDoublings;
+
+  MasterSelector(List<ServerAddress> masters) {
+    this.masters = masters;
+  }
+
+  ServerAddress current() {
+    return hint != null ? hint : masters.get(index);
+  }
+
+  /** Follows a leader hint. Returns false if there is none or the hints go in a circle. */
+  boolean redirect(Optional<ServerAddress> leader) {
+    redirects++;
+    if (leader.isEmpty() || leader.get().equals(current()) || redirects > MAX_REDIRECTS) {
+      return false;
+    }
+    hint = leader.get();
+    return true;
+  }
+
+  /**
+   * Moves to the next master. Returns the pause before trying it, which is 0 in the first round.
+   */
+  long failed(boolean registered, LeaseTerms terms) {
+    redirects = 0;
+    if (hint != null) {
+      hint = null;
+    } else {
+      index = (index + 1) % masters.size();
+    }
+    failures++;
+    int rounds = failures / masters.size();
+    if (rounds == 0) {
+      return 0;
+    }
+    if (registered && failures % masters.size() == 0) {
+      timeoutDoublings = Math.min(MAX_TIMEOUT_DOUBLINGS, timeoutDoublings + 1);
+    }
+    long max = registered ? terms.heartbeatNanos() : MAX_BACKOFF_NANOS;
+    return Math.min(max, MIN_BACKOFF_NANOS << Math.min(rounds, 10));
+  }
+
+  /** The current master has answered as the leader; {@code promptly}: within the RPC timeout. */
+  void succeeded(boolean promptly) {
+    redirects = 0;
+    failures = 0;
+    if (promptly) {
+      timeoutDoublings = 0;
+    }
+  }
+
+  /**
+   * How long to wait for a silent master. A single master gets twice as long, because it takes a
+   * closed stream for a crash. The timeout also doubles after each round without an answer, so that
+   * slow masters are eventually heard.
+   */
+  long timeoutNanos(LeaseTerms terms) {
+    boolean single = hint == null && masters.size() == 1;
+    return (single ? 2 * terms.rpcTimeoutNanos() : terms.rpcTimeoutNanos()) << timeoutDoublings;
+  }
+}
