@@ -12,6 +12,7 @@
     <module>common</module>
     <module>client</module>
     <module>cli</module>
+    <module>cli/picocli-relocation</module>
     <module>simulator-disk</module>
     <module>server</module>
     <module>master</module>
@@ -34,9 +35,9 @@
          README, which take two minutes. -->
     <integration.tests>**/*IT.java</integration.tests>
     <integration.tests.left.out>**/*ContainersIT.java,**/ReadmeIT.java</integration.tests.left.out>
-    <!-- Planted bugs take minutes, torture an hour: in the profiles "planted" and "torture" only. -->
+    <!-- Tests with these tags run only in the profile of the same name. -->
     <groups/>
-    <excludedGroups>planted | torture</excludedGroups>
+    <excludedGroups>slow | planted | torture</excludedGroups>
     <test.jvm.args>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseParallelGC --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
 
     <gson.version>2.14.0</gson.version>
@@ -126,6 +127,22 @@
             <archive><manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest></archive>
           </configuration>
         </plugin>
+        <plugin>
+          <artifactId>maven-source-plugin</artifactId><version>3.4.0</version>
+          <executions><execution><phase>verify</phase><goals><goal>jar-no-fork</goal></goals></execution></executions>
+        </plugin>
+        <plugin>
+          <artifactId>maven-javadoc-plugin</artifactId><version>3.12.0</version>
+          <configuration>
+            <release>${java.release}</release>
+            <doclint>reference</doclint>
+            <quiet>true</quiet>
+            <detectJavaApiLink>false</detectJavaApiLink>
+            <detectOfflineLinks>false</detectOfflineLinks>
+            <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
+          </configuration>
+          <executions><execution><phase>verify</phase><goals><goal>jar</goal></goals></execution></executions>
+        </plugin>
         <plugin><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin><artifactId>maven-assembly-plugin</artifactId><version>3.7.1</version></plugin>
         <plugin><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
@@ -173,12 +190,14 @@
           <!-- Error Prone runs inside javac 25, which is another process than Maven (17): fork, and open javac's own packages to it by -J. -->
           <fork>true</fork>
           <showWarnings>true</showWarnings>
+          <compilerArgument>${errorprone.arg}</compilerArgument>
+          <!-- Tests are linted but not checked for nullness. -->
+          <testCompilerArgument>-Xplugin:ErrorProne -Xep:NullAway:OFF</testCompilerArgument>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
             <arg>-Werror</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <arg>${errorprone.arg}</arg>
             <!-- It lives for seconds: the optimizing compiler would take more than it gives. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseParallelGC</arg>
@@ -244,6 +263,14 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- Longer tests on real processes: upgrade, scale, resource limits. -->
+    <profile>
+      <id>slow</id>
+      <properties>
+        <groups>slow</groups>
+        <excludedGroups/>
+      </properties>
     </profile>
     <!-- How strong the simulator is: it must find every bug of simulator/src/test/planted. Minutes. -->
     <profile>

@@ -21,6 +21,8 @@
 
   <build>
     <plugins>
+      <plugin><artifactId>maven-source-plugin</artifactId></plugin>
+      <plugin><artifactId>maven-javadoc-plugin</artifactId></plugin>
       <!-- Compiled by javac 25 for release 17; tested on the JVM that runs Maven, 17 in CI. -->
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>

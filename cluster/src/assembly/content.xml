@@ -16,7 +16,7 @@
     </fileSet>
     <fileSet>
       <directory>${project.basedir}/..</directory><outputDirectory>/</outputDirectory>
-      <includes><include>LICENSE</include><include>NOTICE</include><include>README.md</include></includes>
+      <includes><include>LICENSE</include><include>NOTICE</include><include>*.md</include><include>docs/**</include></includes>
       <fileMode>0644</fileMode><directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>

@@ -1,0 +1,13 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent><groupId>io.leasefs</groupId><artifactId>leasefs</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../..</relativePath></parent>
+  <artifactId>leasefs-picocli</artifactId>
+  <packaging>pom</packaging>
+  <description>Keeps these released coordinates resolvable. They point to upstream picocli.</description>
+
+  <distributionManagement>
+    <relocation><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></relocation>
+  </distributionManagement>
+</project>
