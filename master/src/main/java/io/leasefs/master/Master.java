@@ -2,6 +2,7 @@ package io.leasefs.master;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.ClusterApi.HeartbeatStream;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.Registration;
@@ -10,16 +11,17 @@ import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.master.control.AdminFace;
-import io.leasefs.master.control.ClientFace;
-import io.leasefs.master.control.ControlLoop;
-import io.leasefs.master.control.ControlSettings;
-import io.leasefs.master.control.Layouts;
-import io.leasefs.master.control.StateReads;
+import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.placement.SpreadPlacement;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.service.AdminService;
+import io.leasefs.master.service.ClientService;
+import io.leasefs.master.service.Layouts;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.Environment;
+import io.leasefs.master.term.StateReads;
 import io.leasefs.server.events.EventLog;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -66,15 +68,17 @@ public final class Master {
         };
     this.loop =
         new ControlLoop(
-            settings,
-            clock,
-            queue,
-            scheduler,
-            log,
-            this.state,
-            random,
-            new SpreadPlacement(),
-            events);
+            new Environment(
+                settings,
+                clock,
+                scheduler,
+                log,
+                this.state,
+                random,
+                new SpreadPlacement(),
+                events,
+                () -> false),
+            queue);
   }
 
   /**
@@ -83,12 +87,12 @@ public final class Master {
    * @param side which of a server's two addresses they are told
    */
   public MasterApi clients(Function<Endpoints, ServerAddress> side) {
-    return new ClientFace(loop, settings, state, clock::wallMillis, side);
+    return new ClientService(loop, settings, state, clock::wallMillis, side);
   }
 
   /** What operators of one listener ask. */
   public AdminApi operators(Function<Endpoints, ServerAddress> side) {
-    return new AdminFace(loop, settings, new Layouts(side), events, scheduler, clock::nanos);
+    return new AdminService(loop, settings, new Layouts(side), events, scheduler, clock::nanos);
   }
 
   /** What chunkservers ask. */
@@ -107,9 +111,9 @@ public final class Master {
     };
   }
 
-  /** In one line, why this leader serves nobody for its log is short; empty where it does. */
-  public Optional<String> shortage() {
-    return loop.shortage();
+  /** Describes the log rollback that keeps this master read-only, if any. */
+  public Optional<String> rollback() {
+    return loop.rollback();
   }
 
   /** What it is now. */

@@ -9,12 +9,12 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.MasterServer;
 import io.leasefs.common.rpc.Servers;
-import io.leasefs.master.control.ControlSettings;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationLog.Role;
 import io.leasefs.master.log.ratis.RatisOperationLog;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.term.ControlSettings;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.clock.SystemClock;
@@ -181,7 +181,7 @@ public final class MasterMain {
     Map<String, Object> facts = new LinkedHashMap<>();
     facts.put("cluster", cluster);
     facts.put("term", role.term());
-    Optional<String> shortage = master.shortage();
+    Optional<String> shortage = master.rollback();
     shortage.ifPresent(why -> facts.put("shortage", why));
     String state =
         shortage.isPresent()

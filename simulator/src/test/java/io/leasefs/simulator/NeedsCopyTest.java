@@ -68,7 +68,7 @@ class NeedsCopyTest {
 
   private final Logger all = (Logger) LoggerFactory.getLogger("io.leasefs");
   private final Logger changes =
-      (Logger) LoggerFactory.getLogger("io.leasefs.master.control.ChangeDesk");
+      (Logger) LoggerFactory.getLogger("io.leasefs.master.reconfig.FailureReports");
   private final ListAppender<ILoggingEvent> told = new ListAppender<>();
 
   private EventLoop loop = new EventLoop(0, null);

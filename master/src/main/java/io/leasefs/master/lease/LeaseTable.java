@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,6 +123,8 @@ public final class LeaseTable {
 
   /** Given back, and not yet gone from the log. */
   private final Set<LeaseName> givenBack = new HashSet<>();
+
+  private final Set<SessionId> news = new TreeSet<>();
 
   public LeaseTable(LeaseTerms terms) {
     this.terms = terms;
@@ -249,6 +252,7 @@ public final class LeaseTable {
       Grant onItsWay = session.unconfirmed.remove(lease.chunk());
       long replaced = onItsWay != null ? onItsWay.replaced : before != null ? before.summand() : 0;
       session.unconfirmed.put(lease.chunk(), new Grant(lease, replaced));
+      news.add(lease.session());
     }
   }
 
@@ -266,6 +270,7 @@ public final class LeaseTable {
       session.leases.remove(lease.chunk());
       session.unconfirmed.remove(lease.chunk());
     }
+    news.add(lease.session());
     session.revocations.computeIfAbsent(
         lease.name(),
         name -> new Revocation(lease, byPredecessor ? (Long) session.endNanos : null));
@@ -397,6 +402,13 @@ public final class LeaseTable {
   public List<Lease> leasesOf(SessionId id) {
     Session session = sessions.get(id);
     return session == null ? List.of() : List.copyOf(session.leases.values());
+  }
+
+  /** The sessions that gained a grant or revocation since the last call. */
+  public List<SessionId> drainNews() {
+    List<SessionId> drained = List.copyOf(news);
+    news.clear();
+    return drained;
   }
 
   /** True where a grant or revocation has not yet been put into any response. */

@@ -1,0 +1,462 @@
+package io.leasefs.master.heartbeat;
+
+import io.leasefs.common.api.Heartbeat.Command;
+import io.leasefs.common.api.Heartbeat.FailedMember;
+import io.leasefs.common.api.Heartbeat.HeldLease;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.api.Heartbeat.Request;
+import io.leasefs.common.api.Heartbeat.Response;
+import io.leasefs.common.api.Heartbeat.SealAnswer;
+import io.leasefs.common.api.Heartbeat.Status;
+import io.leasefs.common.api.Heartbeat.VersionStarted;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.heartbeat.HeartbeatStreams.Stream;
+import io.leasefs.master.heartbeat.HeartbeatStreams.Taken;
+import io.leasefs.master.lease.LeaseTable;
+import io.leasefs.master.lease.LeaseTable.Answer;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.ServerEntry;
+import io.leasefs.master.state.SessionEntry;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.LeaderContext;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Handles heartbeats during one term. A request takes effect on arrival, but is answered, and its
+ * session renewed, only after a later barrier has been applied in this term. The newest request is
+ * answered again whenever there are new grants or commands. Control loop only.
+ */
+public final class HeartbeatService {
+  /** Renewals alone begin at most a hundred barriers a second. */
+  private static final long BARRIER_PAUSE_NANOS = 10_000_000;
+
+  private final LeaderContext context;
+  private final HeartbeatStreams connections;
+  private final Map<ServerId, Stream> streams;
+  private final Reconfigurator changes;
+  private final Runnable onRollback;
+  private boolean barrierInFlight;
+  private boolean barrierWanted;
+  private long nextBarrierNanos = Long.MIN_VALUE;
+
+  /**
+   * @param onRollback runs when a server has certainly seen entries that this log lacks
+   */
+  public HeartbeatService(
+      LeaderContext context,
+      HeartbeatStreams connections,
+      Reconfigurator changes,
+      Runnable onRollback) {
+    this.context = context;
+    this.connections = connections;
+    this.streams = connections.byServer;
+    this.changes = changes;
+    this.onRollback = onRollback;
+  }
+
+  /** Adopts the open streams. Requests received in earlier terms renew nothing. */
+  public void start() {
+    streams.forEach(
+        (server, stream) -> {
+          stream.newest = null;
+          stream.backed = null;
+          context.servers.linked(server, true);
+        });
+  }
+
+  void closed(Stream stream) {
+    if (!stream.open) {
+      return;
+    }
+    stream.open = false;
+    stream.broken.accept("closed");
+    for (Map.Entry<ServerId, Stream> one : new TreeMap<>(streams).entrySet()) {
+      if (one.getValue() == stream) {
+        streams.remove(one.getKey());
+        context.servers.linked(one.getKey(), false);
+        if (context.serving()) {
+          changes.driver().serverChanged(one.getKey());
+        }
+      }
+    }
+  }
+
+  void received(Stream stream, Request request) {
+    received(stream, request, context.alone());
+  }
+
+  /**
+   * @param fresh nothing has been acknowledged, before the request came, that is not applied here
+   */
+  private void received(Stream stream, Request request, boolean fresh) {
+    if (!stream.open) {
+      return;
+    }
+    if (hasHeardOfMore(request)) {
+      if (fresh) {
+        onRollback.run();
+        stream.responses.accept(bare(request, Status.NOT_LEADER));
+        return;
+      }
+      // Another master may lead, and have told of it.
+      context.afterBarrier(
+          (good, failure) -> {
+            if (good) {
+              received(stream, request, true);
+            }
+          });
+      if (request.highestTerm() <= context.term()) {
+        return;
+      }
+    }
+    Status refused = refuse(request);
+    if (refused == Status.NOT_LEADER || (refused != Status.OK && fresh)) {
+      stream.responses.accept(bare(request, refused));
+      return;
+    }
+    if (refused != Status.OK) {
+      // Another leader may have logged its session since: told of its end it would drop its leases.
+      context.afterBarrier(
+          (good, failure) -> {
+            if (good) {
+              received(stream, request, true);
+            }
+          });
+      return;
+    }
+    ServerId id = request.server();
+    if (isLate(request)) {
+      return;
+    }
+    Server server = context.servers.find(id);
+    if (server == null || !context.leases.heard(request.session(), context.clock.nanos())) {
+      // its end is under way: the answer waits until that entry's fate is known
+      return;
+    }
+    Stream before = streams.put(id, stream);
+    if (before != stream) {
+      context.servers.linked(id, true);
+      context.outbox.resend(id);
+      if (before != null && before.open) {
+        before.open = false;
+        before.broken.accept("replaced by a newer stream of " + id);
+      }
+    }
+    boolean wasSilent =
+        context.clock.nanos() - server.heardNanos() >= context.settings.terms().evidenceNanos();
+    context.servers.heard(id, context.clock.nanos(), request.disks(), request.openChunks());
+    Request last = stream.newest;
+    if (last == null || request.sequence() > last.sequence()) {
+      stream.newest = request;
+    }
+    connections.taken.put(id, new Taken(request.session(), request.sequence()));
+    takeIn(server, request);
+    if (before != stream || wasSilent) {
+      changes.driver().serverChanged(id);
+    }
+    barrierWanted = true;
+    pumpBarrier();
+  }
+
+  /**
+   * A newer one of the same session was here already: it comes late, on a stream that its server
+   * has left. What it says of copies is out of date, its stream must not replace the newer one, and
+   * whatever in it still counts was told again in the newer one.
+   */
+  private boolean isLate(Request request) {
+    Taken newest = connections.taken.get(request.server());
+    return newest != null
+        && newest.session().equals(request.session())
+        && newest.sequence() >= request.sequence();
+  }
+
+  /** A server of this cluster tells of a log that this leader does not have. */
+  private boolean hasHeardOfMore(Request request) {
+    if (!request.clusterId().equals(context.read(view -> view.clusterId().orElse("")))) {
+      return false;
+    }
+    context.leadership.witness.tell(
+        request.server(), request.highestOrdinal(), request.highestTerm());
+    return context.serving()
+        && (request.highestOrdinal() > context.read(StateView::lastApplied)
+            || request.highestTerm() > context.term());
+  }
+
+  private Status refuse(Request request) {
+    if (!context.serving() || request.highestTerm() > context.term()) {
+      return Status.NOT_LEADER;
+    }
+    String cluster = context.read(view -> view.clusterId().orElse(""));
+    if (!request.clusterId().equals(cluster)) {
+      return Status.WRONG_CLUSTER;
+    }
+    Optional<ServerEntry> logged = context.read(view -> view.server(request.server()));
+    if (logged.isEmpty()) {
+      return Status.UNKNOWN_SESSION;
+    }
+    if (request.incarnation() < logged.get().incarnation()) {
+      return Status.STALE_INCARNATION;
+    }
+    return logged.get().session().equals(Optional.of(request.session()))
+            && request.incarnation() == logged.get().incarnation()
+            && context.leases.knows(request.session())
+        ? Status.OK
+        : Status.UNKNOWN_SESSION;
+  }
+
+  private Response bare(Request request, Status status) {
+    Optional<ServerAddress> hint = Optional.empty();
+    return new Response(
+        context.read(view -> view.clusterId().orElse("")),
+        context.term(),
+        context.role().leader().orElse(context.settings.self()),
+        ++connections.responseNumber,
+        request.sequence(),
+        status,
+        hint,
+        0,
+        List.of(),
+        List.of(),
+        List.of(),
+        0,
+        List.of(),
+        0);
+  }
+
+  private void takeIn(Server server, Request request) {
+    ServerId id = server.id();
+    for (ReplicaReport report : request.replicas()) {
+      noteDamage(id, report);
+    }
+    if (request.fullReport() && isOfThisTerm(request)) {
+      context.replicas.replace(id, request.replicas());
+      context.servers.reportedInFull(id);
+    } else {
+      context.replicas.put(id, request.replicas());
+    }
+    for (ChunkHandle gone : request.replicasGone()) {
+      context.replicas.remove(id, gone);
+    }
+    changes.leases().givenBack(id, server, request.released(), false);
+    changes.leases().givenBack(id, server, request.revocationsAcknowledged(), true);
+    // Who has not heard of this term may yet get, and take, what was granted in an older one.
+    if (request.heldInFull().isPresent() && request.highestTerm() == context.term()) {
+      List<HeldLease> held = request.heldInFull().get();
+      changes.leases().neverHeld(id, context.leases.neverHeld(request.session(), held));
+    }
+    for (SealAnswer answer : request.sealAnswers()) {
+      changes.driver().sealAnswered(id, request.incarnation(), answer);
+    }
+    for (VersionStarted start : request.versionStarts()) {
+      context.replicas.started(id, start.chunk(), start.replica(), start.version());
+      changes.driver().versionStarted(id, request.incarnation(), start);
+    }
+    for (FailedMember failed : request.failedMembers()) {
+      changes.failures().memberFailed(id, failed);
+    }
+    for (ReplicaReport report : request.replicas()) {
+      changes.driver().mended(id, report);
+      changes.seals().reported(id, report);
+    }
+  }
+
+  /**
+   * A report that was sent under an earlier leader may arrive late: what came after it was told to
+   * that one, and would be told to this one never.
+   */
+  private boolean isOfThisTerm(Request request) {
+    return request.highestTerm() == context.term()
+        || request.session().value() > context.startOrdinal; // nobody knew that session before
+  }
+
+  private void noteDamage(ServerId server, ReplicaReport report) {
+    ChunkHandle chunk = report.spec().handle();
+    boolean known =
+        context
+            .replicas
+            .find(chunk, server)
+            .filter(before -> before.state() == ReplicaState.DAMAGED)
+            .isPresent();
+    if (report.state() == ReplicaState.DAMAGED && !known) {
+      context.event(
+          EventKind.REPLICA_DAMAGED,
+          Optional.of(server),
+          Optional.of(chunk),
+          report.accepted(),
+          Map.of("replica", report.replica().toString()));
+    }
+    if (report.state() != ReplicaState.DAMAGED && known && isThere(server, report)) {
+      context.event(
+          EventKind.REPLICA_MENDED,
+          Optional.of(server),
+          Optional.of(chunk),
+          report.accepted(),
+          Map.of("replica", report.replica().toString()));
+    }
+  }
+
+  /** The same copy as before, and no new one in its place. */
+  private boolean isThere(ServerId server, ReplicaReport report) {
+    return context
+        .replicas
+        .find(report.spec().handle(), server)
+        .filter(before -> before.replica().equals(report.replica()))
+        .isPresent();
+  }
+
+  // ------------------------------------------------------------------ answers
+
+  public void pumpBarrier() {
+    if (barrierInFlight || !barrierWanted) {
+      return;
+    }
+    if (!context.alone() && context.clock.nanos() < nextBarrierNanos) {
+      return;
+    }
+    nextBarrierNanos = context.clock.nanos() + BARRIER_PAUSE_NANOS;
+    barrierInFlight = true;
+    barrierWanted = false;
+    Map<Stream, Request> backs = new LinkedHashMap<>();
+    for (Stream stream : streams.values()) {
+      if (stream.newest != null && !stream.newest.equals(stream.backed)) {
+        backs.put(stream, stream.newest);
+      }
+    }
+    context.afterBarrier(
+        (good, failure) -> {
+          barrierInFlight = false;
+          if (good) {
+            backs.forEach(this::backed);
+          }
+          pumpBarrier();
+        });
+  }
+
+  private void backed(Stream stream, Request request) {
+    stream.backed = request;
+    answer(stream);
+  }
+
+  /** When a barrier that is wanted may begin. */
+  public long nextDeadline() {
+    return barrierWanted && !barrierInFlight ? nextBarrierNanos : Long.MAX_VALUE;
+  }
+
+  /** Sends new grants, revocations and commands. */
+  public void flush() {
+    Set<ServerId> servers = new TreeSet<>(context.outbox.drainNews());
+    for (SessionId session : context.leases.drainNews()) {
+      context
+          .read(view -> view.session(session))
+          .flatMap(SessionEntry::server)
+          .ifPresent(servers::add);
+    }
+    for (ServerId server : servers) {
+      Stream stream = streams.get(server);
+      if (stream != null
+          && stream.newest != null
+          && (context.outbox.hasNews(server)
+              || context.leases.hasUnsent(stream.newest.session()))) {
+        answer(stream);
+      }
+    }
+  }
+
+  /** Repeats to everyone what is still to be done. */
+  public void repeat() {
+    for (Map.Entry<ServerId, Stream> one : streams.entrySet()) {
+      Stream stream = one.getValue();
+      Request newest = stream.newest;
+      if (newest != null
+          && stream.backed != null
+          && (!context.outbox.isEmpty(one.getKey()) || context.leases.hasNews(newest.session()))) {
+        answer(stream);
+      }
+    }
+  }
+
+  /**
+   * Answers the newest request that a barrier backs with all that is known by now: a renewal counts
+   * from that request, and what the server holds is seen in the newest one. Answering only the
+   * newest would renew nothing as long as requests come faster than barriers.
+   */
+  private void answer(Stream stream) {
+    Request request = stream.newest;
+    Request backed = stream.backed;
+    if (request == null
+        || backed == null
+        || !stream.open
+        || !backed.session().equals(request.session())
+        || backed.incarnation() != request.incarnation()
+        || !context.leases.knows(request.session())) {
+      return;
+    }
+    SessionId session = request.session();
+    Server server = context.servers.find(request.server());
+    if (server == null || context.leases.isEnding(session)) {
+      return;
+    }
+    Answer answer = context.leases.answer(session, request.heldDigest(), request.heldInFull());
+    boolean needFull = answer.needFull() || !server.reportedInFull();
+    long now = context.clock.nanos();
+    List<Command> commands = context.outbox.take(request.server(), now);
+    stream.responses.accept(
+        new Response(
+            request.clusterId(),
+            context.term(),
+            context.settings.self(),
+            ++connections.responseNumber,
+            backed.sequence(),
+            needFull ? Status.NEED_FULL_REPORT : Status.OK,
+            Optional.empty(),
+            answer.ttlNanos(),
+            grants(answer),
+            answer.revocations(),
+            commands,
+            context.endedSessions.watermark(),
+            context.endedSessions.living(),
+            context.read(StateView::lastApplied)));
+  }
+
+  private List<LeaseGrant> grants(Answer answer) {
+    List<LeaseGrant> grants = new ArrayList<>();
+    for (LeaseTable.Lease lease : answer.grants()) {
+      ChunkEntry entry = context.read(view -> view.chunk(lease.chunk())).orElse(null);
+      if (entry != null
+          && entry.lease().isPresent()
+          && entry.lease().get().version() == lease.version()
+          && !entry.lease().get().revoked()) {
+        grants.add(grant(context, entry));
+      }
+    }
+    return grants;
+  }
+
+  /** The grant of a chunk's lease, as it travels. */
+  public static LeaseGrant grant(LeaderContext context, ChunkEntry entry) {
+    Map<ServerId, ServerAddress> peers = new TreeMap<>();
+    for (Member member : entry.active().members()) {
+      Server server = context.servers.find(member.server());
+      if (server != null) {
+        peers.put(member.server(), server.endpoints().internal());
+      }
+    }
+    return new LeaseGrant(entry.spec(), entry.lease().orElseThrow().token(), entry.active(), peers);
+  }
+}

@@ -1,0 +1,5 @@
+/** Heartbeats of chunkservers: lease renewal, grants and commands. */
+@NullMarked
+package io.leasefs.master.heartbeat;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,113 @@
+package io.leasefs.master.leader;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.Operation.SetAttributes;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.log.OperationResult.Added;
+import io.leasefs.master.log.OperationResult.Opened;
+import io.leasefs.master.reconfig.ChunkCloser;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.term.LeaderContext;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Logs client requests exactly once and passes their effects on to the rest of the leader. */
+final class ClientMutations {
+  private int pending;
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ChunkCloser closer;
+  private final SessionMonitor sessions;
+
+  ClientMutations(
+      LeaderContext context, Reconfigurator changes, ChunkCloser closer, SessionMonitor sessions) {
+    this.context = context;
+    this.changes = changes;
+    this.closer = closer;
+    this.sessions = sessions;
+  }
+
+  /** Logs one request. A repeated request gets its first result without building the operation. */
+  void mutate(
+      RequestId id,
+      Function<ClientCall, Operation> operation,
+      CompletableFuture<OperationResult> result) {
+
+    Optional<OperationResult> known = context.read(view -> view.result(id));
+    if (known.isPresent()) {
+      sessions.clientActive(id.client());
+      result.complete(known.get());
+      return;
+    }
+    if (pending >= context.settings.maxPending()) {
+      result.completeExceptionally(
+          new LeaseFsException(
+              ErrorCode.BUSY,
+              "the master is overloaded: " + pending + " changes are waiting for its log",
+              "try again"));
+      return;
+    }
+    Operation made;
+    try {
+      made = operation.apply(new ClientCall(id, context.settings.clientTtlNanos()));
+    } catch (LeaseFsException e) {
+      result.completeExceptionally(e);
+      return;
+    }
+    pending++;
+    context.propose(
+        made,
+        result,
+        (committed, failure) -> {
+          pending--;
+          if (committed == null) {
+            result.completeExceptionally(failure);
+            return;
+          }
+          sessions.clientActive(id.client());
+          if (committed.result() instanceof OperationResult.Applied applied) {
+            propagate(made, applied.value());
+          }
+          result.complete(committed.result());
+        });
+  }
+
+  private void propagate(Operation operation, OperationResult.Value value) {
+    if (value instanceof Opened opened) {
+      opened.chunk().ifPresent(changes::sync);
+    } else if (value instanceof Added added) {
+      changes.sync(added.chunk());
+      ChunkEntry entry = context.chunk(added.chunk());
+      if (entry != null && added.index() > 0) {
+        context
+            .read(view -> view.file(entry.spec().file()))
+            .map(FileEntry::chunks)
+            .filter(chunks -> chunks.size() >= added.index())
+            .ifPresent(chunks -> changes.sync(chunks.get(added.index() - 1)));
+      }
+    } else if (value instanceof OperationResult.Touched touched) {
+      context
+          .read(view -> view.file(touched.file()))
+          .map(FileEntry::chunks)
+          .filter(chunks -> !chunks.isEmpty())
+          .ifPresent(chunks -> fileChanged(operation, chunks));
+    }
+  }
+
+  private void fileChanged(Operation operation, List<ChunkHandle> chunks) {
+    changes.sync(chunks.getLast());
+    closer.closeIfUnused(chunks.getLast());
+    if (operation instanceof SetAttributes set && set.replication().isPresent()) {
+      chunks.forEach(context::chunkChanged);
+    }
+  }
+}

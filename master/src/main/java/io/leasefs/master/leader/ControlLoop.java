@@ -1,0 +1,254 @@
+package io.leasefs.master.leader;
+
+import io.leasefs.common.api.ClusterApi.HeartbeatStream;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.Registration;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.heartbeat.HeartbeatService;
+import io.leasefs.master.heartbeat.HeartbeatStreams;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.OperationLog.Role;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.term.ControlQueue;
+import io.leasefs.master.term.Environment;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.Leadership;
+import io.leasefs.master.term.LogRollback;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs all of the master's decisions, one task at a time, against the current {@link LeaderState}.
+ *
+ * <p>It starts no thread and never blocks, so the simulator runs it unchanged. Public methods may
+ * be called from any thread.
+ */
+public final class ControlLoop {
+  private static final Logger logger = LoggerFactory.getLogger(ControlLoop.class);
+
+  private static final long MIN_TICK_NANOS = 1_000_000;
+
+  private final Environment environment;
+  private final Clock clock;
+  private final Leadership leadership = new Leadership();
+  private final ControlQueue queue;
+  private final HeartbeatStreams streams;
+  private volatile LeaderState leader;
+  private Scheduler.@Nullable Cancellable timer;
+  private long timerNanos;
+  private boolean flushQueued;
+  private boolean flushed;
+
+  /**
+   * @param thread runs one task at a time
+   */
+  public ControlLoop(Environment environment, Executor thread) {
+    this.environment = environment;
+    this.clock = environment.clock();
+    this.queue = new ControlQueue(thread, clock, environment.settings().maxPending(), this::run);
+    this.streams = new HeartbeatStreams(queue::urgent, this::heartbeats);
+    this.leader = newLeaderState();
+    environment.log().onRole(role -> queue.urgent(() -> roleChanged(role)));
+  }
+
+  /** Registers an incarnation of a chunkserver. */
+  public CompletableFuture<Registration.Response> register(Registration.Request request) {
+    CompletableFuture<Registration.Response> reply = new CompletableFuture<>();
+    queue.urgent(() -> leader.registrar().register(request, reply));
+    return reply;
+  }
+
+  /** Opens a stream of heartbeats. */
+  public HeartbeatStream heartbeat(
+      Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
+    return streams.open(responses, broken);
+  }
+
+  /** Logs a client's request and builds the reply from its result, both on the control loop. */
+  public <T> CompletableFuture<T> mutate(
+      RequestId id,
+      BiFunction<LeaderState, ClientCall, Operation> operation,
+      BiFunction<LeaderState, OperationResult.Value, T> toReply) {
+    return later(
+        (state, reply) -> {
+          CompletableFuture<OperationResult> logged = new CompletableFuture<>();
+          var _ =
+              logged.whenComplete(
+                  (result, failure) -> {
+                    if (failure != null) {
+                      reply.completeExceptionally(failure);
+                    } else {
+                      serve(
+                          (_, _) -> reply.complete(toReply.apply(state, result.valueOrThrow())),
+                          reply);
+                    }
+                  });
+          state.mutations().mutate(id, call -> operation.apply(state, call), logged);
+        });
+  }
+
+  /** Computes a reply on the control loop; fails if this master is overloaded or not serving. */
+  public <T> CompletableFuture<T> ask(Function<LeaderState, T> query) {
+    return later((state, reply) -> reply.complete(query.apply(state)));
+  }
+
+  /** Like {@link #ask}, for a handler that completes the reply itself. */
+  public <T> CompletableFuture<T> later(BiConsumer<LeaderState, CompletableFuture<T>> handler) {
+    CompletableFuture<T> reply = new CompletableFuture<>();
+    queue.request(reply, () -> serve(handler, reply));
+    return reply;
+  }
+
+  /**
+   * Like {@link #later}, but ahead of other requests and never shed. For session renewals and for
+   * finishing a request that is already logged.
+   */
+  public <T> CompletableFuture<T> urgently(BiConsumer<LeaderState, CompletableFuture<T>> handler) {
+    CompletableFuture<T> reply = new CompletableFuture<>();
+    queue.urgent(() -> serve(handler, reply));
+    return reply;
+  }
+
+  /** Resumes service after a log rollback; returns the new cluster generation. */
+  public CompletableFuture<Integer> raiseGeneration() {
+    CompletableFuture<Integer> reply = new CompletableFuture<>();
+    queue.request(reply, () -> leader.rollbackGuard().raiseGeneration(reply));
+    return reply;
+  }
+
+  public Role role() {
+    return leadership.role();
+  }
+
+  /** Whether this is the only voting master, so that its state is always current. */
+  public boolean alone() {
+    return environment.log().alone();
+  }
+
+  /** Describes the log rollback that keeps this master read-only, if any. */
+  public Optional<String> rollback() {
+    return leadership.rollback().map(LogRollback::line);
+  }
+
+  public LeaseFsException notServing() {
+    return leadership.notServing();
+  }
+
+  /** Chunkservers that readers need not try. */
+  public Set<ServerId> unreachable() {
+    return leader.sessions().unreachable();
+  }
+
+  private <T> void serve(
+      BiConsumer<LeaderState, CompletableFuture<T>> handler, CompletableFuture<T> reply) {
+    if (!leadership.serving()) {
+      reply.completeExceptionally(notServing());
+      return;
+    }
+    try {
+      handler.accept(leader, reply);
+    } catch (RuntimeException e) {
+      reply.completeExceptionally(e);
+    }
+  }
+
+  private void run(Runnable task) {
+    if (leadership.serving()) {
+      leader.context().pauses.running(clock.nanos());
+    }
+    flushed = false;
+    try {
+      task.run();
+    } catch (RuntimeException e) {
+      // The log is unaffected and the leader's state is derived from it, so service can continue.
+      logger.error("a task of the control loop failed", e);
+    }
+    if (!leadership.serving()) {
+      return;
+    }
+    scheduleTick();
+    if (!flushed && !flushQueued) {
+      // Queued last, so that one response carries the grants and commands of many tasks.
+      flushQueued = true;
+      queue.background(this::flush);
+    }
+  }
+
+  private void flush() {
+    flushQueued = false;
+    flushed = true;
+    if (leadership.serving()) {
+      heartbeats().flush();
+    }
+  }
+
+  private void roleChanged(Role role) {
+    boolean wasServing = leadership.serving();
+    long oldTerm = leadership.role().term();
+    leadership.setRole(role);
+    if (wasServing != leadership.serving() || role.term() != oldTerm) {
+      if (wasServing) {
+        logger.info("no longer leader term={}", oldTerm);
+      }
+      replaceLeaderState();
+    }
+  }
+
+  private void replaceLeaderState() {
+    leader.close();
+    leader = newLeaderState();
+    if (leadership.serving()) {
+      logger.info("became leader term={}", role().term());
+      leader.start();
+      queue.urgent(this::tick);
+    }
+  }
+
+  private LeaderState newLeaderState() {
+    LeaderContext context =
+        new LeaderContext(environment, leadership, queue, () -> leader.resync());
+    return new LeaderState(environment, context, streams, this::replaceLeaderState);
+  }
+
+  private HeartbeatService heartbeats() {
+    return leader.heartbeats();
+  }
+
+  private void scheduleTick() {
+    long now = clock.nanos();
+    long due = Math.max(now + MIN_TICK_NANOS, leader.nextDeadline(now));
+    if (timer == null || due < timerNanos) {
+      cancelTimer();
+      timerNanos = due;
+      timer = environment.scheduler().after(due - now, () -> queue.urgent(this::tick));
+    }
+  }
+
+  private void cancelTimer() {
+    if (timer != null) {
+      timer.cancel();
+      timer = null;
+    }
+  }
+
+  private void tick() {
+    cancelTimer();
+    if (leadership.serving()) {
+      leader.tick(clock.nanos());
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package io.leasefs.master.leader;
+
+import io.leasefs.common.model.EventKind;
+import io.leasefs.master.heartbeat.HeartbeatService;
+import io.leasefs.master.heartbeat.HeartbeatStreams;
+import io.leasefs.master.reconfig.ChunkCloser;
+import io.leasefs.master.reconfig.ChunkOpener;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.replication.ReplicationMonitor;
+import io.leasefs.master.state.SessionEntry;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.Environment;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaPlacer;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * All in-memory state of one term as leader. It is rebuilt from the log and from reports when the
+ * term begins, and discarded as a whole when it ends. A master that is not serving has an empty
+ * instance, which refuses everything. Control loop only.
+ */
+public final class LeaderState {
+  private static final long MAINTENANCE_NANOS = 1_000_000_000;
+
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ReplicaPlacer placer;
+  private final ChunkOpener opener;
+  private final HeartbeatService heartbeats;
+  private final ReplicationMonitor replication;
+  private final ChunkCloser closer;
+  private final SessionMonitor sessions;
+  private final ClientMutations mutations;
+  private final ServerRegistrar registrar;
+  private final RollbackGuard rollbackGuard;
+  private long nextExpiryNanos = Long.MAX_VALUE;
+  private long nextRepeatNanos = Long.MIN_VALUE;
+
+  LeaderState(
+      Environment environment,
+      LeaderContext context,
+      HeartbeatStreams streams,
+      Runnable onServingChanged) {
+    this.context = context;
+    changes = new Reconfigurator(context);
+    placer = new ReplicaPlacer(context, environment.placement(), environment.random());
+    opener = new ChunkOpener(context, changes);
+    closer = new ChunkCloser(context, changes);
+    sessions = new SessionMonitor(context, changes, closer);
+    mutations = new ClientMutations(context, changes, closer, sessions);
+    rollbackGuard = new RollbackGuard(context, onServingChanged);
+    registrar = new ServerRegistrar(context, changes, sessions, rollbackGuard::detect);
+    heartbeats = new HeartbeatService(context, streams, changes, rollbackGuard::detect);
+    replication = new ReplicationMonitor(context, changes, closer, placer);
+  }
+
+  /** Begins to serve; the first entry of the term has been applied. */
+  void start() {
+    for (SessionEntry session : context.read(StateView::sessions)) {
+      context.leases.adopt(session.session(), session.ttlNanos(), context.startNanos);
+    }
+    context.syncServers();
+    heartbeats.start();
+    changes.start();
+    context.event(
+        EventKind.MASTER_READY,
+        Optional.of(context.settings.self()),
+        Optional.empty(),
+        0,
+        Map.of("term", Long.toString(context.role().term())));
+    registrar.start();
+    context.background(this::maintain);
+  }
+
+  void close() {
+    context.close();
+    changes.close();
+  }
+
+  /** Rereads the log's state after a proposal of an earlier term has committed late. */
+  void resync() {
+    if (context.serving()) {
+      context.syncServers();
+      changes.syncAll();
+    }
+  }
+
+  /** Time-critical work: lease expiry, failover, retransmission. */
+  void tick(long now) {
+    heartbeats.pumpBarrier();
+    nextExpiryNanos = sessions.expire(now);
+    changes.tick(now);
+    if (now >= nextRepeatNanos) {
+      nextRepeatNanos = now + context.settings.terms().heartbeatNanos() / 2;
+      heartbeats.repeat();
+      sessions.updateUnreachable(now);
+    }
+  }
+
+  /** When the next tick is needed; at least twice per heartbeat interval. */
+  long nextDeadline(long now) {
+    long next = Math.min(now + context.settings.terms().heartbeatNanos() / 2, nextExpiryNanos);
+    return Math.min(next, Math.min(changes.nextDeadline(now), heartbeats.nextDeadline()));
+  }
+
+  /** Periodic work that can wait for heartbeats and requests. */
+  private void maintain() {
+    context.after(MAINTENANCE_NANOS, this::maintain);
+    closer.closeChunks();
+    replication.tick(context.clock.nanos());
+  }
+
+  public LeaderContext context() {
+    return context;
+  }
+
+  public Reconfigurator changes() {
+    return changes;
+  }
+
+  public ReplicaPlacer placer() {
+    return placer;
+  }
+
+  public ChunkOpener opener() {
+    return opener;
+  }
+
+  public HeartbeatService heartbeats() {
+    return heartbeats;
+  }
+
+  public ReplicationMonitor replication() {
+    return replication;
+  }
+
+  SessionMonitor sessions() {
+    return sessions;
+  }
+
+  ClientMutations mutations() {
+    return mutations;
+  }
+
+  ServerRegistrar registrar() {
+    return registrar;
+  }
+
+  RollbackGuard rollbackGuard() {
+    return rollbackGuard;
+  }
+}

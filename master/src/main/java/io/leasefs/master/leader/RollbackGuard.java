@@ -1,0 +1,90 @@
+package io.leasefs.master.leader;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.master.cluster.LogWitness.Heard;
+import io.leasefs.master.log.Operation.RaiseGeneration;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.LogRollback;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes the master read-only when its log has lost entries, as after restoring an old backup.
+ * Otherwise it would reuse identifiers and delete replicas that only the lost entries describe.
+ */
+final class RollbackGuard {
+  private static final Logger logger = LoggerFactory.getLogger(RollbackGuard.class);
+
+  private final LeaderContext context;
+  private final Runnable onServingChanged;
+
+  RollbackGuard(LeaderContext context, Runnable onServingChanged) {
+    this.context = context;
+    this.onServingChanged = onServingChanged;
+  }
+
+  /** Compares the log with what chunkservers have seen. Call only after a barrier. */
+  void detect() {
+    Optional<Heard> ahead =
+        context.serving()
+            ? context.leadership.witness.ahead(context.read(StateView::lastApplied), context.term())
+            : Optional.empty();
+    if (ahead.isEmpty()) {
+      return;
+    }
+    LogRollback found =
+        new LogRollback(
+            ahead.get(),
+            context.read(StateView::lastApplied),
+            context.term(),
+            context.clock.nanos());
+    context.leadership.setRollback(found);
+    LeaseFsException refusal = found.refusal();
+    logger.error("{}: {}", refusal.getMessage(), refusal.hint());
+    onServingChanged.run();
+  }
+
+  /** Accepts the loss, once every lease from the lost entries must have expired. */
+  void raiseGeneration(CompletableFuture<Integer> answer) {
+    LogRollback from = context.leadership.rollback().orElse(null);
+    if (from == null) {
+      answer.completeExceptionally(
+          context.serving()
+              ? new LeaseFsException(
+                  ErrorCode.INVALID_ARGUMENT,
+                  "no log rollback was detected",
+                  "nothing has to be done")
+              : context.notServing());
+      return;
+    }
+    long left =
+        from.sinceNanos() + context.settings.terms().grantorValidityNanos() - context.clock.nanos();
+    if (left > 0) {
+      answer.completeExceptionally(
+          new LeaseFsException(
+              ErrorCode.BUSY,
+              "leases granted by the lost log entries may be valid for another "
+                  + (left / 1_000_000_000 + 1)
+                  + " s",
+              "try again after that"));
+      return;
+    }
+    int generation = context.leadership.witness.nextGeneration(context.read(StateView::generation));
+    context.proposeDuringRollback(
+        new RaiseGeneration(generation),
+        (committed, failure) -> {
+          if (committed == null) {
+            answer.completeExceptionally(failure);
+            return;
+          }
+          logger.warn("the generation is raised generation={}", generation);
+          context.leadership.clearRollback();
+          onServingChanged.run();
+          answer.complete(generation);
+        });
+  }
+}

@@ -1,0 +1,443 @@
+package io.leasefs.master.reconfig;
+
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.api.Heartbeat.SealAnswer;
+import io.leasefs.common.api.Heartbeat.VersionStarted;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.lease.Reconfiguration;
+import io.leasefs.master.lease.Reconfiguration.Plan;
+import io.leasefs.master.lease.Reconfiguration.Settings;
+import io.leasefs.master.lease.Reconfiguration.Waiting;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.AbandonChange;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.log.Operation.RecoverChange;
+import io.leasefs.master.log.Operation.SealChunk;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.ChunkEntry.Learner;
+import io.leasefs.master.state.ChunkEntry.Pending;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.Outbox;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Drives pending changes: feeds replies to each {@link Reconfiguration} and executes its plan. */
+public final class ChangeDriver {
+  private static final Logger logger = LoggerFactory.getLogger(ChangeDriver.class);
+
+  private static final long UNAVAILABLE_NANOS = 1_000_000_000;
+
+  private final Map<ChunkHandle, Reconfiguration> moving = new TreeMap<>();
+  private final Map<ChunkHandle, Waiting> waiting = new HashMap<>();
+
+  /** Learners too far behind the last recovery source's journal; they must be copied again. */
+  private final Map<ChunkHandle, Set<Member>> leftBehind = new HashMap<>();
+
+  /** Chunks whose unavailability has been recorded as an event. */
+  private final Set<ChunkHandle> unavailable = new HashSet<>();
+
+  private final LeaderContext context;
+  private final ChunkProposals proposals;
+  private final SealTracker seals;
+  private final FenceTable fences;
+
+  ChangeDriver(
+      LeaderContext context, ChunkProposals proposals, SealTracker seals, FenceTable fences) {
+    this.context = context;
+    this.proposals = proposals;
+    this.seals = seals;
+    this.fences = fences;
+  }
+
+  public void sealAnswered(ServerId server, long incarnation, SealAnswer answer) {
+    Reconfiguration change = moving.get(answer.chunk());
+    ChunkEntry entry = context.chunk(answer.chunk());
+    if (entry == null || entry.pending().isEmpty()) {
+      return;
+    }
+    if (change != null && change.sealed(server, incarnation, answer)) {
+      step(entry);
+      return;
+    }
+    if (answer.promised() > entry.lastVersion()) {
+      logger.warn(
+          "promise above the log chunk={} server={} promised={} last={}",
+          answer.chunk(),
+          server,
+          answer.promised(),
+          entry.lastVersion());
+    }
+  }
+
+  public void versionStarted(ServerId server, long incarnation, VersionStarted start) {
+    Reconfiguration change = moving.get(start.chunk());
+    if (change != null && change.started(server, incarnation, start)) {
+      ChunkEntry entry = context.chunk(start.chunk());
+      if (entry != null) {
+        step(entry);
+      }
+    }
+  }
+
+  /** Resumes a change that was waiting for a replica whose disk was full. */
+  public void mended(ServerId server, ReplicaReport report) {
+    Reconfiguration change = moving.get(report.spec().handle());
+    ChunkEntry entry = context.chunk(report.spec().handle());
+    if (change != null
+        && entry != null
+        && report.state() != ReplicaState.DAMAGED
+        && change.mended(server, report.replica())) {
+      step(entry);
+    }
+  }
+
+  /** Replans the changes that involve a server whose session or connection changed. */
+  public void serverChanged(ServerId server) {
+    for (ChunkHandle chunk : List.copyOf(moving.keySet())) {
+      ChunkEntry entry = context.chunk(chunk);
+      if (entry != null && concerns(entry, server)) {
+        step(entry);
+      }
+    }
+  }
+
+  private static boolean concerns(ChunkEntry entry, ServerId server) {
+    return entry.active().memberAt(server).isPresent() || entry.learnerAt(server).isPresent();
+  }
+
+  /** Starts or finishes tracking, according to the chunk's pending change in the log. */
+  void syncMoving(ChunkEntry entry) {
+    ChunkHandle chunk = entry.handle();
+    Reconfiguration change = moving.get(chunk);
+    if (entry.pending().isEmpty()) {
+      if (change != null) {
+        moving.remove(chunk);
+        waiting.remove(chunk);
+        unavailable.remove(chunk);
+        rememberLeftBehind(entry, change);
+        context.outbox.replace(chunk, Outbox.Slot.CHANGE, Map.of());
+        finished(entry, change);
+      }
+      return;
+    }
+    long version = entry.pending().get().version();
+    if (change == null || change.version() != version) {
+      long now = context.clock.nanos();
+      moving.put(
+          chunk,
+          change == null
+              ? new Reconfiguration(version, Set.of(), now)
+              : new Reconfiguration(version, change, now));
+      waiting.remove(chunk);
+      context.event(
+          EventKind.CHANGE_BEGUN,
+          Optional.empty(),
+          Optional.of(chunk),
+          version,
+          Map.of("reason", entry.pending().get().reason().name()));
+    }
+  }
+
+  private void rememberLeftBehind(ChunkEntry entry, Reconfiguration change) {
+    for (Learner learner : entry.learners()) {
+      if (change.needsCopy(learner.member())) {
+        leftBehind
+            .computeIfAbsent(entry.handle(), chunk -> new LinkedHashSet<>())
+            .add(learner.member());
+      }
+    }
+  }
+
+  private void finished(ChunkEntry entry, Reconfiguration change) {
+    ChunkHandle chunk = entry.handle();
+    fences.changeEnded(chunk, entry.active().version() == change.version());
+    if (entry.active().version() != change.version()) {
+      return;
+    }
+
+    long took = context.clock.nanos() - change.begunNanos();
+    long serial = entry.active().firstSerial();
+    if (entry.seal().isPresent()) {
+
+      serial = Math.max(serial, entry.seal().get().serial());
+      context.event(
+          EventKind.CHUNK_SEALED,
+          Optional.empty(),
+          Optional.of(chunk),
+          change.version(),
+          Map.of(
+              "lengthBytes",
+              Long.toString(entry.seal().get().lengthBytes()),
+              "tookNanos",
+              Long.toString(took)));
+    } else {
+      context.event(
+          EventKind.CHANGE_ACTIVATED,
+          entry.active().primary(),
+          Optional.of(chunk),
+          change.version(),
+          Map.of(
+              "tookNanos",
+              Long.toString(took),
+              "members",
+              entry.active().members().stream()
+                  .map(member -> member.server().name())
+                  .reduce((a, b) -> a + " " + b)
+                  .orElse("")));
+    }
+    for (Member member : entry.active().members()) {
+      seals.settle(entry, member.server(), serial);
+    }
+  }
+
+  /** Plans the next step of the chunk's change and executes it. */
+  void step(ChunkEntry entry) {
+    ChunkHandle chunk = entry.handle();
+    Reconfiguration change = moving.get(chunk);
+    if (change == null || entry.pending().isEmpty() || proposals.isInFlight(chunk)) {
+      return;
+    }
+    if (entry.pending().get().version() != change.version()) {
+      return;
+    }
+    Plan plan = change.plan(entry, context, settings(entry), context.clock.nanos());
+    context.outbox.replace(chunk, Outbox.Slot.CHANGE, plan.commands());
+    if (plan.waiting().isPresent()) {
+      waiting.put(chunk, plan.waiting().get());
+    } else {
+      waiting.remove(chunk);
+    }
+    if (proposals.isPaused(chunk)) {
+      return;
+    }
+    if (entry.isSealed() && context.isDeleted(entry)) {
+      // The log rejects every further step towards reopening a deleted file.
+      proposals.propose(chunk, new AbandonChange(chunk, change.version()), () -> {});
+    } else if (plan.proposal().isPresent()) {
+      Operation operation = withWallTime(plan.proposal().get());
+      proposals.propose(chunk, operation, () -> recovering(operation));
+    }
+  }
+
+  private void recovering(Operation operation) {
+    if (operation instanceof RecoverChange recover) {
+      context.event(
+          EventKind.CHANGE_RECOVERING,
+          Optional.of(recover.seed().server()),
+          Optional.of(recover.chunk()),
+          recover.version(),
+          Map.of("targets", Integer.toString(recover.targets().size())));
+    }
+  }
+
+  private Operation withWallTime(Operation operation) {
+    return operation instanceof SealChunk seal
+        ? new SealChunk(
+            seal.chunk(),
+            seal.version(),
+            seal.seal(),
+            seal.members(),
+            seal.firstSerial(),
+            seal.minReplicas(),
+            context.clock.wallMillis())
+        : operation;
+  }
+
+  /** Steps the changes that are due; returns the next deadline. */
+  long tick(long now) {
+    long next = Long.MAX_VALUE;
+    for (ChunkHandle chunk : chunks()) {
+      Waiting on = waiting.get(chunk);
+      ChunkEntry entry = context.chunk(chunk);
+      if (entry == null) {
+        forget(chunk);
+        continue;
+      }
+      if (on == null || on.untilNanos() <= now || on.untilNanos() == Long.MAX_VALUE) {
+        step(entry);
+        on = waiting.get(chunk);
+      }
+      if (on != null) {
+        next = Math.min(next, on.untilNanos());
+        noteUnavailable(chunk, on, now);
+        abandonReopening(entry, on, now);
+      }
+    }
+    return next;
+  }
+
+  private void noteUnavailable(ChunkHandle chunk, Waiting on, long now) {
+    Reconfiguration change = moving.get(chunk);
+    if (change != null
+        && on.untilNanos() == Long.MAX_VALUE
+        && now - change.begunNanos() >= UNAVAILABLE_NANOS
+        && unavailable.add(chunk)) {
+      context.event(
+          EventKind.CHUNK_UNAVAILABLE,
+          on.whom(),
+          Optional.of(chunk),
+          change.version(),
+          Map.of("waitsFor", on.what()));
+    }
+  }
+
+  /**
+   * Abandons a reopening that is stuck on a missing replica, because it blocks that replica's
+   * repair. This is safe: without a recovery source, no replica can have started the version.
+   */
+  private void abandonReopening(ChunkEntry entry, Waiting on, long now) {
+    Reconfiguration change = moving.get(entry.handle());
+    Pending pending = entry.pending().orElse(null);
+    if (change != null
+        && pending != null
+        && pending.version() == change.version()
+        && pending.reason() == ChangeReason.REOPEN
+        && pending.seed().isEmpty()
+        && on.untilNanos() == Long.MAX_VALUE
+        && now - change.begunNanos() >= UNAVAILABLE_NANOS
+        && entry.active().members().stream()
+            .anyMatch(member -> change.lacks(member, context) && !change.needsCopy(member))
+        && !proposals.isPaused(entry.handle())) {
+      logger.info(
+          "reopening abandoned chunk={} version={} why=\"waits for {}\"",
+          entry.handle(),
+          change.version(),
+          on.what());
+      proposals.propose(
+          entry.handle(), new AbandonChange(entry.handle(), change.version()), () -> {});
+    }
+  }
+
+  void forgetLearners(ChunkHandle chunk) {
+    leftBehind.remove(chunk);
+  }
+
+  void forget(ChunkHandle chunk) {
+    moving.remove(chunk);
+    waiting.remove(chunk);
+    leftBehind.remove(chunk);
+    unavailable.remove(chunk);
+  }
+
+  List<ChunkHandle> chunks() {
+    return List.copyOf(moving.keySet());
+  }
+
+  int count() {
+    return moving.size();
+  }
+
+  public Optional<Reconfiguration> moving(ChunkHandle chunk) {
+    return Optional.ofNullable(moving.get(chunk));
+  }
+
+  public Optional<Waiting> waiting(ChunkHandle chunk) {
+    return Optional.ofNullable(waiting.get(chunk));
+  }
+
+  /** Whether the change cannot continue until more replicas are available. */
+  public boolean waitsForReplicas(ChunkEntry entry) {
+    Waiting on = waiting.get(entry.handle());
+    return on != null && on.untilNanos() == Long.MAX_VALUE;
+  }
+
+  /** Whether the member told the pending change that it has no good replica. */
+  public boolean lacks(ChunkHandle chunk, Member member) {
+    Reconfiguration change = moving.get(chunk);
+    return change != null && change.lacks(member, context);
+  }
+
+  /** Whether the member's replica is useless to the pending change. */
+  public boolean isLost(ChunkHandle chunk, Member member) {
+    Reconfiguration change = moving.get(chunk);
+    return change != null && change.isLost(member, context);
+  }
+
+  /** Whether the replica cannot be caught up from a journal and must be copied again. */
+  public boolean needsCopy(ChunkHandle chunk, Member member) {
+    Reconfiguration change = moving.get(chunk);
+    return (change != null && change.needsCopy(member))
+        || leftBehind.getOrDefault(chunk, Set.of()).contains(member);
+  }
+
+  /**
+   * The member with all acknowledged data, if the change is waiting for more replicas and has not
+   * logged a recovery source yet.
+   */
+  public Optional<Member> loneSeed(ChunkEntry entry) {
+    Reconfiguration change = moving.get(entry.handle());
+    return change != null
+            && entry.pending().isPresent()
+            && entry.pending().get().version() == change.version()
+            && entry.pending().get().seed().isEmpty()
+        ? change.loneSeed().flatMap(entry.active()::memberAt)
+        : Optional.empty();
+  }
+
+  /** Whether enough members seem available. One that has not reported yet counts. */
+  public boolean canBeReopened(ChunkEntry entry) {
+    int atHand = 0;
+    for (Member member : entry.active().members()) {
+      boolean bad =
+          context
+              .replicas
+              .find(entry.handle(), member.server())
+              .filter(
+                  report ->
+                      !report.replica().equals(member.replica())
+                          || report.state() == ReplicaState.DAMAGED)
+              .isPresent();
+      if (!bad && !context.suspect(member.server())) {
+        atHand++;
+      }
+    }
+    return atHand >= settings(entry).minReplicas();
+  }
+
+  /** The replica counts, fence and caught-up learners for a change of this chunk. */
+  public Settings settings(ChunkEntry entry) {
+    Optional<FileEntry> file = context.read(view -> view.file(entry.spec().file()));
+    int goal = file.map(FileEntry::replication).orElse(1);
+    long floor = file.map(FileEntry::fenceFloor).orElse(0L);
+    Set<ReplicaId> caughtUp = new TreeSet<>();
+    for (Learner learner : entry.learners()) {
+      if (isCaughtUp(entry, learner)) {
+        caughtUp.add(learner.member().replica());
+      }
+    }
+    return new Settings(
+        endsForGood(entry, file) ? 1 : ControlSettings.minReplicas(goal), goal, floor, caughtUp);
+  }
+
+  /** A deleted file's chunk is sealed only to be purged, so one replica suffices. */
+  private static boolean endsForGood(ChunkEntry entry, Optional<FileEntry> file) {
+    return file.filter(deleted -> deleted.place() == FileEntry.Place.DOOMED).isPresent()
+        && entry.pending().filter(Pending::seal).isPresent();
+  }
+
+  /** A learner reports only when it is close to its source; recovery supplies the rest. */
+  private boolean isCaughtUp(ChunkEntry entry, Learner learner) {
+    Optional<ReplicaReport> mine = context.replicas.find(entry.handle(), learner.member().server());
+    return mine.isPresent()
+        && mine.get().state() != ReplicaState.DAMAGED
+        && mine.get().replica().equals(learner.member().replica())
+        && !needsCopy(entry.handle(), learner.member())
+        && !context.suspect(learner.member().server());
+  }
+}

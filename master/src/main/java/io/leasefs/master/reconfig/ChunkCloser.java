@@ -1,0 +1,71 @@
+package io.leasefs.master.reconfig;
+
+import io.leasefs.common.api.Heartbeat.CloseCommand;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.Outbox;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Seals open chunks that no client is writing any more. */
+public final class ChunkCloser {
+  private final Set<ChunkHandle> closing = new TreeSet<>();
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+
+  public ChunkCloser(LeaderContext context, Reconfigurator changes) {
+    this.context = context;
+    this.changes = changes;
+  }
+
+  /** Checks all open chunks. */
+  public void closeChunks() {
+    Set<ChunkHandle> chunks = new TreeSet<>(closing);
+    chunks.addAll(context.read(StateView::chunksToClose));
+    chunks.forEach(this::closeIfUnused);
+  }
+
+  /** Seals the chunk if its file has no writer; withdraws the command if it has one again. */
+  public void closeIfUnused(ChunkHandle chunk) {
+    ChunkEntry entry = context.chunk(chunk);
+    if (entry != null && !entry.isSealed() && hasNoWriter(entry)) {
+      closing.add(chunk);
+      if (entry.pending().isEmpty()) {
+        sealUnused(entry, ChangeReason.CLOSE);
+      }
+    } else if (closing.remove(chunk)) {
+      context.outbox.replace(chunk, Outbox.Slot.HOLDER, Map.of());
+    }
+  }
+
+  private boolean hasNoWriter(ChunkEntry entry) {
+    return context
+        .read(view -> view.file(entry.spec().file()))
+        .filter(file -> file.openings().isEmpty())
+        .isPresent();
+  }
+
+  /** Seals through the primary if it is reachable, otherwise by a new version. */
+  public void sealUnused(ChunkEntry entry, ChangeReason reason) {
+    if (entry.seal().isPresent()) {
+      return;
+    }
+    if (entry.lease().isEmpty()) {
+      changes.requests().want(entry.handle(), reason, false, true, Set.of());
+      return;
+    }
+    ChunkEntry.Lease lease = entry.lease().get();
+    if (context.suspect(lease.server())) {
+      changes.requests().want(entry.handle(), reason, true, true, Set.of(lease.server()));
+    } else if (!lease.revoked()) {
+      context.outbox.put(
+          lease.server(),
+          Outbox.Slot.HOLDER,
+          new CloseCommand(entry.handle(), entry.active().version()));
+    }
+  }
+}

@@ -1,0 +1,290 @@
+package io.leasefs.master.reconfig;
+
+import io.leasefs.common.api.Heartbeat.LeaseName;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.lease.LeaseTable;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.log.Operation.EndLeases;
+import io.leasefs.master.log.Operation.ExpireRevocation;
+import io.leasefs.master.log.Operation.LeaseId;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.ChunkEntry.Lease;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.Outbox;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Mirrors the log's chunk leases into the lease table, and logs their release or expiry. */
+public final class ChunkLeases {
+  private static final Logger logger = LoggerFactory.getLogger(ChunkLeases.class);
+
+  /** Failover starts this long before a silent holder's lease ends, to be ready when it does. */
+  private static final long LEAD_NANOS = 500_000_000;
+
+  /** The logged leases that the lease table has. */
+  private final Map<ChunkHandle, Lease> known = new TreeMap<>();
+
+  /** Leases whose end is being logged. */
+  private final Set<ChunkHandle> ending = new HashSet<>();
+
+  private final LeaderContext context;
+  private final ChunkProposals proposals;
+  private final SealTracker seals;
+  private final ChangeDriver driver;
+  private final ChangeRequests requests;
+  private final Consumer<ChunkHandle> sync;
+
+  ChunkLeases(
+      LeaderContext context,
+      ChunkProposals proposals,
+      SealTracker seals,
+      ChangeDriver driver,
+      ChangeRequests requests,
+      Consumer<ChunkHandle> sync) {
+    this.context = context;
+    this.proposals = proposals;
+    this.seals = seals;
+    this.driver = driver;
+    this.requests = requests;
+    this.sync = sync;
+  }
+
+  /** Grants, revokes or drops the chunk's lease, as the log says. */
+  void syncLease(ChunkEntry entry, boolean byPredecessor) {
+    ChunkHandle chunk = entry.handle();
+    Lease before = known.get(chunk);
+    Lease now = entry.lease().orElse(null);
+    if (now == null ? before == null : now.equals(before)) {
+      return;
+    }
+    if (before != null && (now == null || !now.session().equals(before.session()))) {
+      if (now == null && entry.seal().isPresent() && !byPredecessor) {
+        endedBySeal(entry, before, entry.seal().get());
+      }
+      dropLease(known.remove(chunk), chunk, entry.seal().isPresent());
+      context.outbox.replace(chunk, Outbox.Slot.HOLDER, Map.of());
+      before = null;
+    }
+    if (now == null) {
+      return;
+    }
+    if (before == null) {
+      context.countLeases(now.server(), 1);
+    }
+    known.put(chunk, now);
+    LeaseTable.Lease lease = new LeaseTable.Lease(chunk, now.version(), now.token(), now.session());
+    if (now.revoked()) {
+      context.leases.revoked(lease, byPredecessor);
+    } else {
+      context.leases.granted(lease);
+      boolean granted = before == null || before.version() != now.version();
+      if (granted && !byPredecessor) {
+        context.event(
+            EventKind.LEASE_GRANTED,
+            Optional.of(now.server()),
+            Optional.of(chunk),
+            now.version(),
+            Map.of("token", Long.toString(now.token())));
+      }
+    }
+  }
+
+  /** Handles a seal by the primary; {@link ChangeDriver} handles a seal by a new version. */
+  private void endedBySeal(ChunkEntry entry, Lease lease, ChunkSeal seal) {
+    if (entry.active().version() == lease.version()) {
+      context.event(
+          EventKind.CHUNK_SEALED,
+          Optional.of(lease.server()),
+          Optional.of(entry.handle()),
+          lease.version(),
+          Map.of("lengthBytes", Long.toString(seal.lengthBytes())));
+      // An interrupted change may have closed the pipeline before all members saw the commit.
+      for (Member member : entry.active().members()) {
+        seals.settle(entry, member.server(), seal.serial());
+      }
+    }
+  }
+
+  private void dropLease(@Nullable Lease lease, ChunkHandle chunk, boolean sealed) {
+    if (lease != null) {
+      if (sealed) {
+        context.leases.sealed(
+            new LeaseTable.Lease(chunk, lease.version(), lease.token(), lease.session()));
+      } else {
+        context.leases.gone(lease.session(), new LeaseName(chunk, lease.version()));
+      }
+      context.countLeases(lease.server(), -1);
+    }
+  }
+
+  /** Logs the end of leases that their holder released or acknowledged as revoked. */
+  public void givenBack(ServerId server, Server known, List<LeaseName> names, boolean revoked) {
+    if (known.session().isEmpty()) {
+      return;
+    }
+    SessionId session = known.session().get();
+    List<LeaseId> ended = new ArrayList<>();
+    for (LeaseName name : names) {
+      ChunkEntry entry = context.chunk(name.chunk());
+      boolean logged =
+          entry != null
+              && entry.lease().isPresent()
+              && entry.lease().get().session().equals(session)
+              && entry.lease().get().version() == name.version();
+      if (!logged) {
+        context.leases.gone(session, name);
+        continue;
+      }
+      if (context.leases.isGivenBack(name)) {
+        continue;
+      }
+      context.leases.givenBack(session, name);
+      ended.add(new LeaseId(name.chunk(), name.version(), session));
+      context.event(
+          revoked ? EventKind.LEASE_REVOKED : EventKind.LEASE_RELEASED,
+          Optional.of(server),
+          Optional.of(name.chunk()),
+          name.version(),
+          Map.of());
+    }
+    endLeases(server, ended);
+  }
+
+  /** Ends logged leases that the holder lacks and that were never sent in this term (E3). */
+  public void neverHeld(ServerId server, List<LeaseTable.Lease> never) {
+    List<LeaseId> ended = new ArrayList<>();
+    for (LeaseTable.Lease lease : never) {
+      ended.add(new LeaseId(lease.chunk(), lease.version(), lease.session()));
+      logger.info(
+          "lease was never held chunk={} version={} server={}",
+          lease.chunk(),
+          lease.version(),
+          server);
+    }
+    endLeases(server, ended);
+  }
+
+  /** Proposes again the releases whose log entry was lost. */
+  void endGivenBack() {
+    for (Map.Entry<ChunkHandle, Lease> one : new TreeMap<>(known).entrySet()) {
+      Lease lease = one.getValue();
+      if (context.leases.isGivenBack(new LeaseName(one.getKey(), lease.version()))
+          && !ending.contains(one.getKey())) {
+        endLeases(
+            lease.server(), List.of(new LeaseId(one.getKey(), lease.version(), lease.session())));
+      }
+    }
+  }
+
+  private void endLeases(ServerId server, List<LeaseId> ended) {
+    if (ended.isEmpty()) {
+      return;
+    }
+    ended.forEach(lease -> ending.add(lease.chunk()));
+    context.propose(
+        new EndLeases(context.role().term(), ended),
+        (committed, failure) -> {
+          for (LeaseId lease : ended) {
+            ending.remove(lease.chunk());
+            sync.accept(lease.chunk());
+            handOver(lease.chunk(), server);
+          }
+        });
+  }
+
+  /** Finds a new primary for a chunk released by a draining server. */
+  private void handOver(ChunkHandle chunk, ServerId server) {
+    ChunkEntry entry = context.chunk(chunk);
+    if (context.draining(server)
+        && entry != null
+        && entry.lease().isEmpty()
+        && entry.seal().isEmpty()
+        && entry.pending().isEmpty()) {
+      requests.want(chunk, ChangeReason.HAND_OVER, false, false, Set.of());
+    }
+  }
+
+  /** Starts failover for leases about to expire; returns the next deadline. */
+  long beginForSilentHolders(long now) {
+    long next = Long.MAX_VALUE;
+    for (Map.Entry<ChunkHandle, Lease> one : known.entrySet()) {
+      Lease lease = one.getValue();
+      if (lease.revoked() || !context.leases.knows(lease.session())) {
+        continue;
+      }
+      long begin =
+          context.leases.endOf(lease.session()) - LEAD_NANOS + context.pauses.excusedNanos(now);
+      if (now < begin) {
+        next = Math.min(next, begin);
+      } else if (driver.moving(one.getKey()).isEmpty() && !requests.isQueued(one.getKey())) {
+        requests.want(one.getKey(), ChangeReason.PRIMARY_LOST, true, false, Set.of(lease.server()));
+      }
+    }
+    return next;
+  }
+
+  /** Ends revoked leases whose time has run out; returns the next deadline. */
+  long expireRevocations(long now) {
+    long next = Long.MAX_VALUE;
+    for (Map.Entry<ChunkHandle, Lease> one : new TreeMap<>(known).entrySet()) {
+      Lease lease = one.getValue();
+      if (!lease.revoked()
+          || ending.contains(one.getKey())
+          || proposals.isInFlight(one.getKey())
+          || proposals.isPaused(one.getKey())) {
+        continue;
+      }
+      Optional<Long> gate =
+          context.leases.gate(
+              new LeaseTable.Lease(one.getKey(), lease.version(), lease.token(), lease.session()));
+      if (gate.isEmpty()) {
+        continue;
+      }
+      if (now < gate.get()) {
+        next = Math.min(next, gate.get());
+        continue;
+      }
+      proposals.propose(
+          one.getKey(),
+          new ExpireRevocation(
+              context.role().term(), new LeaseId(one.getKey(), lease.version(), lease.session())),
+          () ->
+              context.event(
+                  EventKind.LEASE_EXPIRED,
+                  Optional.of(lease.server()),
+                  Optional.of(one.getKey()),
+                  lease.version(),
+                  Map.of()));
+    }
+    return next;
+  }
+
+  /** The version of the chunk's lease when it was last synchronized; 0 if none. */
+  public long leaseVersion(ChunkHandle chunk) {
+    Lease lease = known.get(chunk);
+    return lease == null ? 0 : lease.version();
+  }
+
+  Set<ChunkHandle> chunks() {
+    return known.keySet();
+  }
+
+  void forget(ChunkHandle chunk) {
+    dropLease(known.remove(chunk), chunk, true);
+  }
+}

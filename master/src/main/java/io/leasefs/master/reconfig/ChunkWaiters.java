@@ -1,0 +1,88 @@
+package io.leasefs.master.reconfig;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.term.LeaderContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/** Requests that wait, with a deadline, for a chunk to reach some state. */
+public final class ChunkWaiters {
+
+  private record Waiter(long deadlineNanos, Predicate<ChunkEntry> usable, Consumer<Boolean> done) {}
+
+  private final Map<ChunkHandle, List<Waiter>> waiters = new TreeMap<>();
+  private int count;
+  private long nextDeadline = Long.MAX_VALUE;
+  private final LeaderContext context;
+
+  ChunkWaiters(LeaderContext context) {
+    this.context = context;
+  }
+
+  /**
+   * Calls back once: true when the chunk is usable; false at the deadline, if the chunk is gone, or
+   * if too many requests are waiting.
+   */
+  public void await(
+      ChunkHandle chunk, Predicate<ChunkEntry> usable, long deadlineNanos, Consumer<Boolean> done) {
+    ChunkEntry entry = context.chunk(chunk);
+    if (entry == null || usable.test(entry)) {
+      done.accept(entry != null);
+    } else if (!context.serving() || count >= context.settings.maxPending()) {
+      done.accept(false);
+    } else {
+      waiters
+          .computeIfAbsent(chunk, _ -> new ArrayList<>())
+          .add(new Waiter(deadlineNanos, usable, done));
+      count++;
+      nextDeadline = Math.min(nextDeadline, deadlineNanos);
+    }
+  }
+
+  void chunkChanged(ChunkHandle chunk) {
+    if (waiters.containsKey(chunk)) {
+      ChunkEntry entry = context.chunk(chunk);
+      release(chunk, waiter -> entry == null || waiter.usable.test(entry), entry != null);
+    }
+  }
+
+  long nextDeadline() {
+    return nextDeadline;
+  }
+
+  /** Releases the waiters whose deadline is not after {@code now}. */
+  void expire(long now) {
+    if (now < nextDeadline) {
+      return;
+    }
+    for (ChunkHandle chunk : List.copyOf(waiters.keySet())) {
+      release(chunk, waiter -> waiter.deadlineNanos <= now, false);
+    }
+    nextDeadline =
+        waiters.values().stream()
+            .flatMap(List::stream)
+            .mapToLong(Waiter::deadlineNanos)
+            .min()
+            .orElse(Long.MAX_VALUE);
+  }
+
+  private void release(ChunkHandle chunk, Predicate<Waiter> due, boolean usable) {
+    List<Waiter> released = new ArrayList<>();
+    List<Waiter> remaining = new ArrayList<>();
+    for (Waiter waiter : waiters.getOrDefault(chunk, List.of())) {
+      (due.test(waiter) ? released : remaining).add(waiter);
+    }
+    if (remaining.isEmpty()) {
+      waiters.remove(chunk);
+    } else {
+      waiters.put(chunk, remaining);
+    }
+    count -= released.size();
+    released.forEach(waiter -> waiter.done.accept(usable));
+  }
+}

@@ -1,0 +1,207 @@
+package io.leasefs.master.reconfig;
+
+import io.leasefs.common.api.Heartbeat.FailedMember;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.lease.Reconfiguration;
+import io.leasefs.master.lease.Reconfiguration.Settings;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.log.Operation.Participant;
+import io.leasefs.master.log.Operation.Seed;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.ChunkEntry.Pending;
+import io.leasefs.master.term.LeaderContext;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Turns reports of unreachable replicas, from chunkservers and writers, into changes. */
+public final class FailureReports {
+  private static final Logger logger = LoggerFactory.getLogger(FailureReports.class);
+
+  /** The members that the primary of a version cannot reach. */
+  private static final class Blame {
+    final long version;
+    final Set<ServerId> members = new TreeSet<>();
+
+    Blame(long version) {
+      this.version = version;
+    }
+  }
+
+  private final Map<ChunkHandle, Blame> blames = new TreeMap<>();
+
+  /** The version whose primary a writer cannot reach. */
+  private final Map<ChunkHandle, Long> silentFor = new TreeMap<>();
+
+  private final LeaderContext context;
+  private final ChangeDriver driver;
+  private final ChangeRequests requests;
+
+  FailureReports(LeaderContext context, ChangeDriver driver, ChangeRequests requests) {
+    this.context = context;
+    this.driver = driver;
+    this.requests = requests;
+  }
+
+  /** A member reports a broken pipeline, or a recovery source reports a failed target. */
+  public void memberFailed(ServerId reporter, FailedMember failed) {
+    ChunkEntry entry = context.chunk(failed.chunk());
+    if (entry != null && entry.pending().filter(p -> p.version() == failed.version()).isPresent()) {
+      targetFailed(entry, entry.pending().get(), reporter, failed);
+      return;
+    }
+    if (entry == null
+        || entry.active().version() != failed.version()
+        || entry.seal().isPresent()
+        || entry.active().memberAt(failed.member()).isEmpty()) {
+      return;
+    }
+    Reconfiguration change = driver.moving(failed.chunk()).orElse(null);
+    if (change != null) {
+      change.blame(failed.member());
+      driver.step(entry);
+      return;
+    }
+    boolean byPrimary =
+        entry.lease().isPresent()
+            && entry.lease().get().server().equals(reporter)
+            && !entry.lease().get().revoked();
+    if (!byPrimary) {
+      if (entry.lease().isPresent() && entry.lease().get().server().equals(failed.member())) {
+        noteSilence(entry, true);
+      }
+      return;
+    }
+    Blame blame = blames.get(failed.chunk());
+    if (blame == null || blame.version != failed.version()) {
+      blame = new Blame(failed.version());
+      blames.put(failed.chunk(), blame);
+    }
+    blame.members.add(failed.member());
+    replaceFailed(entry, blame.members);
+  }
+
+  /** Accepted only from this version's recovery source, about its own targets. */
+  private void targetFailed(
+      ChunkEntry entry, Pending pending, ServerId reporter, FailedMember failed) {
+    Reconfiguration change = driver.moving(failed.chunk()).orElse(null);
+    if (change == null
+        || change.version() != failed.version()
+        || !pending.seed().map(Seed::server).equals(Optional.of(reporter))) {
+      return;
+    }
+    for (Participant target : pending.targets()) {
+      if (target.member().server().equals(failed.member())) {
+        logger.info(
+            "target failed chunk={} version={} seed={} target={} failure={} why=\"{}\"",
+            failed.chunk(),
+            failed.version(),
+            reporter,
+            failed.member(),
+            failed.failure(),
+            failed.why());
+        change.targetFailed(reporter, target.member(), failed.failure());
+        driver.step(entry);
+        return;
+      }
+    }
+  }
+
+  /**
+   * Drops the failed members if enough remain. A primary that blames all others, although the
+   * master hears them, is itself replaced.
+   */
+  private void replaceFailed(ChunkEntry entry, Set<ServerId> failed) {
+    Settings settings = driver.settings(entry);
+    int standing = 0;
+    int heard = 0;
+    for (Member member : entry.active().members()) {
+      boolean reachable = !context.suspect(member.server());
+      if (reachable && !failed.contains(member.server())) {
+        standing++;
+      }
+      if (reachable) {
+        heard++;
+      }
+    }
+    int withLearners = standing + settings.caughtUp().size();
+    if (withLearners >= settings.minReplicas()) {
+      requests.want(entry.handle(), ChangeReason.MEMBER_FAILED, false, false, Set.copyOf(failed));
+    } else if (heard >= settings.minReplicas()) {
+      // Enough members are alive; recovery will show which of them can reach each other.
+      boolean blamesAll = standing <= 1 && entry.active().members().size() > 2;
+      requests.want(
+          entry.handle(),
+          blamesAll ? ChangeReason.HAND_OVER : ChangeReason.MEMBER_FAILED,
+          blamesAll,
+          false,
+          Set.of());
+    }
+  }
+
+  /** A writer cannot reach the primary of this version. */
+  public void writerSilent(ChunkHandle chunk, long version, boolean connectionReset) {
+    ChunkEntry entry = context.chunk(chunk);
+    if (entry == null || entry.active().version() != version || entry.lease().isEmpty()) {
+      requests.needPrimary(chunk);
+      return;
+    }
+    silentFor.put(chunk, version);
+    noteSilence(entry, connectionReset && context.suspect(entry.lease().get().server()));
+  }
+
+  /** Seals early once a member, or the master itself, confirms the writer's report. */
+  private void noteSilence(ChunkEntry entry, boolean second) {
+    Long version = silentFor.get(entry.handle());
+    if (version == null || version != entry.active().version() || entry.lease().isEmpty()) {
+      return;
+    }
+    ServerId holder = entry.lease().get().server();
+    if (second || context.suspect(holder)) {
+      requests.want(entry.handle(), ChangeReason.EARLY_SEAL, true, true, Set.of(holder));
+    }
+  }
+
+  /** The members that the active version's primary cannot reach. */
+  public Set<ServerId> blamed(ChunkEntry entry) {
+    Blame blame = blames.get(entry.handle());
+    return blame != null && blame.version == entry.active().version()
+        ? Set.copyOf(blame.members)
+        : Set.of();
+  }
+
+  /** Acts on reports that still apply and discards the others. */
+  void tick() {
+    for (Map.Entry<ChunkHandle, Blame> one : new TreeMap<>(blames).entrySet()) {
+      ChunkEntry entry = context.chunk(one.getKey());
+      if (entry == null || entry.isSealed() || entry.active().version() != one.getValue().version) {
+        blames.remove(one.getKey());
+      } else if (entry.pending().isEmpty() && !requests.isQueued(one.getKey())) {
+        replaceFailed(entry, one.getValue().members);
+      }
+    }
+    for (ChunkHandle chunk : List.copyOf(silentFor.keySet())) {
+      ChunkEntry entry = context.chunk(chunk);
+      Long version = silentFor.get(chunk);
+      if (entry == null
+          || version == null
+          || entry.active().version() != version
+          || entry.lease().isEmpty()) {
+        silentFor.remove(chunk);
+      } else {
+        noteSilence(entry, false);
+      }
+    }
+  }
+
+  boolean isEmpty() {
+    return blames.isEmpty() && silentFor.isEmpty();
+  }
+}

@@ -1,0 +1,166 @@
+package io.leasefs.master.reconfig;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.Outbox;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Keeps the parts of this package in step with the log. It is level-triggered: {@link #sync} brings
+ * them up to date with one chunk's log record, whatever changed it. Control loop only.
+ */
+public final class Reconfigurator {
+  private final LeaderContext context;
+  private final FenceTable fences = new FenceTable();
+  private final ChunkProposals proposals;
+  private final SealTracker seals;
+  private final ChangeDriver driver;
+  private final ChangeRequests requests;
+  private final FailureReports failures;
+  private final ChunkLeases leases;
+  private final ChunkWaiters waiters;
+  private long nextDeadline = Long.MAX_VALUE;
+
+  public Reconfigurator(LeaderContext context) {
+    this.context = context;
+    this.proposals = new ChunkProposals(context, this::sync);
+    this.seals = new SealTracker(context, proposals);
+    this.driver = new ChangeDriver(context, proposals, seals, fences);
+    this.requests = new ChangeRequests(context, proposals, driver, fences);
+    this.failures = new FailureReports(context, driver, requests);
+    this.leases = new ChunkLeases(context, proposals, seals, driver, requests, this::sync);
+    this.waiters = new ChunkWaiters(context);
+  }
+
+  /** Adopts the leases and pending changes of earlier terms. */
+  public void start() {
+    Set<ChunkHandle> chunks = new TreeSet<>();
+    context.read(
+        view -> {
+          chunks.addAll(view.leases());
+          chunks.addAll(view.pendingChanges());
+          return chunks;
+        });
+    for (ChunkHandle chunk : chunks) {
+      ChunkEntry entry = context.chunk(chunk);
+      if (entry != null) {
+        leases.syncLease(entry, true);
+        driver.syncMoving(entry);
+      }
+    }
+  }
+
+  /** Releases all waiting requests at the end of the term. */
+  public void close() {
+    waiters.expire(Long.MAX_VALUE);
+  }
+
+  /** Synchronizes every chunk that has, or had, a lease or a pending change. */
+  public void syncAll() {
+    Set<ChunkHandle> chunks = new TreeSet<>(leases.chunks());
+    chunks.addAll(driver.chunks());
+    context.read(
+        view -> {
+          chunks.addAll(view.leases());
+          chunks.addAll(view.pendingChanges());
+          return chunks;
+        });
+    chunks.forEach(this::sync);
+  }
+
+  /** Called after a log entry has changed the chunk. */
+  public void sync(ChunkHandle chunk) {
+    ChunkEntry entry = context.chunk(chunk);
+    if (entry == null) {
+      leases.forget(chunk);
+      driver.forget(chunk);
+      fences.forget(chunk);
+      context.outbox.dropGone(chunk);
+    } else {
+      leases.syncLease(entry, false);
+      driver.syncMoving(entry);
+      driver.step(entry);
+      seals.adoptReportedSeal(entry);
+      if (entry.learners().isEmpty()) {
+        driver.forgetLearners(chunk);
+        context.outbox.replace(chunk, Outbox.Slot.COPY, Map.of());
+      }
+      if (entry.isSealed() && entry.pending().isEmpty()) {
+        fences.forget(chunk);
+      }
+      requests.requestFence(entry);
+    }
+    waiters.chunkChanged(chunk);
+    context.chunkChanged(chunk);
+    requests.beginQueued();
+  }
+
+  /** Finds new primaries for the chunks that a server's ended session held. */
+  public void sessionEnded(List<ChunkHandle> held, ServerId server) {
+    for (ChunkHandle chunk : held) {
+      sync(chunk);
+      ChunkEntry entry = context.chunk(chunk);
+      if (entry != null
+          && entry.seal().isEmpty()
+          && entry.pending().isEmpty()
+          && entry.lease().isEmpty()) {
+        Set<ServerId> blamed = context.suspect(server) ? Set.of(server) : Set.of();
+        requests.want(chunk, ChangeReason.PRIMARY_LOST, false, false, blamed);
+      }
+    }
+    driver.serverChanged(server);
+  }
+
+  /** Does everything that is due by time. */
+  public void tick(long now) {
+    long next = leases.beginForSilentHolders(now);
+    next = Math.min(next, driver.tick(now));
+    leases.endGivenBack();
+    failures.tick();
+    next = Math.min(next, proposals.tick(now));
+    nextDeadline = Math.min(next, leases.expireRevocations(now));
+    requests.beginQueued();
+    waiters.expire(now);
+  }
+
+  /** When the next tick is needed. */
+  public long nextDeadline(long now) {
+    long next = Math.min(nextDeadline, waiters.nextDeadline());
+    boolean busy = driver.count() > 0 || !failures.isEmpty() || proposals.hasPaused();
+    return busy ? Math.min(next, now + context.settings.terms().heartbeatNanos() / 10) : next;
+  }
+
+  public SealTracker seals() {
+    return seals;
+  }
+
+  public ChangeDriver driver() {
+    return driver;
+  }
+
+  public ChangeRequests requests() {
+    return requests;
+  }
+
+  public FailureReports failures() {
+    return failures;
+  }
+
+  public ChunkLeases leases() {
+    return leases;
+  }
+
+  public ChunkWaiters waiters() {
+    return waiters;
+  }
+
+  FenceTable fences() {
+    return fences;
+  }
+}

@@ -1,0 +1,95 @@
+package io.leasefs.master.reconfig;
+
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.api.Heartbeat.SettledCommand;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation.SealChunk;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.Outbox;
+import java.util.List;
+import java.util.Optional;
+
+/** Logs the seals that replicas report, and tells lagging members what is committed. */
+public final class SealTracker {
+  private static final int SETTLED_SENDS = 3;
+
+  private final LeaderContext context;
+  private final ChunkProposals proposals;
+
+  SealTracker(LeaderContext context, ChunkProposals proposals) {
+    this.context = context;
+    this.proposals = proposals;
+  }
+
+  /** Handles a report, which may show a committed seal or a member that missed a commit. */
+  public void reported(ServerId server, ReplicaReport report) {
+    ChunkEntry entry = context.chunk(report.spec().handle());
+    if (entry == null
+        || report.accepted() != entry.active().version()
+        || !entry
+            .active()
+            .memberAt(server)
+            .map(Member::replica)
+            .equals(Optional.of(report.replica()))) {
+      return;
+    }
+    boolean good = report.state() == ReplicaState.SEALED || report.state() == ReplicaState.OPEN;
+
+    long committed = entry.committedSerial();
+    if (good && report.committedSerial() < committed) {
+      settle(entry, server, committed);
+    }
+    // A seal older than the version start belongs to the time before reopening.
+    if (entry.seal().isEmpty()
+        && report.state() == ReplicaState.SEALED
+        && report.seal().isPresent()
+        && report.seal().get().serial() > entry.active().firstSerial()
+        && report.committedSerial() >= report.seal().get().serial()) {
+      logSeal(entry, report.seal().get());
+    }
+  }
+
+  /** Re-examines reports that arrived while another entry was in flight. */
+  void adoptReportedSeal(ChunkEntry entry) {
+    if (entry.seal().isEmpty()
+        && !proposals.isInFlight(entry.handle())
+        && !proposals.isPaused(entry.handle())) {
+      context.replicas.of(entry.handle()).forEach(this::reported);
+    }
+  }
+
+  private void logSeal(ChunkEntry entry, ChunkSeal seal) {
+    int goal =
+        context.read(view -> view.file(entry.spec().file())).map(FileEntry::replication).orElse(1);
+    proposals.propose(
+        entry.handle(),
+        new SealChunk(
+            entry.handle(),
+            entry.active().version(),
+            seal,
+            List.of(),
+            0,
+            ControlSettings.minReplicas(goal),
+            context.clock.wallMillis()),
+        () -> {});
+  }
+
+  /** Repeats the commit point to a member that has not confirmed it. */
+  public void settleAgain(ChunkEntry entry, ServerId server) {
+    settle(entry, server, entry.committedSerial());
+  }
+
+  void settle(ChunkEntry entry, ServerId server, long serial) {
+    context.outbox.put(
+        server,
+        Outbox.Slot.SETTLED,
+        new SettledCommand(entry.handle(), entry.active().version(), serial),
+        SETTLED_SENDS);
+  }
+}

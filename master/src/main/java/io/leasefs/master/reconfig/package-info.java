@@ -1,0 +1,5 @@
+/** Changes of a chunk's configuration: failover, member replacement, sealing and reopening. */
+@NullMarked
+package io.leasefs.master.reconfig;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,567 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SealedChunk;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.heartbeat.HeartbeatService;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.AddChunk;
+import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.Operation.CloseFile;
+import io.leasefs.master.log.Operation.Delete;
+import io.leasefs.master.log.Operation.EmptyTrash;
+import io.leasefs.master.log.Operation.Mkdir;
+import io.leasefs.master.log.Operation.OpenForWrite;
+import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.log.Operation.Rename;
+import io.leasefs.master.log.Operation.Restore;
+import io.leasefs.master.log.Operation.SetAttributes;
+import io.leasefs.master.log.OperationResult.Added;
+import io.leasefs.master.log.OperationResult.Counted;
+import io.leasefs.master.log.OperationResult.Opened;
+import io.leasefs.master.log.OperationResult.Touched;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.StateReads;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/**
+ * The client API of one listener. Changes run on the control loop; a single master answers lookups
+ * on the caller's thread. Thread-safe and non-blocking.
+ */
+public final class ClientService implements MasterApi {
+  /** A waiting look-up is answered at the latest after this. */
+  private static final long MAX_WAIT_NANOS = 60_000_000_000L;
+
+  /** The limit for new requests; older files may have more replicas. */
+  private static final int MAX_REPLICATION = 16;
+
+  private final ControlLoop loop;
+  private final ControlSettings settings;
+  private final StateReads state;
+  private final LongSupplier wallMillis;
+  private final Layouts layouts;
+
+  /**
+   * @param side which of a server's two addresses the clients of this listener are told
+   */
+  public ClientService(
+      ControlLoop loop,
+      ControlSettings settings,
+      StateReads state,
+      LongSupplier wallMillis,
+      Function<Endpoints, ServerAddress> side) {
+    this.loop = loop;
+    this.settings = settings;
+    this.state = state;
+    this.wallMillis = wallMillis;
+    this.layouts = new Layouts(side);
+  }
+
+  @Override
+  public CompletableFuture<Greeting> greet(ClientId client) {
+    return lookUp(
+        view -> {
+          String cluster =
+              view.clusterId()
+                  .orElseThrow(
+                      () ->
+                          new LeaseFsException(
+                              ErrorCode.STARTING, "the cluster is being initialized", "try again"));
+          return new Greeting(
+              cluster,
+              settings.version(),
+              loop.role().leader().orElse(settings.self()),
+              loop.role().term(),
+              Ordinal.generation(view.lastApplied()),
+              view.newestForgetting(),
+              settings.terms().ttlNanos(),
+              settings.chunkBytes(),
+              settings.replication());
+        });
+  }
+
+  // ------------------------------------------------------------------ files open for writing
+
+  @Override
+  public CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
+    int goal = request.replication() == 0 ? settings.replication() : request.replication();
+    long capacity = request.chunkBytes() == 0 ? settings.chunkBytes() : request.chunkBytes();
+    if (!isGoal(goal)) {
+      return invalid(notAGoal(goal));
+    }
+    if (capacity < ChunkSpec.MIN_CAPACITY || capacity > ChunkSpec.MAX_CAPACITY) {
+      return invalid("a chunk has 1 MiB to 1 GiB: " + capacity);
+    }
+    return loop.mutate(
+        id,
+        (leader, call) -> {
+          leader.context().requireHeapRoom();
+          List<Placement> places =
+              request.firstChunk() ? leader.placer().places(goal, capacity) : List.of();
+          return new Operation.CreateFile(
+              call,
+              request.path(),
+              request.parents(),
+              goal,
+              capacity,
+              request.durability(),
+              request.mode(),
+              places,
+              wallMillis.getAsLong(),
+              leader.context().role().term());
+        },
+        (leader, value) -> state.read(view -> opened(leader, view, (Opened) value, 0)));
+  }
+
+  @Override
+  public CompletableFuture<OpenFile> openForWrite(RequestId id, FilePath path, long token) {
+    return loop.mutate(
+            id,
+            (_, call) -> new OpenForWrite(call, path, token, wallMillis.getAsLong()),
+            (_, value) -> (Opened) value)
+        .thenCompose(
+            opened ->
+                loop.urgently(
+                    (leader, reply) -> forward(prepare(leader, opened, path, token), reply)));
+  }
+
+  private CompletableFuture<OpenFile> prepare(
+      LeaderState leader, Opened opened, FilePath path, long token) {
+    CompletableFuture<Boolean> prepared = new CompletableFuture<>();
+    leader.opener().prepareLast(opened.chunk(), opened.born(), token, prepared::complete);
+    return prepared.thenApply(
+        fenced -> {
+          if (!leader.context().serving()) {
+            throw notServing();
+          }
+          if (!fenced) {
+            throw notYetFenced(path, token);
+          }
+          return state.read(view -> opened(leader, view, opened, token));
+        });
+  }
+
+  private static LeaseFsException notYetFenced(FilePath path, long token) {
+    return new LeaseFsException(
+        ErrorCode.BUSY,
+        path + ": writers with a smaller token than " + token + " are not fenced yet",
+        "ask again");
+  }
+
+  private static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
+    var _ =
+        from.whenComplete(
+            (value, failure) -> {
+              if (failure != null) {
+                to.completeExceptionally(failure);
+              } else {
+                to.complete(value);
+              }
+            });
+  }
+
+  /**
+   * The reply to an open. A late retry is refused if a larger token is in force by then, because a
+   * chunk created under that token does not check tokens.
+   */
+  private OpenFile opened(LeaderState leader, StateView view, Opened opened, long token) {
+    FileStatus status = view.stat(opened.file()).orElseThrow(() -> gone(opened.file()));
+    long fence = view.file(opened.file()).map(FileEntry::fenceFloor).orElse(0L);
+    if (token < fence) {
+      throw new LeaseFsException(
+          ErrorCode.FENCED, "file " + opened.file() + ": token " + token + " is below " + fence);
+    }
+    Optional<ChunkEntry> last = last(view, opened.file());
+    return new OpenFile(
+        status,
+        opened.session(),
+        opened.openNumber(),
+        last.map(chunk -> layouts.chunk(view, chunk, loop.unreachable())),
+        opened.born()
+            ? last.flatMap(chunk -> firstGrant(leader.context(), chunk))
+            : Optional.empty());
+  }
+
+  private static Optional<ChunkEntry> last(StateView view, FileId file) {
+    List<ChunkHandle> chunks = view.file(file).map(FileEntry::chunks).orElse(List.of());
+    return chunks.isEmpty() ? Optional.empty() : view.chunk(chunks.get(chunks.size() - 1));
+  }
+
+  /** The grant that the client passes on with a new chunk's first write. */
+  private static Optional<LeaseGrant> firstGrant(LeaderContext context, ChunkEntry chunk) {
+    return chunk.active().version() == 1 && chunk.lease().isPresent()
+        ? Optional.of(HeartbeatService.grant(context, chunk))
+        : Optional.empty();
+  }
+
+  @Override
+  public CompletableFuture<AddedChunk> addChunk(
+      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
+    // Stale attributes are harmless, but "not found" must come from current state.
+    Optional<FileEntry> known = state.read(view -> view.file(file));
+    CompletableFuture<FileEntry> entry =
+        known.isPresent()
+            ? CompletableFuture.completedFuture(known.get())
+            : lookUp(view -> view.file(file).orElseThrow(() -> gone(file)));
+    return entry.thenCompose(
+        found ->
+            loop.mutate(
+                id,
+                (leader, call) ->
+                    new AddChunk(
+                        call,
+                        file,
+                        afterIndex,
+                        seal,
+                        leader.placer().places(found.replication(), found.chunkBytes()),
+                        wallMillis.getAsLong()),
+                (leader, value) -> state.read(view -> added(leader, view, file, (Added) value))));
+  }
+
+  private AddedChunk added(LeaderState leader, StateView view, FileId file, Added added) {
+    ChunkEntry chunk = view.chunk(added.chunk()).orElseThrow(() -> gone(file));
+    return new AddedChunk(
+        layouts.chunk(view, chunk, loop.unreachable()),
+        added.born() ? firstGrant(leader.context(), chunk) : Optional.empty());
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> close(
+      RequestId id,
+      FileId file,
+      long openNumber,
+      Optional<SealedChunk> sealed,
+      Optional<Publication> publication,
+      boolean endSession) {
+    return mutateFile(
+        id,
+        (_, call) ->
+            new CloseFile(
+                call, file, openNumber, sealed, publication, endSession, wallMillis.getAsLong()));
+  }
+
+  // ------------------------------------------------------------------ chunks
+
+  @Override
+  public CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit) {
+    return forReader(
+        lookUp(
+            view -> layouts.file(view, view.lookUp(path), fromIndex, limit, loop.unreachable())));
+  }
+
+  @Override
+  public CompletableFuture<FileLayout> layout(FileId file, int fromIndex, int limit) {
+    return forReader(
+        lookUp(view -> layouts.file(view, file, fromIndex, limit, loop.unreachable())));
+  }
+
+  /**
+   * Reading an open chunk needs a primary; requests one if there is none, and the reader retries.
+   */
+  private CompletableFuture<FileLayout> forReader(CompletableFuture<FileLayout> answer) {
+    return answer.thenApply(
+        layout -> {
+          if (!layout.chunks().isEmpty()) {
+            ChunkLayout last = layout.chunks().getLast();
+            if (last.seal().isEmpty() && last.primary().isEmpty()) {
+              var _ =
+                  loop.ask(
+                      leader -> {
+                        leader.changes().requests().needPrimary(last.handle());
+                        return true;
+                      });
+            }
+          }
+          return layout;
+        });
+  }
+
+  @Override
+  public CompletableFuture<ChunkLayout> chunkLayout(
+      ChunkHandle chunk, long knownVersion, long waitNanos) {
+    if (waitNanos <= 0) {
+      return lookUp(view -> layouts.chunk(view, find(view, chunk), loop.unreachable()));
+    }
+    long wait = Math.min(waitNanos, MAX_WAIT_NANOS);
+    return loop.later(
+        (leader, answer) -> {
+          long deadline = leader.context().clock.nanos() + wait;
+          whenFresh(
+              leader,
+              answer,
+              () -> {
+                find(leader, chunk);
+                leader.changes().requests().needPrimary(chunk);
+                leader
+                    .changes()
+                    .waiters()
+                    .await(
+                        chunk,
+                        entry ->
+                            entry.seal().isPresent()
+                                || (entry.active().version() > knownVersion
+                                    && entry.active().primary().isPresent()),
+                        deadline,
+                        usable -> forward(chunkLayout(chunk, knownVersion, 0), answer));
+              });
+        });
+  }
+
+  private static ChunkEntry find(LeaderState leader, ChunkHandle chunk) {
+    return leader.context().read(view -> find(view, chunk));
+  }
+
+  private static ChunkEntry find(StateView view, ChunkHandle chunk) {
+    return view.chunk(chunk)
+        .orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk"));
+  }
+
+  @Override
+  public CompletableFuture<Void> reportSilent(
+      ChunkHandle chunk, long version, boolean connectionReset) {
+    return loop.ask(
+            leader -> {
+              find(leader, chunk);
+              leader.changes().failures().writerSilent(chunk, version, connectionReset);
+              return true;
+            })
+        .thenAccept(done -> {});
+  }
+
+  @Override
+  public CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block) {
+    return loop.ask(
+            leader -> {
+              find(leader, chunk);
+              LeaderContext context = leader.context();
+              if (context.corruptionReports.isNew(
+                  chunk, server, context.replicas.find(chunk, server), block)) {
+                context.event(
+                    EventKind.REPLICA_DAMAGED,
+                    Optional.of(server),
+                    Optional.of(chunk),
+                    0,
+                    Map.of("block", Long.toString(block), "by", "reader"));
+              }
+              return true;
+            })
+        .thenAccept(done -> {});
+  }
+
+  @Override
+  public CompletableFuture<Long> renew(ClientId client, SessionId session) {
+    return loop.urgently(
+        (leader, answer) -> {
+          boolean heard = leader.context().leases.heard(session, leader.context().clock.nanos());
+          if (!heard && loop.alone()) {
+            throw unknownSession(session);
+          }
+          leader
+              .context()
+              .afterBarrier(
+                  (good, failure) -> {
+                    if (failure != null) {
+                      answer.completeExceptionally(failure);
+                    } else if (!good) {
+                      answer.completeExceptionally(notServing());
+                    } else if (!leader.context().leases.knows(session)
+                        || leader.context().leases.isEnding(session)) {
+                      answer.completeExceptionally(unknownSession(session));
+                    } else {
+                      answer.complete(settings.clientTtlNanos());
+                    }
+                  });
+        });
+  }
+
+  // ------------------------------------------------------------------ namespace
+
+  @Override
+  public CompletableFuture<FileStatus> stat(FilePath path) {
+    return lookUp(view -> view.stat(path));
+  }
+
+  @Override
+  public CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
+    return lookUp(view -> view.list(path, after, Math.max(1, Math.min(limit, 10_000))));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> mkdir(
+      RequestId id, FilePath path, boolean parents, int mode) {
+    return mutateFile(
+        id,
+        (leader, call) -> {
+          leader.context().requireHeapRoom();
+          return new Mkdir(call, path, parents, mode, wallMillis.getAsLong());
+        });
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> rename(
+      RequestId id, FilePath from, FilePath to, boolean replace) {
+    return mutateFile(id, (_, call) -> new Rename(call, from, to, replace, wallMillis.getAsLong()));
+  }
+
+  @Override
+  public CompletableFuture<Void> delete(
+      RequestId id, FilePath path, boolean recursive, boolean skipTrash) {
+    return loop.mutate(
+            id,
+            (_, call) -> new Delete(call, path, recursive, skipTrash, wallMillis.getAsLong()),
+            (_, value) -> value)
+        .thenAccept(_ -> {});
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> restore(RequestId id, FilePath path) {
+    return mutateFile(id, (_, call) -> new Restore(call, path, wallMillis.getAsLong()));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> setAttributes(
+      RequestId id, FilePath path, Attributes attributes) {
+    if (!attributes.replication().map(ClientService::isGoal).orElse(true)) {
+      return invalid(notAGoal(attributes.replication().orElseThrow()));
+    }
+    return mutateFile(
+        id,
+        (_, call) ->
+            new SetAttributes(
+                call,
+                path,
+                attributes.replication(),
+                attributes.mode(),
+                attributes.modifiedMillis(),
+                wallMillis.getAsLong()));
+  }
+
+  @Override
+  public CompletableFuture<List<Trashed>> trash() {
+    return lookUp(StateView::trash);
+  }
+
+  @Override
+  public CompletableFuture<Integer> emptyTrash(RequestId id, long olderThanMillis) {
+    return loop.mutate(
+        id,
+        (_, call) ->
+            new EmptyTrash(
+                Optional.of(call), wallMillis.getAsLong() - Math.max(0, olderThanMillis) + 1),
+        (_, value) -> (int) ((Counted) value).count());
+  }
+
+  @Override
+  public CompletableFuture<Usage> usage(FilePath path) {
+    return lookUp(view -> view.usage(path));
+  }
+
+  /** Logs a change and replies with the file's new status. */
+  private CompletableFuture<FileStatus> mutateFile(
+      RequestId id, BiFunction<LeaderState, ClientCall, Operation> operation) {
+    return loop.mutate(
+        id,
+        operation,
+        (_, value) -> {
+          FileId file = ((Touched) value).file();
+          return state.read(view -> view.stat(file)).orElseThrow(() -> gone(file));
+        });
+  }
+
+  // ------------------------------------------------------------------ small parts
+
+  private <T> CompletableFuture<T> lookUp(Function<StateView, T> reads) {
+    if (!loop.role().leading() || !loop.role().ready()) {
+      return CompletableFuture.failedFuture(notServing());
+    }
+    if (!loop.alone()) {
+      return loop.later(
+          (leader, answer) -> whenFresh(leader, answer, () -> answer.complete(state.read(reads))));
+    }
+    try {
+      return CompletableFuture.completedFuture(state.read(reads));
+    } catch (LeaseFsException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /**
+   * Runs once the state is known to be current, which takes a barrier if there are other masters.
+   */
+  private void whenFresh(LeaderState leader, CompletableFuture<?> answer, Runnable then) {
+    if (loop.alone()) {
+      then.run();
+      return;
+    }
+    leader
+        .context()
+        .afterBarrier(
+            (good, failure) -> {
+              if (!good) {
+                answer.completeExceptionally(failure != null ? failure : notServing());
+                return;
+              }
+              try {
+                then.run();
+              } catch (RuntimeException e) {
+                answer.completeExceptionally(e);
+              }
+            });
+  }
+
+  private LeaseFsException notServing() {
+    return loop.notServing();
+  }
+
+  private static LeaseFsException gone(FileId file) {
+    return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + " no longer exists");
+  }
+
+  private static LeaseFsException unknownSession(SessionId session) {
+    return new LeaseFsException(
+        ErrorCode.UNKNOWN_SESSION, "session " + session + " has ended", null);
+  }
+
+  private static boolean isGoal(int replication) {
+    return replication >= 1 && replication <= MAX_REPLICATION;
+  }
+
+  private static String notAGoal(int replication) {
+    return "replication is 1 to " + MAX_REPLICATION + ", not " + replication;
+  }
+
+  private static <T> CompletableFuture<T> invalid(String message) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message));
+  }
+}

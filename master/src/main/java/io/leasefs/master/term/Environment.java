@@ -1,0 +1,25 @@
+package io.leasefs.master.term;
+
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.edge.RandomSource;
+import io.leasefs.common.edge.Scheduler;
+import io.leasefs.master.log.OperationLog;
+import io.leasefs.master.placement.PlacementPolicy;
+import io.leasefs.server.events.EventSink;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Everything that differs between a real master and a simulated one.
+ *
+ * @param heapNearlyFull true while the namespace must not grow
+ */
+public record Environment(
+    ControlSettings settings,
+    Clock clock,
+    Scheduler scheduler,
+    OperationLog log,
+    StateReads state,
+    RandomSource random,
+    PlacementPolicy placement,
+    EventSink events,
+    BooleanSupplier heapNearlyFull) {}

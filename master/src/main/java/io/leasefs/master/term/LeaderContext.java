@@ -1,0 +1,286 @@
+package io.leasefs.master.term;
+
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.cluster.ReplicaMap;
+import io.leasefs.master.cluster.ServerRegistry;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.lease.LeaseTable;
+import io.leasefs.master.lease.Reconfiguration;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationLog;
+import io.leasefs.master.log.OperationLog.Committed;
+import io.leasefs.master.log.OperationLog.Role;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.state.StateView;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the parts of a leader share during one term: the in-memory tables and access to the log. A
+ * new term gets a new context; callbacks registered with a closed one never run. Control loop only.
+ */
+public final class LeaderContext implements Reconfiguration.Servers {
+  public final ControlSettings settings;
+  public final Clock clock;
+  public final Leadership leadership;
+  public final LeaseTable leases;
+  public final ServerRegistry servers = new ServerRegistry();
+  public final ReplicaMap replicas = new ReplicaMap();
+  public final Outbox outbox;
+  public final EndedSessions endedSessions;
+  public final PauseDetector pauses;
+  public final CorruptionReports corruptionReports = new CorruptionReports();
+
+  /** The last ordinal applied before this term began. */
+  public final long startOrdinal;
+
+  public final long startNanos;
+
+  private final Environment environment;
+  private final OperationLog log;
+  private final ControlQueue queue;
+  private final Runnable onLateCommit;
+  private final List<Consumer<ChunkHandle>> chunkListeners = new ArrayList<>();
+  private final Map<ServerId, Integer> leaseCounts = new HashMap<>();
+  private boolean serving;
+
+  /**
+   * @param onLateCommit runs when a proposal commits after this context was closed
+   */
+  public LeaderContext(
+      Environment environment, Leadership leadership, ControlQueue queue, Runnable onLateCommit) {
+    this.environment = environment;
+    this.settings = environment.settings();
+    this.clock = environment.clock();
+    this.log = environment.log();
+    this.leadership = leadership;
+    this.queue = queue;
+    this.onLateCommit = onLateCommit;
+    this.serving = leadership.serving();
+    this.startOrdinal = serving ? environment.state().read(StateView::lastApplied) : 0;
+    this.startNanos = clock.nanos();
+    this.leases = new LeaseTable(settings.terms());
+    this.outbox = new Outbox(settings.terms().heartbeatNanos() / 2);
+    this.endedSessions = new EndedSessions(environment.state());
+    this.pauses = new PauseDetector(settings.terms(), startNanos);
+  }
+
+  /** False for a follower's context, and once the term is over. */
+  public boolean serving() {
+    return serving;
+  }
+
+  public void close() {
+    serving = false;
+  }
+
+  public Role role() {
+    return leadership.role();
+  }
+
+  /** The term as chunkservers see it, prefixed by the cluster generation. */
+  public long term() {
+    return Ordinal.of(read(StateView::generation), role().term());
+  }
+
+  public LeaseFsException notServing() {
+    return leadership.notServing();
+  }
+
+  /** Whether this is the only voting master. */
+  public boolean alone() {
+    return log.alone();
+  }
+
+  /** Reads the replicated state. Two reads may see different states. */
+  public <T> T read(Function<StateView, T> reads) {
+    return environment.state().read(reads);
+  }
+
+  public @Nullable ChunkEntry chunk(ChunkHandle chunk) {
+    return read(view -> view.chunk(chunk)).orElse(null);
+  }
+
+  /** Whether the chunk's file is permanently deleted. */
+  public boolean isDeleted(ChunkEntry entry) {
+    Optional<FileEntry> file = read(view -> view.file(entry.spec().file()));
+    return file.isEmpty() || file.get().place() == FileEntry.Place.DOOMED;
+  }
+
+  /** Announces that a chunk was created, changed or removed in the log. */
+  public void chunkChanged(ChunkHandle chunk) {
+    chunkListeners.forEach(listener -> listener.accept(chunk));
+  }
+
+  public void onChunkChanged(Consumer<ChunkHandle> listener) {
+    chunkListeners.add(listener);
+  }
+
+  /** Updates the server registry from the log. */
+  public void syncServers() {
+    servers.syncAll(read(StateView::servers), clock.nanos());
+  }
+
+  /** Throws NO_SPACE if the heap is too full for new files and directories. */
+  public void requireHeapRoom() {
+    if (environment.heapNearlyFull().getAsBoolean()) {
+      throw new LeaseFsException(
+          ErrorCode.NO_SPACE,
+          "the master's heap is nearly full, so it accepts no new files or directories",
+          "delete files and empty the trash, or restart the master with a larger heap (-Xmx)");
+    }
+  }
+
+  /** Appends to the log. If the term lasts, the handler gets either the result or the failure. */
+  public void propose(
+      Operation operation, BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
+    propose(operation, new CompletableFuture<>(), handler);
+  }
+
+  /** As above, and fails {@code caller} if the term ends first. */
+  public void propose(
+      Operation operation,
+      CompletableFuture<?> caller,
+      BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
+    onCompletion(
+        log.append(operation),
+        (committed, failure) -> {
+          if (serving) {
+            handler.accept(committed, failure);
+            return;
+          }
+          caller.completeExceptionally(failure != null ? failure : outcomeUnknown());
+          if (failure == null) {
+            onLateCommit.run();
+          }
+        });
+  }
+
+  /** Appends while the master is read-only after a log rollback. */
+  public void proposeDuringRollback(
+      Operation operation, BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
+    Optional<LogRollback> before = leadership.rollback();
+    onCompletion(
+        log.append(operation),
+        (committed, failure) -> {
+          if (leadership.rollback().equals(before)) {
+            handler.accept(committed, failure);
+          } else {
+            handler.accept(null, outcomeUnknown());
+          }
+        });
+  }
+
+  /** Calls back with true once all that was committed before now is applied within this term. */
+  public void afterBarrier(BiConsumer<Boolean, @Nullable Throwable> handler) {
+    if (serving && log.alone()) {
+      queue.urgent(() -> handler.accept(serving, null));
+    } else {
+      onCompletion(
+          log.barrier(), (_, failure) -> handler.accept(failure == null && serving, failure));
+    }
+  }
+
+  /** Runs a short task behind heartbeats and queued requests, if the term lasts. */
+  public void background(Runnable task) {
+    queue.background(
+        () -> {
+          if (serving) {
+            task.run();
+          }
+        });
+  }
+
+  /** Runs a background task after a delay, if the term lasts. */
+  public void after(long delayNanos, Runnable task) {
+    var _ = environment.scheduler().after(delayNanos, () -> background(task));
+  }
+
+  /** Records a cluster event. */
+  public void event(
+      EventKind kind,
+      Optional<ServerId> subject,
+      Optional<ChunkHandle> chunk,
+      long version,
+      Map<String, String> fields) {
+    environment.events().record(kind, subject, chunk, version, fields);
+  }
+
+  @Override
+  public Optional<SessionId> session(ServerId server) {
+    Server known = servers.find(server);
+    return known == null
+        ? Optional.empty()
+        : known.session().filter(session -> leases.knows(session) && !leases.isEnding(session));
+  }
+
+  @Override
+  public Optional<Long> incarnation(ServerId server) {
+    Server known = servers.find(server);
+    return known == null || session(server).isEmpty()
+        ? Optional.empty()
+        : Optional.of(known.incarnation());
+  }
+
+  @Override
+  public boolean suspect(ServerId server) {
+    long now = clock.nanos();
+    long allowedSilence = settings.terms().evidenceNanos() + pauses.excusedNanos(now);
+    return session(server).isEmpty() || !servers.isReachable(server, allowedSilence, now);
+  }
+
+  @Override
+  public boolean draining(ServerId server) {
+    Server known = servers.find(server);
+    return known == null || known.draining();
+  }
+
+  @Override
+  public int leases(ServerId server) {
+    return leaseCounts.getOrDefault(server, 0);
+  }
+
+  /** Adjusts the number of leases that the log gives a server. */
+  public void countLeases(ServerId server, int change) {
+    leaseCounts.merge(server, change, Integer::sum);
+  }
+
+  @Override
+  public ServerAddress address(ServerId server) {
+    Server known = servers.find(server);
+    if (known == null) {
+      throw new IllegalStateException("no such server: " + server);
+    }
+    return known.endpoints().internal();
+  }
+
+  private void onCompletion(
+      CompletableFuture<Committed> entry,
+      BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
+    var _ =
+        entry.whenComplete(
+            (committed, failure) -> queue.urgent(() -> handler.accept(committed, failure)));
+  }
+
+  private static LeaseFsException outcomeUnknown() {
+    return new LeaseFsException(
+        ErrorCode.OUTCOME_UNKNOWN, "this master stopped leading", "ask again with the same id");
+  }
+}

@@ -1,0 +1,66 @@
+package io.leasefs.master.term;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.LogWitness;
+import io.leasefs.master.log.OperationLog.Role;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether this master may serve: the only control state that outlives a term. Written by the
+ * control loop; role and rollback may be read from any thread.
+ */
+public final class Leadership {
+  /** The newest log positions that chunkservers have seen. */
+  public final LogWitness witness = new LogWitness();
+
+  private volatile Role role = new Role(0, false, false, Optional.empty());
+  private volatile @Nullable LogRollback rollback;
+
+  public Role role() {
+    return role;
+  }
+
+  /** Evidence of a rollback is valid only for the term in which it was collected. */
+  public void setRole(Role next) {
+    if (!next.leading() || next.term() != role.term()) {
+      clearRollback();
+    }
+    role = next;
+  }
+
+  /** Present while the master is read-only because its log has lost entries. */
+  public Optional<LogRollback> rollback() {
+    return Optional.ofNullable(rollback);
+  }
+
+  public void setRollback(LogRollback detected) {
+    rollback = detected;
+  }
+
+  public void clearRollback() {
+    witness.clear();
+    rollback = null;
+  }
+
+  public boolean serving() {
+    return role.leading() && role.ready() && rollback == null;
+  }
+
+  /** The error for a request that arrives while this master is not serving. */
+  public LeaseFsException notServing() {
+    LogRollback detected = rollback;
+    if (detected != null) {
+      return detected.refusal();
+    }
+    Role now = role;
+    return now.leading()
+        ? new LeaseFsException(ErrorCode.STARTING, "the master is starting", "try again")
+        : new LeaseFsException(
+            ErrorCode.NOT_LEADER,
+            "this master is not the leader",
+            now.leader().map(ServerId::name).orElse(null));
+  }
+}

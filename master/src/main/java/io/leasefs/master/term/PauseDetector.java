@@ -1,0 +1,41 @@
+package io.leasefs.master.term;
+
+import io.leasefs.common.lease.LeaseTerms;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects pauses of the master itself (SIGSTOP, garbage collection, swapping). Silence during a
+ * pause says nothing about other processes, so they get a grace period to be heard again. Delaying
+ * an expiry on the granting side is always safe.
+ */
+public final class PauseDetector {
+  private static final Logger logger = LoggerFactory.getLogger(PauseDetector.class);
+
+  private final LeaseTerms terms;
+  private long lastRunNanos;
+  private long graceEndNanos;
+  private long pausedNanos;
+
+  PauseDetector(LeaseTerms terms, long now) {
+    this.terms = terms;
+    this.lastRunNanos = now;
+    this.graceEndNanos = now;
+  }
+
+  /** Called before every task; a leader runs at least two per heartbeat interval. */
+  public void running(long now) {
+    long gap = now - lastRunNanos;
+    if (gap > terms.heartbeatNanos()) {
+      logger.warn("the master was paused millis={}", gap / 1_000_000);
+      pausedNanos = gap + (lastRunNanos < graceEndNanos ? pausedNanos : 0);
+      graceEndNanos = now + terms.evidenceNanos();
+    }
+    lastRunNanos = now;
+  }
+
+  /** How much of anyone's silence is explained by recent pauses; zero after the grace period. */
+  public long excusedNanos(long now) {
+    return now < graceEndNanos ? pausedNanos + terms.evidenceNanos() : 0;
+  }
+}

@@ -1,0 +1,120 @@
+package io.leasefs.master.term;
+
+import io.leasefs.common.edge.RandomSource;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.placement.PlacementPolicy;
+import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.state.ChunkEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Chooses servers for new replicas by applying the placement policy to the live servers. */
+public final class ReplicaPlacer {
+  private final LeaderContext context;
+  private final PlacementPolicy policy;
+  private final RandomSource random;
+
+  public ReplicaPlacer(LeaderContext context, PlacementPolicy policy, RandomSource random) {
+    this.context = context;
+    this.policy = policy;
+    this.random = random;
+  }
+
+  /** Places the replicas of a new chunk, the primary first; throws if too few servers qualify. */
+  public List<Placement> places(int goal, long capacityBytes) {
+    return places(goal, capacityBytes, Set.of());
+  }
+
+  /** As above, avoiding the given servers. */
+  public List<Placement> places(int goal, long capacityBytes, Set<ServerId> without) {
+    List<Candidate> candidates = candidates(without);
+    List<Candidate> chosen =
+        policy.choose(candidates, List.of(), goal, capacityBytes, random.nextLong());
+    int least = ControlSettings.minReplicas(goal);
+    if (chosen.size() >= least) {
+      return chosen.stream().map(this::place).toList();
+    }
+    if (candidates.size() >= least) {
+      throw new LeaseFsException(
+          ErrorCode.NO_SPACE,
+          "no chunkservers have room for another chunk of " + capacityBytes + " bytes",
+          "free some space, or add chunkservers");
+    }
+    if (serversAreReconnecting()) {
+      throw new LeaseFsException(
+          ErrorCode.STARTING, "the master is waiting for chunkservers to reconnect", "try again");
+    }
+    throw new LeaseFsException(
+        ErrorCode.TOO_FEW_SERVERS,
+        "a chunk needs at least "
+            + least
+            + " chunkservers with room for it, and "
+            + chosen.size()
+            + " can be reached",
+        "start more chunkservers");
+  }
+
+  /** Whether a server may be missing only because this master has just started or resumed. */
+  private boolean serversAreReconnecting() {
+    boolean resumed = context.pauses.excusedNanos(context.clock.nanos()) > 0;
+    return context.servers.all().stream()
+        .filter(server -> context.session(server.id()).isPresent())
+        .anyMatch(server -> server.disks().isEmpty() || (resumed && server.streamLost()));
+  }
+
+  /** Chooses one of the candidates for an additional replica of a chunk. */
+  public Optional<Candidate> choose(ChunkEntry entry, List<Candidate> candidates) {
+    List<String> racks = new ArrayList<>();
+    for (Member member : entry.active().members()) {
+      Server server = context.servers.find(member.server());
+      if (server != null) {
+        racks.add(server.rack());
+      }
+    }
+    return policy
+        .choose(candidates, racks, 1, entry.spec().capacityBytes(), random.nextLong())
+        .stream()
+        .findFirst();
+  }
+
+  /** Commits to a candidate, which counts towards its recent load. */
+  public Placement place(Candidate candidate) {
+    context.servers.created(candidate.server(), context.clock.nanos());
+    return new Placement(
+        candidate.server(),
+        candidate.disk(),
+        context.incarnation(candidate.server()).orElseThrow(),
+        context.session(candidate.server()).orElseThrow());
+  }
+
+  /** The servers that can take a replica now, except the given ones. */
+  public List<Candidate> candidates(Set<ServerId> without) {
+    List<Candidate> candidates = new ArrayList<>();
+    for (Server server : context.servers.all()) {
+      var disk = server.roomiestDisk();
+      if (disk != null
+          && !server.draining()
+          && !context.suspect(server.id())
+          && !without.contains(server.id())
+          && server.hasDisk(disk.disk())) {
+        candidates.add(
+            new Candidate(
+                server.id(),
+                server.rack(),
+                disk.disk(),
+                disk.freeBytes(),
+                disk.totalBytes(),
+                server.recentCreations(context.clock.nanos()),
+                context.leases(server.id())));
+      }
+    }
+    return candidates;
+  }
+}

@@ -1,0 +1,59 @@
+package io.leasefs.master.term;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.Operation.Mkdir;
+import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.state.SessionEntry;
+import io.leasefs.master.state.StateView;
+import java.util.List;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+class EndedSessionsTest {
+
+  private final ReplicatedState state = new ReplicatedState();
+  private long entries;
+
+  /** Entries are applied by another thread: here between any two looks at the state. */
+  private final StateReads reads =
+      new StateReads() {
+        @Override
+        public <T> T read(Function<StateView, T> function) {
+          T answer = state.read(function);
+          beginSession();
+          return answer;
+        }
+      };
+
+  private final EndedSessions ended = new EndedSessions(reads);
+
+  private void beginSession() {
+    entries++;
+    RequestId id = new RequestId(new ClientId(0, entries), 1, 1, 0);
+    FilePath path = FilePath.parse("/" + entries);
+    var _ = state.apply(entries, 1, new Mkdir(new ClientCall(id, 1), path, false, 0755, 0));
+  }
+
+  @Test
+  void sessionThatBeginsWhileOthersAreFoundDeadIsNotToldToBeDead() {
+    beginSession();
+
+    ended.refresh();
+
+    assertThat(entries).isGreaterThan(1);
+    List<SessionId> alive =
+        state.read(view -> view.sessions()).stream().map(SessionEntry::session).toList();
+    assertThat(ended.watermark()).isPositive();
+    for (SessionId session : alive) {
+      assertThat(session.value() > ended.watermark() || ended.living().contains(session))
+          .as("%s is told to live", session)
+          .isTrue();
+    }
+  }
+}
