@@ -4,8 +4,10 @@ import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.FileSync;
 import io.leasefs.client.data.WriteCore;
 import io.leasefs.client.data.Written;
+import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
@@ -21,6 +23,7 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +48,7 @@ public final class FileWriter extends OutputStream {
   private @Nullable LeaseFsException failure;
   private Optional<SealedChunk> seal = Optional.empty();
   private @Nullable FileStatus closedAs;
+  private @Nullable CompletableFuture<FileStatus> deferredClose;
   private Optional<AppendResult> newest = Optional.empty();
   private boolean closed;
   private boolean publishing;
@@ -59,6 +63,9 @@ public final class FileWriter extends OutputStream {
   private boolean streamClosed;
 
   private volatile boolean waiting;
+
+  /** Set while the file is new and none of its bytes has left the buffer. */
+  private @Nullable SmallFileClient smallFiles;
 
   private record UnderWay(CompletableFuture<Written> future, @Nullable ByteBuffer buffer) {}
 
@@ -165,6 +172,7 @@ public final class FileWriter extends OutputStream {
   }
 
   private void ship(ByteBuffer buffer, boolean endsChunk) {
+    smallFiles = null;
     current = null;
     buffer.flip();
     Checksums checksums = Checksums.of(buffer, Frame.PIECE);
@@ -319,6 +327,12 @@ public final class FileWriter extends OutputStream {
     }
     closed = true;
     openWriters.remove(this);
+    if (smallFiles != null
+        && failure == null
+        && written <= SmallFiles.MAX_FILE_BYTES
+        && closeSmall(smallFiles, publication)) {
+      return;
+    }
     ByteBuffer last = current;
     if (failure == null && last != null && last.position() > 0) {
       ship(last, sealsAtClose);
@@ -331,9 +345,9 @@ public final class FileWriter extends OutputStream {
     if (failure != null || !sealsAtClose) {
       seal = Optional.empty();
     }
-    publishing = failure == null && publication.isPresent();
+    publishing |= failure == null && publication.isPresent();
     try {
-      closedAs = closeOpening(publishing ? publication : Optional.empty());
+      closedAs = closeOpening(failure == null ? publication : Optional.empty());
     } catch (LeaseFsException failed) {
       if (failure == null) {
         failure = failed;
@@ -344,6 +358,45 @@ public final class FileWriter extends OutputStream {
       }
     }
     throwFailure();
+  }
+
+  /** Lets a new file that is still wholly buffered at close take the small-file path. */
+  synchronized void allowSmall(SmallFileClient client) {
+    smallFiles = client;
+  }
+
+  /** Returns false if the file is still open, because the master declined or the attempt failed. */
+  private boolean closeSmall(SmallFileClient client, Optional<Publication> publication) {
+    if (written == 0 && publication.isEmpty() && !endsSession) {
+      deferredClose = client.closeLater(appender);
+      return true;
+    }
+    ByteBuffer buffer = current;
+    ByteBuffer content = buffer == null ? ByteBuffer.allocate(0) : buffer.duplicate().flip();
+    AtomicBoolean committing = new AtomicBoolean();
+    try {
+      closedAs =
+          await(
+                  client.close(
+                      appender, content, publication, endsSession, () -> committing.set(true)))
+              .orElse(null);
+    } catch (LeaseFsException failed) {
+      failure = failed;
+      if (committing.get() || Thread.currentThread().isInterrupted()) {
+        inDoubt = written;
+        publishing = publication.isPresent();
+      }
+    }
+    if (closedAs == null) {
+      return false;
+    }
+    acknowledged = written;
+    publishing = publication.isPresent();
+    current = null;
+    if (buffer != null) {
+      pool.give(buffer);
+    }
+    return true;
   }
 
   /** Where another writer has reopened the chunk that we sealed, its seal is no more. */
@@ -386,6 +439,9 @@ public final class FileWriter extends OutputStream {
 
   /** Returns the file's status after closing, or empty if it has not been closed. */
   public synchronized Optional<FileStatus> closedAs() {
+    if (closedAs == null && deferredClose != null) {
+      closedAs = deferredClose.exceptionally(unanswered -> status()).join();
+    }
     return Optional.ofNullable(closedAs);
   }
 }

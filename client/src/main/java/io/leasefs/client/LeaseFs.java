@@ -16,6 +16,7 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.client.meta.RoutedAdmin;
 import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -25,6 +26,7 @@ import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.edge.RandomSource;
@@ -69,6 +71,7 @@ public final class LeaseFs implements AutoCloseable {
   private final MasterRouter router;
   private final ClientSession session;
   private final OpenFiles openFiles;
+  private final SmallFileClient smallFiles;
   private final ChunkReads chunkReads;
   private final LocationCache locations = new LocationCache(CACHED_FILES);
   private final BufferPool pool = new BufferPool(Frame.MAX_PAYLOAD, KEPT_BUFFERS);
@@ -95,6 +98,7 @@ public final class LeaseFs implements AutoCloseable {
             config.writesOn(),
             timeoutNanos);
     this.openFiles = new OpenFiles(edges, router, session, limits);
+    this.smallFiles = new SmallFileClient(edges, router, session, openFiles, limits);
     this.chunkReads = new ChunkReads(edges, router);
   }
 
@@ -156,6 +160,14 @@ public final class LeaseFs implements AutoCloseable {
     }
   }
 
+  /**
+   * Also waits for deferred closes, so that this client never sees a file it has closed as open.
+   */
+  private void beforeRequest() {
+    checkCluster();
+    Waits.join(smallFiles.flushCloses());
+  }
+
   // writing ----------------------------------------------------------------------------------
 
   /**
@@ -172,8 +184,30 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   private FileWriter create(FilePath path, CreateOptions options, boolean endsSession) {
-    checkCluster();
-    return writer(opened(openFiles.create(request(path, options, true))), true, endsSession);
+    if (!greeting().smallFiles()) {
+      return writer(opened(openFiles.create(request(path, options, true))), true, endsSession);
+    }
+    FileWriter writer =
+        writer(opened(smallFiles.create(batchedRequest(path, options))), true, endsSession);
+    writer.allowSmall(smallFiles);
+    return writer;
+  }
+
+  /** Returns a writer for many small files. Closing this client closes it too. */
+  public BulkWriter bulkWriter() {
+    BulkWriter writer = new BulkWriter(this, smallFiles, callbacks, openWriters);
+    openWriters.add(writer, writer::close);
+    return writer;
+  }
+
+  static SmallFiles.Create batchedRequest(FilePath path, CreateOptions options) {
+    return new SmallFiles.Create(
+        path,
+        options.parents(),
+        options.replication(),
+        options.chunkBytes(),
+        options.durability(),
+        options.mode());
   }
 
   private static CreateFile request(FilePath path, CreateOptions options, boolean firstChunk) {
@@ -199,7 +233,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param token 0 for none
    */
   public FileWriter append(String path, long token) {
-    checkCluster();
+    beforeRequest();
     AsyncAppender appender = opened(openFiles.openForWrite(FilePath.parse(path), token));
     return writer(appender, appender.status().openWriters() <= 1, config.shortLived());
   }
@@ -261,7 +295,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Opens a file for record appends with a fencing token; see {@link #append(String, long)}. */
   public RecordAppender recordAppender(String path, long token) {
-    checkCluster();
+    beforeRequest();
     AsyncAppender appender = opened(openFiles.openForWrite(FilePath.parse(path), token));
     long maxBytes = 2 * Math.min(config.writeWindowBytes(), Long.MAX_VALUE / 2);
     RecordAppender records =
@@ -272,7 +306,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Creates an empty file, or sets the time of an existing one to {@code modifiedMillis}. */
   public FileStatus touch(String path, CreateOptions options, long modifiedMillis) {
-    checkCluster();
+    beforeRequest();
     FilePath file = FilePath.parse(path);
     try {
       AsyncAppender appender = opened(openFiles.create(request(file, options, false)));
@@ -330,7 +364,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Opens a file for reading with the given consistency instead of the configured one. */
   public FileReader open(String path, ReadMode mode) {
-    checkCluster();
+    beforeRequest();
     return new FileReader(
         Waits.join(AsyncReader.open(FilePath.parse(path), source(mode), mode)),
         pool,
@@ -383,7 +417,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** The master's view, without the bytes of an open last chunk. */
   private FileStatus loggedStatus(String path) {
-    checkCluster();
+    beforeRequest();
     FilePath parsed = FilePath.parse(path);
     return Waits.join(router.ask("stat " + path, master -> master.stat(parsed)));
   }
@@ -421,7 +455,7 @@ public final class LeaseFs implements AutoCloseable {
    * Listing a file returns that file.
    */
   public List<FileStatus> list(String path, String after, int limit) {
-    checkCluster();
+    beforeRequest();
     FilePath parsed = FilePath.parse(path);
     return Waits.join(router.ask("list " + path, master -> master.list(parsed, after, limit)));
   }
@@ -484,7 +518,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param mode permission bits; stored but not enforced
    */
   public FileStatus mkdir(String path, boolean parents, int mode) {
-    checkCluster();
+    beforeRequest();
     FilePath parsed = FilePath.parse(path);
     return Waits.change(
         router.change("mkdir " + path, (master, id) -> master.mkdir(id, parsed, parents, mode)));
@@ -496,7 +530,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param replace whether an existing target file is moved to the trash instead of failing
    */
   public FileStatus rename(String from, String to, boolean replace) {
-    checkCluster();
+    beforeRequest();
     FilePath source = FilePath.parse(from);
     FilePath target = FilePath.parse(to);
     return Waits.change(
@@ -516,7 +550,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param skipTrash whether to delete permanently
    */
   public void delete(String path, boolean recursive, boolean skipTrash) {
-    checkCluster();
+    beforeRequest();
     delete(FilePath.parse(path), recursive, skipTrash);
   }
 
@@ -528,7 +562,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Restores the most recently deleted file or directory with this path from the trash. */
   public FileStatus restore(String path) {
-    checkCluster();
+    beforeRequest();
     FilePath parsed = FilePath.parse(path);
     return Waits.change(
         router.change("restore " + path, (master, id) -> master.restore(id, parsed)));
@@ -536,7 +570,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Changes the attributes that are present and leaves the others. */
   public FileStatus setAttributes(String path, Attributes attributes) {
-    checkCluster();
+    beforeRequest();
     FilePath parsed = FilePath.parse(path);
     return Waits.change(
         router.change(
@@ -546,27 +580,27 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Returns the totals of a file or directory tree. */
   public Usage usage(String path) {
-    checkCluster();
+    beforeRequest();
     FilePath parsed = FilePath.parse(path);
     return Waits.join(router.ask("usage of " + path, master -> master.usage(parsed)));
   }
 
   /** Returns the entries in the trash, newest first. */
   public List<Trashed> trash() {
-    checkCluster();
+    beforeRequest();
     return Waits.join(router.ask("list of the trash", master -> master.trash()));
   }
 
   /** Permanently deletes trash entries older than the given age and returns their number. */
   public int emptyTrash(long olderThanMillis) {
-    checkCluster();
+    beforeRequest();
     return Waits.change(
         router.change("empty the trash", (master, id) -> master.emptyTrash(id, olderThanMillis)));
   }
 
   /** Returns all chunks of a file with their locations. */
   public FileLayout layout(String path) {
-    checkCluster();
+    beforeRequest();
     FilePath parsed = FilePath.parse(path);
     String what = "layout of " + path;
     FileLayout page = Waits.join(router.ask(what, master -> master.layout(parsed, 0, LIST_PAGE)));
@@ -588,7 +622,7 @@ public final class LeaseFs implements AutoCloseable {
    * #join}.
    */
   public AdminApi admin() {
-    checkCluster();
+    beforeRequest();
     return new RoutedAdmin(router, callbacks);
   }
 
@@ -616,6 +650,7 @@ public final class LeaseFs implements AutoCloseable {
   public void close() {
     try {
       openWriters.closeAll(this::disconnect);
+      Waits.join(smallFiles.flushCloses());
     } finally {
       disconnect();
       callbacks.close();

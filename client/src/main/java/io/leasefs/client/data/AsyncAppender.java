@@ -1,5 +1,6 @@
 package io.leasefs.client.data;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.checksum.Checksums;
@@ -88,11 +89,31 @@ public final class AsyncAppender {
   /** The same; where there is a publication the file gets its name with it. */
   public CompletableFuture<FileStatus> close(
       Optional<SealedChunk> seal, Optional<Publication> publication, boolean endSession) {
+    leave();
+    return owner.close(status, toClose, seal, publication, endSession);
+  }
+
+  /** Identifies this opening at the master. */
+  public long openNumber() {
+    return openNumber;
+  }
+
+  /**
+   * Ends this appender when a small-file batch closes its opening. An opening that replaced it in a
+   * later session is closed here.
+   */
+  public void closedInBatch() {
+    leave();
+    if (toClose != openNumber) {
+      Futures.ignore(close(Optional.empty(), false));
+    }
+  }
+
+  private void leave() {
     if (ended.compareAndSet(false, true)) {
       toClose = owner.leave(writes, openNumber);
       writes.end();
     }
-    return owner.close(status, toClose, seal, publication, endSession);
   }
 
   /** The state of its file's writing, for traces. */

@@ -78,7 +78,8 @@ public final class OpenFiles {
     streams.close();
   }
 
-  private AsyncAppender opened(OpenFile open, long token) {
+  /** Registers an opening that the master has granted. */
+  public AsyncAppender opened(OpenFile open, long token) {
     session.seen(open.session());
     FileWrites writes;
     FileWrites shared;

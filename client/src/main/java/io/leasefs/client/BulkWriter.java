@@ -1,0 +1,147 @@
+package io.leasefs.client;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Writes many small files, sharing round trips and log entries between them. Each file appears
+ * complete or not at all, and is as durable as any other once its future completes. Files may
+ * appear in any order. Thread-safe.
+ *
+ * <p>Failures are reported only through each file's future, so check them all.
+ */
+public final class BulkWriter implements AutoCloseable {
+  /** The largest content accepted. Write larger files with {@link LeaseFs#put}. */
+  public static final int MAX_FILE_BYTES = SmallFiles.MAX_FILE_BYTES;
+
+  private static final long MAX_PENDING_BYTES = 16L << 20;
+
+  /** {@code started} completes just before a put's callbacks run, {@code finished} just after. */
+  private record Pending(
+      int length, CompletableFuture<Boolean> started, CompletableFuture<Boolean> finished) {}
+
+  private final LeaseFs files;
+  private final SmallFileClient smallFiles;
+  private final MasterApi.Greeting cluster;
+  private final Callbacks callbacks;
+  private final OpenWriters openWriters;
+  private final AppendPermits permits = new AppendPermits(MAX_PENDING_BYTES);
+  private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
+
+  BulkWriter(
+      LeaseFs files, SmallFileClient smallFiles, Callbacks callbacks, OpenWriters openWriters) {
+    this.files = files;
+    this.smallFiles = smallFiles;
+    this.cluster = files.greeting();
+    this.callbacks = callbacks;
+    this.openWriters = openWriters;
+  }
+
+  /** Starts writing a file that must not exist yet. */
+  public CompletableFuture<FileStatus> put(String path, ByteBuffer content, CreateOptions options) {
+    return put(path, content, options, false, Optional.empty());
+  }
+
+  /**
+   * Starts writing a file. Blocks while 4,096 files or 16 MiB are pending.
+   *
+   * @param content its remaining bytes are copied; its position does not change
+   * @param replace whether an existing file moves to the trash; otherwise the put fails with
+   *     ALREADY_EXISTS
+   * @param modifiedMillis milliseconds since the epoch; empty for the current time
+   */
+  public CompletableFuture<FileStatus> put(
+      String path,
+      ByteBuffer content,
+      CreateOptions options,
+      boolean replace,
+      Optional<Long> modifiedMillis) {
+    int length = content.remaining();
+    try {
+      permits.acquire(length);
+    } catch (InterruptedException cause) {
+      throw Waits.interrupted(ErrorCode.TIMED_OUT, cause);
+    }
+    Pending put = new Pending(length, new CompletableFuture<>(), new CompletableFuture<>());
+    pending.add(put);
+    CompletableFuture<FileStatus> written;
+    try {
+      written = start(path, content, options, replace, modifiedMillis);
+    } catch (RuntimeException failure) {
+      written = CompletableFuture.failedFuture(failure);
+    }
+    CompletableFuture<FileStatus> result = new CompletableFuture<>();
+    Futures.onDone(
+        written,
+        status -> deliver(put, () -> result.complete(status)),
+        failure -> deliver(put, () -> result.completeExceptionally(failure)));
+    return result;
+  }
+
+  private CompletableFuture<FileStatus> start(
+      String path,
+      ByteBuffer content,
+      CreateOptions options,
+      boolean replace,
+      Optional<Long> modifiedMillis) {
+    if (closed) {
+      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, path + ": the bulk writer is closed");
+    }
+    if (content.remaining() > MAX_FILE_BYTES) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          path + ": " + content.remaining() + " bytes exceed the bulk limit of " + MAX_FILE_BYTES,
+          "write it with LeaseFs.put");
+    }
+    if (!cluster.smallFiles()) {
+      try (AtomicPut put = files.put(path, options, replace)) {
+        put.writer().write(content.duplicate());
+        return CompletableFuture.completedFuture(put.commit(modifiedMillis));
+      }
+    }
+    SmallFiles.Create file =
+        LeaseFs.batchedRequest(FilePath.parse(path), options)
+            .withDefaults(cluster.replication(), cluster.chunkBytes());
+    return smallFiles.put(file, content, replace, modifiedMillis);
+  }
+
+  private void deliver(Pending put, Runnable complete) {
+    callbacks.execute(
+        () -> {
+          permits.release(put.length);
+          put.started.complete(true);
+          complete.run();
+          pending.remove(put);
+          put.finished.complete(true);
+        });
+  }
+
+  /** Waits until the futures of all earlier puts have completed, successfully or not. */
+  public void flush() {
+    for (Pending put : List.copyOf(pending)) {
+      // A callback must not wait for its own end.
+      Waits.delivered(Callbacks.isCurrentThread() ? put.started : put.finished);
+    }
+  }
+
+  /** Refuses further puts, then flushes. */
+  @Override
+  public void close() {
+    closed = true;
+    openWriters.remove(this);
+    flush();
+  }
+}

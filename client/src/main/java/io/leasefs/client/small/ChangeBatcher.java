@@ -1,0 +1,166 @@
+package io.leasefs.client.small;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SmallFiles.Batch;
+import io.leasefs.common.api.SmallFiles.BatchResult;
+import io.leasefs.common.api.SmallFiles.Change;
+import io.leasefs.common.api.SmallFiles.Failed;
+import io.leasefs.common.api.SmallFiles.Outcome;
+import io.leasefs.common.api.SmallFiles.Reservation;
+import io.leasefs.common.api.SmallFiles.Succeeded;
+import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.SessionId;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Sends file changes to the master, one batch at a time. Whatever arrives while a batch is in
+ * flight forms the next one. Confined to the serial executor.
+ */
+final class ChangeBatcher {
+  /** How long a change that nobody waits for is held back, so that it can share a batch. */
+  private static final long LINGER_NANOS = 1_000_000;
+
+  /** The master's answer to one change. */
+  record Answer(Outcome outcome, SessionId session, long openNumber) {
+    FileStatus statusOrThrow() {
+      if (outcome instanceof Failed failed) {
+        throw new LeaseFsException(failed.code(), failed.message());
+      }
+      return ((Succeeded) outcome).status();
+    }
+  }
+
+  private record Entry(Change change, boolean endSession, CompletableFuture<Answer> answer) {}
+
+  private final Executor serial;
+  private final Scheduler scheduler;
+  private final MasterRouter router;
+  private final Queue<Entry> queue = new ArrayDeque<>();
+  private final Queue<ChunkHandle> released = new ArrayDeque<>();
+  private boolean inFlight;
+  private boolean due;
+  private boolean lingering;
+
+  ChangeBatcher(Executor serial, Scheduler scheduler, MasterRouter router) {
+    this.serial = serial;
+    this.scheduler = scheduler;
+    this.router = router;
+  }
+
+  /**
+   * Queues a change; call {@link #flush} or {@link #flushSoon} next. If the future fails, the
+   * change may still have been applied.
+   */
+  CompletableFuture<Answer> add(Change change, boolean endSession) {
+    Entry entry = new Entry(change, endSession, new CompletableFuture<>());
+    queue.add(entry);
+    return entry.answer;
+  }
+
+  /** Ends a reservation. If the request is lost, the reservation ends with the session. */
+  void release(Reservation reservation) {
+    released.add(reservation.firstChunk());
+    flushSoon();
+  }
+
+  /** Sends after the tasks already in the executor, which may add more changes. */
+  void flush() {
+    if (!due) {
+      due = true;
+      serial.execute(this::send);
+    }
+  }
+
+  void flushSoon() {
+    if (!lingering) {
+      lingering = true;
+      scheduler.after(LINGER_NANOS, () -> serial.execute(this::lingered));
+    }
+  }
+
+  private void lingered() {
+    lingering = false;
+    flush();
+  }
+
+  private void send() {
+    if (inFlight || !due) {
+      return;
+    }
+    List<Entry> entries = takeEntries();
+    List<ChunkHandle> reservations = new ArrayList<>();
+    while (!released.isEmpty() && reservations.size() < SmallFiles.MAX_BATCH) {
+      reservations.add(released.remove());
+    }
+    due = !queue.isEmpty() || !released.isEmpty();
+    if (entries.isEmpty() && reservations.isEmpty()) {
+      return;
+    }
+    List<Change> changes = new ArrayList<>(entries.size());
+    boolean endSession = false;
+    for (Entry entry : entries) {
+      changes.add(entry.change);
+      endSession |= entry.endSession;
+    }
+    Batch batch = new Batch(changes, reservations, endSession);
+    inFlight = true;
+    Futures.onDone(
+        router.change("write", (master, id) -> master.writeFiles(id, batch)),
+        result -> serial.execute(() -> answered(entries, result)),
+        failure -> serial.execute(() -> failed(entries, failure)));
+  }
+
+  private List<Entry> takeEntries() {
+    List<Entry> entries = new ArrayList<>();
+    int pathChars = 0;
+    while (!queue.isEmpty() && entries.size() < SmallFiles.MAX_BATCH) {
+      pathChars += queue.element().change.pathChars();
+      if (pathChars > SmallFiles.MAX_BATCH_PATH_CHARS) {
+        break;
+      }
+      entries.add(queue.remove());
+    }
+    return entries;
+  }
+
+  private void answered(List<Entry> entries, BatchResult result) {
+    if (result.outcomes().size() != entries.size()) {
+      failed(
+          entries,
+          new LeaseFsException(
+              ErrorCode.OUTCOME_UNKNOWN, "the master's answer does not match the batch"));
+      return;
+    }
+    inFlight = false;
+    for (int i = 0; i < entries.size(); i++) {
+      entries
+          .get(i)
+          .answer
+          .complete(new Answer(result.outcomes().get(i), result.session(), result.openNumber()));
+    }
+    serial.execute(this::send);
+  }
+
+  private void failed(List<Entry> entries, LeaseFsException failure) {
+    inFlight = false;
+    List<Entry> failing = new ArrayList<>(entries);
+    if (!entries.isEmpty() && MasterRouter.isUnanswered(failure)) {
+      // Otherwise each queued batch would wait for the whole timeout in turn.
+      failing.addAll(queue);
+      queue.clear();
+    }
+    failing.forEach(entry -> entry.answer.completeExceptionally(failure));
+    serial.execute(this::send);
+  }
+}

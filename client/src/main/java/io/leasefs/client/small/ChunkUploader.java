@@ -1,0 +1,249 @@
+package io.leasefs.client.small;
+
+import io.leasefs.client.data.WriteLimits;
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.ClientSession;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SmallFiles.Chunk;
+import io.leasefs.common.api.SmallFiles.Content;
+import io.leasefs.common.api.SmallFiles.Reservation;
+import io.leasefs.common.api.SmallFiles.Target;
+import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerId;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the small chunks of one replication factor, one batch at a time. A batch counts only if
+ * every server of its reservation acknowledges it; otherwise it is stored again under a new
+ * reservation. Confined to the serial executor.
+ */
+final class ChunkUploader {
+  private static final int MIN_RESERVED = 16;
+
+  /** After this time the master chooses servers again, so that placement follows the cluster. */
+  private static final long RESERVATION_NANOS = 5_000_000_000L;
+
+  /** A chunk that is ready to commit. The receiver calls {@link HandleRange#done} afterwards. */
+  record Stored(Content content, HandleRange range) {}
+
+  private record Entry(Upload upload, CompletableFuture<Stored> stored) {}
+
+  private final int replication;
+  private final Executor serial;
+  private final ClientEdges edges;
+  private final MasterRouter router;
+  private final ClientSession session;
+  private final ChangeBatcher batcher;
+  private final WriteLimits limits;
+  private final Deque<Entry> queue = new ArrayDeque<>();
+
+  /** Servers that have failed since the last successful batch. */
+  private final Set<ServerId> avoid = new TreeSet<>();
+
+  private @Nullable HandleRange range;
+  private boolean busy;
+  private int failures;
+  private long progressNanos;
+
+  ChunkUploader(
+      int replication,
+      Executor serial,
+      ClientEdges edges,
+      MasterRouter router,
+      ClientSession session,
+      ChangeBatcher batcher,
+      WriteLimits limits) {
+    this.replication = replication;
+    this.serial = serial;
+    this.edges = edges;
+    this.router = router;
+    this.session = session;
+    this.batcher = batcher;
+    this.limits = limits;
+  }
+
+  CompletableFuture<Stored> store(Upload upload) {
+    Entry entry = new Entry(upload, new CompletableFuture<>());
+    queue.add(entry);
+    if (!busy) {
+      busy = true;
+      restart();
+    }
+    return entry.stored;
+  }
+
+  void sessionEnding() {
+    if (range != null) {
+      range.abandon();
+    }
+  }
+
+  /** Forgets past failures and continues with the queue. */
+  private void restart() {
+    failures = 0;
+    avoid.clear();
+    progressNanos = edges.clock().nanos();
+    serial.execute(this::next);
+  }
+
+  private void next() {
+    if (queue.isEmpty()) {
+      busy = false;
+    } else if (range == null || range.isRetired()) {
+      reserve();
+    } else {
+      new Attempt(range).start();
+    }
+  }
+
+  private void reserve() {
+    int expected = Math.max(queue.size(), range == null ? 0 : 4 * range.taken());
+    int count = Math.min(SmallFiles.MAX_RESERVED, Math.max(MIN_RESERVED, expected));
+    List<ServerId> failed = List.copyOf(avoid);
+    Futures.onDone(
+        router.change(
+            "write", (master, id) -> master.reserveChunks(id, count, replication, failed)),
+        reservation -> serial.execute(() -> reserved(reservation)),
+        failure -> serial.execute(() -> notReserved(failure)));
+  }
+
+  private void reserved(Reservation reservation) {
+    session.seen(reservation.session());
+    HandleRange fresh = new HandleRange(reservation, batcher::release);
+    range = fresh;
+    edges.scheduler().after(RESERVATION_NANOS, () -> serial.execute(fresh::retire));
+    next();
+  }
+
+  private void notReserved(LeaseFsException failure) {
+    // Servers that were there before may only be reconnecting to a restarted master.
+    boolean reconnecting = failure.code() == ErrorCode.TOO_FEW_SERVERS && range != null;
+    if (reconnecting
+        || failure.code() == ErrorCode.BUSY
+        || failure.code() == ErrorCode.UNKNOWN_SESSION) {
+      retry(failure);
+    } else {
+      failAll(failure);
+    }
+  }
+
+  private void retry(LeaseFsException failure) {
+    long pause = RetryPolicy.DEFAULT.pauseNanos(++failures, edges.random().nextLong());
+    if (pause >= remainingNanos()) {
+      failAll(failure);
+    } else {
+      edges.scheduler().after(pause, () -> serial.execute(this::next));
+    }
+  }
+
+  private long remainingNanos() {
+    return limits.timeoutNanos() - (edges.clock().nanos() - progressNanos);
+  }
+
+  private void failAll(LeaseFsException failure) {
+    List<Entry> failing = List.copyOf(queue);
+    queue.clear();
+    failing.forEach(entry -> entry.stored.completeExceptionally(failure));
+    restart();
+  }
+
+  /**
+   * Sends the head of the queue to all servers of a reservation. Entries leave the queue only on
+   * success.
+   */
+  private final class Attempt {
+    private final HandleRange handles;
+    private final List<Chunk> chunks = new ArrayList<>();
+    private final Set<ServerId> awaited = new TreeSet<>();
+    private Scheduler.Cancellable timer = () -> {};
+    private boolean ended;
+
+    Attempt(HandleRange handles) {
+      this.handles = handles;
+    }
+
+    void start() {
+      int bytes = 0;
+      for (Entry entry : queue) {
+        bytes += entry.upload.content().remaining();
+        if (handles.isRetired()
+            || chunks.size() == SmallFiles.MAX_BATCH
+            || bytes > SmallFiles.MAX_BATCH_BYTES) {
+          break;
+        }
+        chunks.add(handles.take(entry.upload));
+      }
+      // The wait grows with each failure, so that an overloaded cluster still makes progress.
+      long wait = Math.min(remainingNanos(), limits.silentNanos() * (2L << Math.min(failures, 2)));
+      timer =
+          edges
+              .scheduler()
+              .after(Math.max(limits.silentNanos(), wait), () -> serial.execute(this::timedOut));
+      for (Target target : handles.targets()) {
+        awaited.add(target.server());
+        Futures.onDone(
+            send(target),
+            done -> serial.execute(() -> acknowledged(target.server())),
+            failure -> serial.execute(() -> failed(Set.of(target.server()), failure)));
+      }
+    }
+
+    private CompletableFuture<Void> send(Target target) {
+      try {
+        return edges.network().chunkServer(target.address()).storeChunks(target.disk(), chunks);
+      } catch (RuntimeException failure) {
+        return CompletableFuture.failedFuture(failure);
+      }
+    }
+
+    private void acknowledged(ServerId server) {
+      awaited.remove(server);
+      if (ended || !awaited.isEmpty()) {
+        return;
+      }
+      end();
+      for (Chunk chunk : chunks) {
+        queue.remove().stored.complete(new Stored(chunk.summary(), handles));
+      }
+      restart();
+    }
+
+    private void timedOut() {
+      failed(
+          awaited,
+          new LeaseFsException(ErrorCode.TIMED_OUT, "no answer from chunkservers " + awaited));
+    }
+
+    private void failed(Set<ServerId> servers, LeaseFsException failure) {
+      if (ended) {
+        return;
+      }
+      end();
+      // Leaving out a server that is merely busy would add repair work to the load.
+      if (failure.code() != ErrorCode.BUSY) {
+        avoid.addAll(servers);
+      }
+      handles.retire();
+      handles.done(chunks.size());
+      retry(failure);
+    }
+
+    private void end() {
+      ended = true;
+      timer.cancel();
+    }
+  }
+}
