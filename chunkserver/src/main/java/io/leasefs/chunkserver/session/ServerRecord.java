@@ -38,7 +38,7 @@ public final class ServerRecord {
 
   private final Disk disk;
   private long term;
-  private String clusterId = "";
+  private volatile String clusterId = "";
   private long ordinal;
 
   private ServerRecord(Disk disk) {

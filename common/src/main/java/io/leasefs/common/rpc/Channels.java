@@ -1,8 +1,6 @@
 package io.leasefs.common.rpc;
 
 import com.google.common.net.InetAddresses;
-import io.grpc.Channel;
-import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.leasefs.common.model.ServerAddress;
@@ -28,6 +26,9 @@ public final class Channels implements AutoCloseable {
   private static final long KEEP_ALIVE_SECONDS = 10; // gRPC allows no less
   private static final long KEEP_ALIVE_TIMEOUT_MILLIS = 2_000;
 
+  /** Above this many addresses, those without a connection are forgotten. */
+  private static final int MAX_ADDRESSES = 4_096;
+
   // Warns of unknown hosts, and of threads that end before a look-up does: our callers are told,
   // and say it once. The field keeps the logger, and so its level, alive.
   private static final Logger GRPC_LOG = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
@@ -38,7 +39,7 @@ public final class Channels implements AutoCloseable {
 
   private final EventLoops loops;
   private final Traffic traffic = new Traffic();
-  private final Map<ServerAddress, ManagedChannel> channels = new HashMap<>();
+  private final Map<ServerAddress, Connection> channels = new HashMap<>();
   private boolean closed;
 
   /** Starts its threads with the first connection. */
@@ -46,34 +47,37 @@ public final class Channels implements AutoCloseable {
     this.loops = new EventLoops(name, threads);
   }
 
-  /**
-   * The channel to this address. One that failed to connect is replaced, so that every call makes a
-   * real attempt instead of being told of an old one.
-   */
-  synchronized Channel to(ServerAddress address) {
-    ManagedChannel channel = channels.get(address);
-    if (channel != null
-        && !closed
-        && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-      channel.shutdown();
-      channel = null;
-    }
-    if (channel == null) {
-      channel = open(address);
-      channels.put(address, channel);
+  synchronized Connection to(ServerAddress address) {
+    Connection connection = channels.get(address);
+    if (connection == null) {
+      if (channels.size() >= MAX_ADDRESSES) {
+        forgetDisconnected();
+      }
+      connection = new Connection(address, () -> open(address));
+      channels.put(address, connection);
       if (closed) {
-        channel.shutdownNow();
+        connection.close();
       }
     }
-    return channel;
+    return connection;
   }
 
+  private void forgetDisconnected() {
+    Map.copyOf(channels).forEach((address, connection) -> {
+      if (connection.isDisconnected()) {
+        channels.remove(address);
+        connection.close();
+      }
+    });
+  }
+
+  @SuppressWarnings("deprecation") // the alternative is a registry shared with the application
   private ManagedChannel open(ServerAddress address) {
     NettyChannelBuilder builder =
         InetAddresses.isInetAddress(address.host())
             ? NettyChannelBuilder.forAddress(
                 new InetSocketAddress(InetAddresses.forString(address.host()), address.port()))
-            : NettyChannelBuilder.forAddress(address.host(), address.port());
+            : NettyChannelBuilder.forTarget(HostResolver.TARGET).nameResolverFactory(HostResolver.factory(address));
     return builder
         .usePlaintext()
         .intercept(traffic.counting())
@@ -108,7 +112,7 @@ public final class Channels implements AutoCloseable {
     }
     closed = true;
     // Of a copy: a call that is broken off may ask elsewhere at once, on this thread.
-    List.copyOf(channels.values()).forEach(ManagedChannel::shutdownNow);
+    List.copyOf(channels.values()).forEach(Connection::close);
     loops.close();
   }
 }

@@ -20,8 +20,14 @@ final class RemoteCalls {
   private final ServerAddress address;
   private final long timeoutNanos;
   private final int maxMessageBytes;
+  private final @Nullable Metadata callee;
 
   RemoteCalls(Channels channels, ServerAddress address, long timeoutNanos, int maxMessageBytes) {
+    this(channels, address, timeoutNanos, maxMessageBytes, null);
+  }
+
+  /** With headers that name the intended server; see {@link ServerIdentity}. */
+  RemoteCalls(Channels channels, ServerAddress address, long timeoutNanos, int maxMessageBytes, @Nullable Metadata callee) {
     if (timeoutNanos <= 0) {
       throw new IllegalArgumentException("timeoutNanos " + timeoutNanos);
     }
@@ -29,6 +35,7 @@ final class RemoteCalls {
     this.address = address;
     this.timeoutNanos = timeoutNanos;
     this.maxMessageBytes = maxMessageBytes;
+    this.callee = callee;
   }
 
   ServerAddress address() {
@@ -82,7 +89,8 @@ final class RemoteCalls {
   }
 
   <Q, R> ClientCall<Q, R> call(MethodDescriptor<Q, R> method, CallOptions options) {
-    return channels.to(address).newCall(method, options.withMaxInboundMessageSize(maxMessageBytes));
+    CallOptions named = callee == null ? options : options.withOption(Connection.CALLEE, callee);
+    return channels.to(address).newCall(method, named.withMaxInboundMessageSize(maxMessageBytes));
   }
 
   static String name(MethodDescriptor<?, ?> method) {

@@ -2,6 +2,8 @@ package io.leasefs.common.rpc;
 
 import static io.leasefs.common.rpc.ProtoCodec.each;
 
+import com.google.common.net.InetAddresses;
+import io.grpc.Metadata;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.PeerMessage;
@@ -50,7 +52,26 @@ public final class RemoteChunkServer implements ChunkApi {
    * @param timeoutNanos for each call, and for the silence before the next part of a read
    */
   public RemoteChunkServer(Channels channels, ServerAddress address, long timeoutNanos) {
-    this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES);
+    Metadata callee = null;
+    if (!InetAddresses.isInetAddress(address.host()) && !address.host().equals("localhost")) {
+      callee = new Metadata();
+      callee.put(ServerIdentity.HOST, address.host());
+    }
+    this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee);
+  }
+
+  /**
+   * A particular chunkserver: calls fail with UNREACHABLE if another server has its address.
+   *
+   * @param cluster its cluster's id; empty if unknown
+   */
+  public RemoteChunkServer(Channels channels, ServerAddress address, long timeoutNanos, ServerId server, String cluster) {
+    Metadata callee = new Metadata();
+    callee.put(ServerIdentity.SERVER, ServerIdentity.encode(server.name()));
+    if (!cluster.isEmpty()) {
+      callee.put(ServerIdentity.CLUSTER, ServerIdentity.encode(cluster));
+    }
+    this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee);
   }
 
   public ServerAddress address() {

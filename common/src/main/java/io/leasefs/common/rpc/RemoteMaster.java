@@ -513,7 +513,13 @@ public final class RemoteMaster implements MasterApi, AdminApi, ClusterApi {
         calls.stream(
             ClusterServiceGrpc.getHeartbeatMethod(),
             READY_BYTES,
-            response -> responses.accept(ClusterCodec.toModel(response)),
+            message -> {
+ Heartbeat.Response response = ClusterCodec.toModel(message);
+ if (response.status() == Heartbeat.Status.WRONG_CLUSTER || response.status() == Heartbeat.Status.NOT_LEADER) {
+   calls.channels().to(calls.address()).resolveAgain();
+ }
+ responses.accept(response);
+},
             broken);
     return new HeartbeatStream() {
       @Override

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The listeners of one process, and the threads that carry their connections.
@@ -44,7 +45,15 @@ public final class Servers implements AutoCloseable {
   private final EventLoops loops;
   private final List<Server> servers = new ArrayList<>();
 
+  private final @Nullable ServerIdentity identity;
+
   public Servers(String name, int threads) {
+    this(name, threads, null);
+  }
+
+  /** Listeners that refuse calls meant for a server other than {@code identity}. */
+  public Servers(String name, int threads, @Nullable ServerIdentity identity) {
+    this.identity = identity;
     this.loops = new EventLoops(name, threads);
   }
 
@@ -74,8 +83,14 @@ public final class Servers implements AutoCloseable {
             .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveTime(PERMITTED_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true);
+    List<String> offered = new ArrayList<>();
     for (ServerServiceDefinition definition : service.services()) {
       builder.addService(definition);
+      offered.add(definition.getServiceDescriptor().getName());
+    }
+    builder.fallbackHandlerRegistry(ServerIdentity.refuseOtherServices(offered));
+    if (identity != null) {
+      builder.intercept(identity.check());
     }
     Server server = builder.build();
     try {

@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
@@ -31,7 +33,11 @@ final class StatusMapper {
   private static final String DOMAIN = "leasefs.io";
   private static final String HINT = "hint";
   private static final String REQUEST = "request";
-  private static final int MAX_TEXT = 2_000;
+
+  // gRPC allows 8 KiB of trailers. The message travels twice (percent-encoded and in Base64), at
+  // most 7/3 bytes per unit of weight; the hint travels once.
+  private static final int MAX_MESSAGE_WEIGHT = 2_000;
+  private static final int MAX_HINT_WEIGHT = 1_500;
 
   /** What the native transport says before the reason that people know. */
   private static final Pattern SYSTEM_CALL =
@@ -88,7 +94,7 @@ final class StatusMapper {
       ErrorCode code, String message, @Nullable String hint, String request) {
     ErrorInfo.Builder info = ErrorInfo.newBuilder().setReason(code.name()).setDomain(DOMAIN);
     if (hint != null) {
-      info.putMetadata(HINT, cut(hint));
+      info.putMetadata(HINT, shorten(hint, MAX_HINT_WEIGHT));
     }
     if (!request.isEmpty()) {
       info.putMetadata(REQUEST, request);
@@ -97,7 +103,7 @@ final class StatusMapper {
         StatusProto.toStatusRuntimeException(
             com.google.rpc.Status.newBuilder()
                 .setCode(status(code).value())
-                .setMessage(cut(message))
+                .setMessage(shorten(message, MAX_MESSAGE_WEIGHT))
                 .addDetails(Any.pack(info.build()))
                 .build());
     return new Closing(exception.getStatus(), exception.getTrailers());
@@ -108,8 +114,38 @@ final class StatusMapper {
     return message == null ? failure.getClass().getSimpleName() : message;
   }
 
-  private static String cut(String text) {
-    return text.length() <= MAX_TEXT ? text : text.substring(0, MAX_TEXT) + "...";
+  /** Drops the middle of a long text: it usually starts with a path and ends with the reason. */
+  private static String shorten(String text, int maxWeight) {
+    if (text.codePoints().map(StatusMapper::weight).sum() <= maxWeight) {
+      return text;
+    }
+    int head = 0;
+    for (int weight = 0; weight < maxWeight / 2; head = text.offsetByCodePoints(head, 1)) {
+      weight += weight(text.codePointAt(head));
+    }
+    int tail = text.length();
+    for (int weight = 0; weight < maxWeight / 2 && tail > head; tail = text.offsetByCodePoints(tail, -1)) {
+      weight += weight(text.codePointBefore(tail));
+    }
+    return text.substring(0, head) + "..." + text.substring(tail);
+  }
+
+  private static int weight(int codePoint) {
+    boolean plain = codePoint >= ' ' && codePoint < '~' && codePoint != '%';
+    return plain ? 1 : 2 * Character.toString(codePoint).getBytes(UTF_8).length;
+  }
+
+  /** Whether this answer may come from a server that has taken over the intended one's address. */
+  static boolean suggestsWrongServer(Status status, Metadata trailers) {
+    return switch (status.getCode()) {
+      case UNIMPLEMENTED -> true;
+      case INVALID_ARGUMENT, UNAVAILABLE -> {
+        ErrorInfo info = errorInfo(status, trailers);
+        ErrorCode code = info == null ? null : code(info.getReason());
+        yield code == ErrorCode.WRONG_CLUSTER || code == ErrorCode.NOT_LEADER;
+      }
+      default -> false;
+    };
   }
 
   static Throwable unwrap(Throwable failure) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.Status;
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
@@ -13,11 +14,13 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.channels.ClosedChannelException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LoopbackErrorsTest {
   private static final ServerAddress ANY = new ServerAddress("127.0.0.1", 0);
@@ -161,7 +165,7 @@ class LoopbackErrorsTest {
     servers.listen(
         at,
         new MasterServer(
-            api(MasterApi.class, () -> CompletableFuture.completedFuture(java.util.List.of())),
+            api(MasterApi.class, () -> CompletableFuture.completedFuture(List.of())),
             api(AdminApi.class, CompletableFuture::new),
             api(ClusterApi.class, CompletableFuture::new)));
     assertThat(remote.trash().get(5, TimeUnit.SECONDS)).isEmpty();
@@ -205,8 +209,8 @@ class LoopbackErrorsTest {
     // another call's full timeout passes meanwhile
     failure(new RemoteMaster(channels, at, SECOND / 2).nodes());
     assertThat(waiting).isNotDone();
-    later.complete(java.util.List.of());
-    assertThat((Object) waiting.get(10, TimeUnit.SECONDS)).isEqualTo(java.util.List.of());
+    later.complete(List.of());
+    assertThat((Object) waiting.get(10, TimeUnit.SECONDS)).isEqualTo(List.of());
   }
 
   @Test
@@ -246,5 +250,35 @@ class LoopbackErrorsTest {
     assertThatThrownBy(() -> remote.nodes().get(5, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class)
         .hasCauseInstanceOf(LeaseFsException.class);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"x", "%", "~", "\n", "é", "文", "😀"})
+  void longErrorTextKeepsItsCodeAndItsReason(String character) throws Exception {
+    String path = "/" + character.repeat(4_000);
+    LeaseFsException sent = new LeaseFsException(ErrorCode.NOT_FOUND, path + ": no such file", path);
+    ServerAddress at = master(() -> CompletableFuture.failedFuture(sent));
+    LeaseFsException e = failure(new RemoteMaster(channels, at, 10 * SECOND).nodes());
+    assertThat(e.code()).isEqualTo(ErrorCode.NOT_FOUND);
+    assertThat(e.getMessage()).startsWith("/" + character).endsWith(": no such file").doesNotContain("?");
+  }
+
+  @Test
+  void callMeantForAnotherChunkserverIsRefusedAsUnreachable() throws Exception {
+    ServerId cs1 = new ServerId("cs1");
+    try (Servers named = new Servers("named", 1, new ServerIdentity(cs1, () -> "a", List.of()))) {
+      ChunkApi chunks = api(ChunkApi.class, () -> CompletableFuture.completedFuture(List.of()));
+      ServerAddress at = named.listen(ANY, new ChunkServerEndpoint(chunks));
+      assertThat(new RemoteChunkServer(channels, at, 10 * SECOND, cs1, "a").events(0, 1).get()).isEmpty();
+      assertThat(new RemoteChunkServer(channels, at, 10 * SECOND).events(0, 1).get()).isEmpty();
+      for (RemoteChunkServer wrong : List.of(
+          new RemoteChunkServer(channels, at, 10 * SECOND, new ServerId("cs2"), "a"),
+          new RemoteChunkServer(channels, at, 10 * SECOND, cs1, "b"),
+          new RemoteChunkServer(channels, master(CompletableFuture::new), 10 * SECOND, cs1, "a"))) {
+        LeaseFsException e = failure(wrong.events(0, 1));
+        assertThat(e.code()).isEqualTo(ErrorCode.UNREACHABLE);
+        assertThat(e).hasMessageContaining(" answered");
+      }
+    }
   }
 }

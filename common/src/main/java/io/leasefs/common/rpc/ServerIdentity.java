@@ -1,0 +1,103 @@
+package io.leasefs.common.rpc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.Empty;
+import io.grpc.HandlerRegistry;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoUtils;
+import io.leasefs.common.model.ServerId;
+import java.net.URLEncoder;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who a chunkserver is. Callers say in request headers whom they mean, and a call meant for another
+ * server is refused before it is read. This detects reused IP addresses; it is not authentication.
+ * Calls without these headers are accepted.
+ *
+ * @param cluster supplies the cluster id; empty until the server has joined a cluster
+ * @param hosts the hosts that this server advertises
+ */
+public record ServerIdentity(ServerId name, Supplier<String> cluster, List<String> hosts) {
+  static final Metadata.Key<String> SERVER = key("leasefs-server");
+  static final Metadata.Key<String> CLUSTER = key("leasefs-cluster");
+
+  /** Sent by callers that know a server only by the address that the master gave them. */
+  static final Metadata.Key<String> HOST = key("leasefs-host");
+
+  /** A trailer that marks a call as having reached the wrong server. */
+  static final Metadata.Key<String> MISDIRECTED = key("leasefs-misdirected");
+
+  /** Diagnostic calls, which an operator may send to any alias of the host. */
+  private static final Set<String> ANY_HOST = Set.of("Inspect", "ServerEvents", "Fault");
+
+  private static Metadata.Key<String> key(String name) {
+    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+  }
+
+  /** Header values are ASCII. */
+  static String encode(String text) {
+    return URLEncoder.encode(text, UTF_8);
+  }
+
+  ServerInterceptor check() {
+    return new ServerInterceptor() {
+      @Override
+      public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        String meant = otherServer(headers, RemoteCalls.name(call.getMethodDescriptor()));
+        return meant == null
+            ? next.startCall(call, headers)
+            : refuse(call, Status.UNAVAILABLE.withDescription("chunkserver " + name + " answered instead of " + meant));
+      }
+    };
+  }
+
+  private @Nullable String otherServer(Metadata headers, String method) {
+    String meantCluster = headers.get(CLUSTER);
+    if (meantCluster != null) {
+      String own = encode(cluster.get());
+      if (!own.isEmpty() && !own.equals(meantCluster)) {
+        return "a server of cluster " + meantCluster;
+      }
+    }
+    String server = headers.get(SERVER);
+    if (server != null) {
+      return server.equals(encode(name.name())) ? null : server;
+    }
+    String host = headers.get(HOST);
+    return host == null || ANY_HOST.contains(method) || hosts.stream().anyMatch(host::equalsIgnoreCase) ? null : host;
+  }
+
+  /** Answers calls to services other than those offered, which were meant for another kind of server. */
+  static HandlerRegistry refuseOtherServices(List<String> offered) {
+    return new HandlerRegistry() {
+      @Override
+      public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String method, @Nullable String authority) {
+        String service = MethodDescriptor.extractFullServiceName(method);
+        if (service == null || offered.contains(service)) {
+          return null;
+        }
+        MethodDescriptor.Marshaller<Empty> unread = ProtoUtils.marshaller(Empty.getDefaultInstance());
+        return ServerMethodDefinition.create(
+            MethodDescriptor.newBuilder(unread, unread).setType(MethodDescriptor.MethodType.UNKNOWN).setFullMethodName(method).build(),
+            (call, headers) -> refuse(call, Status.UNIMPLEMENTED.withDescription("another kind of server answered")));
+      }
+    };
+  }
+
+  private static <Q, R> ServerCall.Listener<Q> refuse(ServerCall<Q, R> call, Status status) {
+    Metadata trailers = new Metadata();
+    trailers.put(MISDIRECTED, "true");
+    call.close(status, trailers);
+    return new ServerCall.Listener<>() {};
+  }
+}
