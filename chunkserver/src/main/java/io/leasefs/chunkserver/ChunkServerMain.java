@@ -24,6 +24,7 @@ import io.leasefs.common.rpc.ChunkServerEndpoint;
 import io.leasefs.common.rpc.PayloadPool;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.common.rpc.ServerIdentity;
 import io.leasefs.common.rpc.Servers;
 import io.leasefs.common.rpc.Traffic;
 import io.leasefs.server.admin.AdminServer;
@@ -198,7 +199,9 @@ public final class ChunkServerMain {
                 diskThreads,
                 heartbeatThread,
                 chance,
-                (peer, address) -> new RemoteChunkServer(peerChannels, address, PEER_TIMEOUT_NANOS),
+                (peer, address) ->
+                    new RemoteChunkServer(
+                        peerChannels, address, PEER_TIMEOUT_NANOS, peer, record.clusterId()),
                 master -> new RemoteMaster(heartbeatChannels, master, MASTER_TIMEOUT_NANOS),
                 PayloadPool::release),
             store,
@@ -206,7 +209,11 @@ public final class ChunkServerMain {
             events,
             faults);
 
-    Servers servers = new Servers("listener", 2);
+    Servers servers =
+        new Servers(
+            "listener",
+            2,
+            new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
     process.onStop("listeners", servers);
     ChunkServerEndpoint endpoint = new ChunkServerEndpoint(server);
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
@@ -216,9 +223,7 @@ public final class ChunkServerMain {
         Advertised.endpoints(config, LISTEN, bound.port(), boundExternal.map(ServerAddress::port));
 
     AdminServer admin =
-        AdminServer.start(
-            config.get(ServerKeys.ADMIN), () -> health(server, endpoints), process.metrics());
-    process.onStop("admin", admin);
+        process.startAdmin(Advertised.hosts(config, LISTEN), () -> health(server, endpoints));
     meter(process, server, store);
     meter(process, heartbeatChannels.traffic());
 

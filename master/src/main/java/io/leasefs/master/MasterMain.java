@@ -120,9 +120,8 @@ public final class MasterMain {
         Advertised.endpoints(config, MasterConfig.LISTEN, bound.port(), externalPort);
 
     AdminServer admin =
-        AdminServer.start(
-            config.get(ServerKeys.ADMIN), () -> health(master, cluster), process.metrics());
-    process.onStop("admin", admin);
+        process.startAdmin(
+            Advertised.hosts(config, MasterConfig.LISTEN), () -> health(master, cluster));
     Gauge.builder("leasefs.master.leading", () -> master.role().leading() ? 1 : 0)
         .register(process.metrics());
     Gauge.builder("leasefs.master.log.applied", state, ReplicatedState::lastApplied)

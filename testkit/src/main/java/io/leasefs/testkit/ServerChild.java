@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 public final class ServerChild {
   /** Exit code of a server whose settings, folder or port cannot be used. */
   private static final int REFUSED = 2;
+
+  private static final int KILLED = 128 + 9;
 
   private final String name;
   private final List<String> command;
@@ -76,12 +79,25 @@ public final class ServerChild {
       for (String line; (line = lines.readLine()) != null; ) {
         if (line.startsWith("ready ")) {
           fresh.complete(facts(line));
+        } else {
+          appendToLog(line); // the JVM reports a crash or a full heap on standard output
         }
       }
     } catch (IOException e) {
       // the process has ended: told below
     }
     fresh.completeExceptionally(ended(started));
+    if (!started.isAlive() && started.exitValue() == KILLED) {
+      appendToLog(name + " was ended by SIGKILL, on request or by the kernel for lack of memory");
+    }
+  }
+
+  private void appendToLog(String line) {
+    try {
+      Files.writeString(log, line + "\n", StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      // The cluster's directory is full or already deleted; there is nowhere else to log.
+    }
   }
 
   /** Throws why it has ended, where it has. */

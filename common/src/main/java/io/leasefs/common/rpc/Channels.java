@@ -63,12 +63,14 @@ public final class Channels implements AutoCloseable {
   }
 
   private void forgetDisconnected() {
-    Map.copyOf(channels).forEach((address, connection) -> {
-      if (connection.isDisconnected()) {
-        channels.remove(address);
-        connection.close();
-      }
-    });
+    Map.copyOf(channels)
+        .forEach(
+            (address, connection) -> {
+              if (connection.isDisconnected()) {
+                channels.remove(address);
+                connection.close();
+              }
+            });
   }
 
   @SuppressWarnings("deprecation") // the alternative is a registry shared with the application
@@ -77,7 +79,8 @@ public final class Channels implements AutoCloseable {
         InetAddresses.isInetAddress(address.host())
             ? NettyChannelBuilder.forAddress(
                 new InetSocketAddress(InetAddresses.forString(address.host()), address.port()))
-            : NettyChannelBuilder.forTarget(HostResolver.TARGET).nameResolverFactory(HostResolver.factory(address));
+            : NettyChannelBuilder.forTarget(HostResolver.TARGET)
+                .nameResolverFactory(HostResolver.factory(address));
     return builder
         .usePlaintext()
         .intercept(traffic.counting())

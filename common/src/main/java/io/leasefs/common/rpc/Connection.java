@@ -65,7 +65,10 @@ final class Connection extends Channel {
         if (callee != null) {
           headers.merge(callee);
         }
-        super.start(new Outcome<>(listener, current, String.valueOf(method.getServiceName()), callee != null), headers);
+        super.start(
+            new Outcome<>(
+                listener, current, String.valueOf(method.getServiceName()), callee != null),
+            headers);
       }
     };
   }
@@ -103,7 +106,8 @@ final class Connection extends Channel {
 
   synchronized boolean isDisconnected() {
     ConnectivityState state = channel.getState(false);
-    return used && (state == ConnectivityState.IDLE || state == ConnectivityState.TRANSIENT_FAILURE);
+    return used
+        && (state == ConnectivityState.IDLE || state == ConnectivityState.TRANSIENT_FAILURE);
   }
 
   void close() {
@@ -120,7 +124,8 @@ final class Connection extends Channel {
     private final String service;
     private final boolean namesCallee;
 
-    Outcome(ClientCall.Listener<R> listener, ManagedChannel on, String service, boolean namesCallee) {
+    Outcome(
+        ClientCall.Listener<R> listener, ManagedChannel on, String service, boolean namesCallee) {
       super(listener);
       this.on = on;
       this.service = service;

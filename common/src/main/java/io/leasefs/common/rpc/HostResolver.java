@@ -63,10 +63,13 @@ final class HostResolver extends NameResolver {
   public void refresh() {
     if (!resolving) {
       resolving = true;
-      requireNonNull(args.getOffloadExecutor()).execute(() -> {
-        ResolutionResult result = ResolutionResult.newBuilder().setAddressesOrError(lookUp()).build();
-        args.getSynchronizationContext().execute(() -> publish(result));
-      });
+      requireNonNull(args.getOffloadExecutor())
+          .execute(
+              () -> {
+                ResolutionResult result =
+                    ResolutionResult.newBuilder().setAddressesOrError(lookUp()).build();
+                args.getSynchronizationContext().execute(() -> publish(result));
+              });
     }
   }
 
@@ -78,7 +81,10 @@ final class HostResolver extends NameResolver {
       }
       return StatusOr.fromValue(found);
     } catch (UnknownHostException e) {
-      return StatusOr.fromStatus(Status.UNAVAILABLE.withDescription("Unable to resolve host " + address.host()).withCause(e));
+      return StatusOr.fromStatus(
+          Status.UNAVAILABLE
+              .withDescription("Unable to resolve host " + address.host())
+              .withCause(e));
     }
   }
 

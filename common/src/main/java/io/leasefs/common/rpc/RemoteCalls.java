@@ -27,7 +27,12 @@ final class RemoteCalls {
   }
 
   /** With headers that name the intended server; see {@link ServerIdentity}. */
-  RemoteCalls(Channels channels, ServerAddress address, long timeoutNanos, int maxMessageBytes, @Nullable Metadata callee) {
+  RemoteCalls(
+      Channels channels,
+      ServerAddress address,
+      long timeoutNanos,
+      int maxMessageBytes,
+      @Nullable Metadata callee) {
     if (timeoutNanos <= 0) {
       throw new IllegalArgumentException("timeoutNanos " + timeoutNanos);
     }

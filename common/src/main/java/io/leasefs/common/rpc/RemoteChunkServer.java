@@ -65,7 +65,12 @@ public final class RemoteChunkServer implements ChunkApi {
    *
    * @param cluster its cluster's id; empty if unknown
    */
-  public RemoteChunkServer(Channels channels, ServerAddress address, long timeoutNanos, ServerId server, String cluster) {
+  public RemoteChunkServer(
+      Channels channels,
+      ServerAddress address,
+      long timeoutNanos,
+      ServerId server,
+      String cluster) {
     Metadata callee = new Metadata();
     callee.put(ServerIdentity.SERVER, ServerIdentity.encode(server.name()));
     if (!cluster.isEmpty()) {

@@ -514,12 +514,13 @@ public final class RemoteMaster implements MasterApi, AdminApi, ClusterApi {
             ClusterServiceGrpc.getHeartbeatMethod(),
             READY_BYTES,
             message -> {
- Heartbeat.Response response = ClusterCodec.toModel(message);
- if (response.status() == Heartbeat.Status.WRONG_CLUSTER || response.status() == Heartbeat.Status.NOT_LEADER) {
-   calls.channels().to(calls.address()).resolveAgain();
- }
- responses.accept(response);
-},
+              Heartbeat.Response response = ClusterCodec.toModel(message);
+              if (response.status() == Heartbeat.Status.WRONG_CLUSTER
+                  || response.status() == Heartbeat.Status.NOT_LEADER) {
+                calls.channels().to(calls.address()).resolveAgain();
+              }
+              responses.accept(response);
+            },
             broken);
     return new HeartbeatStream() {
       @Override

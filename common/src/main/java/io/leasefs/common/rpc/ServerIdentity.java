@@ -52,11 +52,15 @@ public record ServerIdentity(ServerId name, Supplier<String> cluster, List<Strin
   ServerInterceptor check() {
     return new ServerInterceptor() {
       @Override
-      public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      public <Q, R> ServerCall.Listener<Q> interceptCall(
+          ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         String meant = otherServer(headers, RemoteCalls.name(call.getMethodDescriptor()));
         return meant == null
             ? next.startCall(call, headers)
-            : refuse(call, Status.UNAVAILABLE.withDescription("chunkserver " + name + " answered instead of " + meant));
+            : refuse(
+                call,
+                Status.UNAVAILABLE.withDescription(
+                    "chunkserver " + name + " answered instead of " + meant));
       }
     };
   }
@@ -74,22 +78,36 @@ public record ServerIdentity(ServerId name, Supplier<String> cluster, List<Strin
       return server.equals(encode(name.name())) ? null : server;
     }
     String host = headers.get(HOST);
-    return host == null || ANY_HOST.contains(method) || hosts.stream().anyMatch(host::equalsIgnoreCase) ? null : host;
+    return host == null
+            || ANY_HOST.contains(method)
+            || hosts.stream().anyMatch(host::equalsIgnoreCase)
+        ? null
+        : host;
   }
 
-  /** Answers calls to services other than those offered, which were meant for another kind of server. */
+  /**
+   * Answers calls to services other than those offered, which were meant for another kind of
+   * server.
+   */
   static HandlerRegistry refuseOtherServices(List<String> offered) {
     return new HandlerRegistry() {
       @Override
-      public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String method, @Nullable String authority) {
+      public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
+          String method, @Nullable String authority) {
         String service = MethodDescriptor.extractFullServiceName(method);
         if (service == null || offered.contains(service)) {
           return null;
         }
-        MethodDescriptor.Marshaller<Empty> unread = ProtoUtils.marshaller(Empty.getDefaultInstance());
+        MethodDescriptor.Marshaller<Empty> unread =
+            ProtoUtils.marshaller(Empty.getDefaultInstance());
         return ServerMethodDefinition.create(
-            MethodDescriptor.newBuilder(unread, unread).setType(MethodDescriptor.MethodType.UNKNOWN).setFullMethodName(method).build(),
-            (call, headers) -> refuse(call, Status.UNIMPLEMENTED.withDescription("another kind of server answered")));
+            MethodDescriptor.newBuilder(unread, unread)
+                .setType(MethodDescriptor.MethodType.UNKNOWN)
+                .setFullMethodName(method)
+                .build(),
+            (call, headers) ->
+                refuse(
+                    call, Status.UNIMPLEMENTED.withDescription("another kind of server answered")));
       }
     };
   }

@@ -124,7 +124,9 @@ final class StatusMapper {
       weight += weight(text.codePointAt(head));
     }
     int tail = text.length();
-    for (int weight = 0; weight < maxWeight / 2 && tail > head; tail = text.offsetByCodePoints(tail, -1)) {
+    for (int weight = 0;
+        weight < maxWeight / 2 && tail > head;
+        tail = text.offsetByCodePoints(tail, -1)) {
       weight += weight(text.codePointBefore(tail));
     }
     return text.substring(0, head) + "..." + text.substring(tail);

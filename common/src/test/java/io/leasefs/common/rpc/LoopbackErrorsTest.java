@@ -256,11 +256,15 @@ class LoopbackErrorsTest {
   @ValueSource(strings = {"x", "%", "~", "\n", "é", "文", "😀"})
   void longErrorTextKeepsItsCodeAndItsReason(String character) throws Exception {
     String path = "/" + character.repeat(4_000);
-    LeaseFsException sent = new LeaseFsException(ErrorCode.NOT_FOUND, path + ": no such file", path);
+    LeaseFsException sent =
+        new LeaseFsException(ErrorCode.NOT_FOUND, path + ": no such file", path);
     ServerAddress at = master(() -> CompletableFuture.failedFuture(sent));
     LeaseFsException e = failure(new RemoteMaster(channels, at, 10 * SECOND).nodes());
     assertThat(e.code()).isEqualTo(ErrorCode.NOT_FOUND);
-    assertThat(e.getMessage()).startsWith("/" + character).endsWith(": no such file").doesNotContain("?");
+    assertThat(e.getMessage())
+        .startsWith("/" + character)
+        .endsWith(": no such file")
+        .doesNotContain("?");
   }
 
   @Test
@@ -269,12 +273,15 @@ class LoopbackErrorsTest {
     try (Servers named = new Servers("named", 1, new ServerIdentity(cs1, () -> "a", List.of()))) {
       ChunkApi chunks = api(ChunkApi.class, () -> CompletableFuture.completedFuture(List.of()));
       ServerAddress at = named.listen(ANY, new ChunkServerEndpoint(chunks));
-      assertThat(new RemoteChunkServer(channels, at, 10 * SECOND, cs1, "a").events(0, 1).get()).isEmpty();
+      assertThat(new RemoteChunkServer(channels, at, 10 * SECOND, cs1, "a").events(0, 1).get())
+          .isEmpty();
       assertThat(new RemoteChunkServer(channels, at, 10 * SECOND).events(0, 1).get()).isEmpty();
-      for (RemoteChunkServer wrong : List.of(
-          new RemoteChunkServer(channels, at, 10 * SECOND, new ServerId("cs2"), "a"),
-          new RemoteChunkServer(channels, at, 10 * SECOND, cs1, "b"),
-          new RemoteChunkServer(channels, master(CompletableFuture::new), 10 * SECOND, cs1, "a"))) {
+      for (RemoteChunkServer wrong :
+          List.of(
+              new RemoteChunkServer(channels, at, 10 * SECOND, new ServerId("cs2"), "a"),
+              new RemoteChunkServer(channels, at, 10 * SECOND, cs1, "b"),
+              new RemoteChunkServer(
+                  channels, master(CompletableFuture::new), 10 * SECOND, cs1, "a"))) {
         LeaseFsException e = failure(wrong.events(0, 1));
         assertThat(e.code()).isEqualTo(ErrorCode.UNREACHABLE);
         assertThat(e).hasMessageContaining(" answered");

@@ -1,5 +1,6 @@
 package io.leasefs.server.admin;
 
+import com.google.common.base.Splitter;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
@@ -12,7 +13,10 @@ import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
@@ -25,7 +29,8 @@ import org.slf4j.LoggerFactory;
  * Serves {@code /health} (200 or 503 with one line of JSON), {@code /metrics} (Prometheus text) and
  * pages that others plug in. There is no authentication: it belongs on loopback or inside a closed
  * network. A web page must not reach it through a browser on this host, so requests that carry a
- * foreign Origin, or a Host name with a dot that is no address, are refused.
+ * foreign Origin, or a Host name with a dot that is neither an address nor {@linkplain #allowHosts
+ * allowed}, are refused.
  */
 public final class AdminServer implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(AdminServer.class);
@@ -45,6 +50,7 @@ public final class AdminServer implements AutoCloseable {
   private final HttpServer server;
   private final ExecutorService requests;
   private final ServerAddress address;
+  private final List<String> allowedHosts = new CopyOnWriteArrayList<>();
 
   private AdminServer(HttpServer server, ExecutorService requests, ServerAddress address) {
     this.server = server;
@@ -86,8 +92,34 @@ public final class AdminServer implements AutoCloseable {
         "/metrics",
         request ->
             new AdminAnswer(200, "text/plain; version=0.0.4; charset=utf-8", metrics.scrape()));
+    admin.add(
+        "/",
+        request ->
+            AdminAnswer.text(
+                request.path().equals("/") ? 200 : 404,
+                "LeaseFS serves /health and /metrics here\n"));
+    admin.allowHosts(List.of(listen.host()));
     server.start();
     return admin;
+  }
+
+  /** Also answers requests for these DNS names; a leading {@code *} matches any prefix. */
+  public void allowHosts(List<String> names) {
+    names.forEach(name -> allowedHosts.add(name.toLowerCase(Locale.ROOT)));
+  }
+
+  /** Reads a comma-separated list for {@link #allowHosts}. */
+  public static List<String> parseHosts(String text) {
+    List<String> names = Splitter.on(',').trimResults().omitEmptyStrings().splitToList(text);
+    for (String name : names) {
+      if (!name.matches("\\*|(\\*\\.)?[\\w.-]+")) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "not a host name: '" + name + "'",
+            "write names without a port, such as master.example.org or *.example.org");
+      }
+    }
+    return names;
   }
 
   /** Where it listens, with the port that the kernel chose. */
@@ -116,7 +148,7 @@ public final class AdminServer implements AutoCloseable {
         health.serving() ? 200 : 503, "application/json", health.toJson() + "\n");
   }
 
-  private static void serve(HttpExchange exchange, AdminPage page) throws IOException {
+  private void serve(HttpExchange exchange, AdminPage page) throws IOException {
     try (exchange) {
       AdminAnswer answer = answer(exchange, page);
       byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
@@ -132,10 +164,15 @@ public final class AdminServer implements AutoCloseable {
     }
   }
 
-  private static AdminAnswer answer(HttpExchange exchange, AdminPage page) {
+  private AdminAnswer answer(HttpExchange exchange, AdminPage page) {
     String path = exchange.getRequestURI().getPath();
     try {
-      if (isForeign(exchange.getRequestHeaders())) {
+      String host = exchange.getRequestHeaders().getFirst("Host");
+      if (host != null && !isAllowed(host)) {
+        return AdminAnswer.text(403, "unknown host name: allow it with --admin-hosts\n");
+      }
+      String origin = exchange.getRequestHeaders().getFirst("Origin");
+      if (origin != null && !origin.equals("http://" + host)) {
         return AdminAnswer.text(403, "requests from web pages are refused\n");
       }
       byte[] body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
@@ -156,11 +193,15 @@ public final class AdminServer implements AutoCloseable {
     }
   }
 
-  private static boolean isForeign(Headers headers) {
-    String host = headers.getFirst("Host");
-    String origin = headers.getFirst("Origin");
-    boolean ownHost = host == null || OWN_HOST.matcher(host).matches();
-    return !ownHost || (origin != null && !origin.equals("http://" + host));
+  private boolean isAllowed(String host) {
+    String name = host.replaceFirst("\\.?(:\\d+)?$", "").toLowerCase(Locale.ROOT);
+    return OWN_HOST.matcher(host).matches()
+        || allowedHosts.stream()
+            .anyMatch(
+                allowed ->
+                    allowed.startsWith("*")
+                        ? name.endsWith(allowed.substring(1))
+                        : name.equals(allowed));
   }
 
   private static Map<String, String> query(@Nullable String raw) {

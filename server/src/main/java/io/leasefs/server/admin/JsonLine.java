@@ -1,5 +1,10 @@
 package io.leasefs.server.admin;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonNull;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -12,69 +17,26 @@ public final class JsonLine {
    * of its toString.
    */
   public static String print(@Nullable Object value) {
-    StringBuilder out = new StringBuilder();
-    append(out, value);
-    return out.toString();
+    return tree(value).toString();
   }
 
-  private static void append(StringBuilder out, @Nullable Object value) {
-    if (value == null || value instanceof Boolean) {
-      out.append(value);
-    } else if (value instanceof Double || value instanceof Float) {
-      double number = ((Number) value).doubleValue();
-      out.append(Double.isFinite(number) ? value.toString() : "null");
-    } else if (value instanceof Number) {
-      out.append(value);
-    } else if (value instanceof Map<?, ?> map) {
-      String separator = "{";
-      for (Map.Entry<?, ?> entry : map.entrySet()) {
-        out.append(separator);
-        quote(out, String.valueOf(entry.getKey()));
-        out.append(':');
-        append(out, entry.getValue());
-        separator = ",";
+  private static JsonElement tree(@Nullable Object value) {
+    return switch (value) {
+      case null -> JsonNull.INSTANCE;
+      case Boolean flag -> new JsonPrimitive(flag);
+      case Number number ->
+          Double.isFinite(number.doubleValue()) ? new JsonPrimitive(number) : JsonNull.INSTANCE;
+      case Map<?, ?> map -> {
+        JsonObject object = new JsonObject();
+        map.forEach((key, element) -> object.add(String.valueOf(key), tree(element)));
+        yield object;
       }
-      out.append(map.isEmpty() ? "{}" : "}");
-    } else if (value instanceof Iterable<?> list) {
-      String separator = "";
-      out.append('[');
-      for (Object element : list) {
-        out.append(separator);
-        append(out, element);
-        separator = ",";
+      case Iterable<?> elements -> {
+        JsonArray array = new JsonArray();
+        elements.forEach(element -> array.add(tree(element)));
+        yield array;
       }
-      out.append(']');
-    } else {
-      quote(out, value.toString());
-    }
-  }
-
-  private static void quote(StringBuilder out, String text) {
-    out.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      switch (c) {
-        case '"' -> out.append("\\\"");
-        case '\\' -> out.append("\\\\");
-        case '\n' -> out.append("\\n");
-        case '\r' -> out.append("\\r");
-        case '\t' -> out.append("\\t");
-        default -> {
-          if (c < ' ' || (Character.isSurrogate(c) && !paired(text, i))) {
-            out.append(String.format("\\u%04x", (int) c));
-          } else {
-            out.append(c);
-          }
-        }
-      }
-    }
-    out.append('"');
-  }
-
-  private static boolean paired(String text, int i) {
-    char c = text.charAt(i);
-    return Character.isHighSurrogate(c)
-        ? i + 1 < text.length() && Character.isLowSurrogate(text.charAt(i + 1))
-        : i > 0 && Character.isHighSurrogate(text.charAt(i - 1));
+      default -> new JsonPrimitive(value.toString());
+    };
   }
 }

@@ -1,11 +1,11 @@
 package io.leasefs.server.events;
 
+import com.google.gson.JsonObject;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ClusterEvent;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,51 +60,22 @@ public final class EventLines implements Consumer<ClusterEvent> {
 
   /** One event as a JSON object without a line break. */
   public static String toJson(ClusterEvent event) {
-    StringBuilder json = new StringBuilder(200);
-    json.append("{\"number\":").append(event.number());
-    json.append(",\"recorder\":");
-    quote(json, event.recorder().name());
-    json.append(",\"wallMillis\":").append(event.wallMillis());
-    json.append(",\"monotonicNanos\":").append(event.monotonicNanos());
-    json.append(",\"kind\":\"").append(event.kind()).append('"');
-    event
-        .subject()
-        .ifPresent(
-            subject -> {
-              json.append(",\"subject\":");
-              quote(json, subject.name());
-            });
-    event.chunk().ifPresent(chunk -> json.append(",\"chunk\":\"").append(chunk).append('"'));
+    JsonObject json = new JsonObject();
+    json.addProperty("number", event.number());
+    json.addProperty("recorder", event.recorder().name());
+    json.addProperty("wallMillis", event.wallMillis());
+    json.addProperty("monotonicNanos", event.monotonicNanos());
+    json.addProperty("kind", event.kind().name());
+    event.subject().ifPresent(subject -> json.addProperty("subject", subject.name()));
+    event.chunk().ifPresent(chunk -> json.addProperty("chunk", chunk.toString()));
     if (event.version() != 0) {
-      json.append(",\"version\":").append(event.version());
+      json.addProperty("version", event.version());
     }
     if (!event.fields().isEmpty()) {
-      json.append(",\"fields\":{");
-      String comma = "";
-      for (Map.Entry<String, String> field : event.fields().entrySet()) {
-        json.append(comma);
-        quote(json, field.getKey());
-        json.append(':');
-        quote(json, field.getValue());
-        comma = ",";
-      }
-      json.append('}');
+      JsonObject fields = new JsonObject();
+      event.fields().forEach(fields::addProperty);
+      json.add("fields", fields);
     }
-    return json.append('}').toString();
-  }
-
-  private static void quote(StringBuilder json, String text) {
-    json.append('"');
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      if (c == '"' || c == '\\') {
-        json.append('\\').append(c);
-      } else if (c < ' ') {
-        json.append(String.format("\\u%04x", (int) c));
-      } else {
-        json.append(c);
-      }
-    }
-    json.append('"');
+    return json.toString();
   }
 }

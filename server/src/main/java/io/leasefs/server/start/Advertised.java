@@ -8,6 +8,7 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Works out which addresses a server tells others for its one or two listeners. */
 public final class Advertised {
@@ -42,6 +43,18 @@ public final class Advertised {
     return new Endpoints(
         internal,
         choose(config, ServerKeys.ADVERTISE_EXTERNAL, listenExternal.get(), externalPort.get()));
+  }
+
+  /** The hosts that this server advertises; known before its ports are. */
+  public static List<String> hosts(Config config, ConfigKey<ServerAddress> listenKey) {
+    return Stream.of(
+            config.find(ServerKeys.ADVERTISE).or(() -> config.find(listenKey)),
+            config
+                .find(ServerKeys.ADVERTISE_EXTERNAL)
+                .or(() -> config.find(ServerKeys.LISTEN_EXTERNAL)))
+        .flatMap(Optional::stream)
+        .map(ServerAddress::host)
+        .toList();
   }
 
   private static ServerAddress choose(

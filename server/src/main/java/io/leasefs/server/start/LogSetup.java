@@ -17,6 +17,8 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.util.FileSize;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -68,6 +70,12 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     OutputStreamAppender<ILoggingEvent> appender =
         file.map(path -> rollingFile(context, path)).orElseGet(() -> console(context));
     install(context, appender, wanted);
+    if (file.isPresent() && !appender.isStarted()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          file.get() + ": the log file cannot be opened",
+          "give --log-file a writable file, or omit it to log to standard error");
+    }
     if (wanted == Level.INFO) {
       TALKATIVE.forEach(name -> context.getLogger(name).setLevel(Level.WARN));
     }

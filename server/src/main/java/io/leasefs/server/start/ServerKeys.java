@@ -8,6 +8,7 @@ import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.clock.BentClock;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,10 +43,16 @@ public final class ServerKeys {
               "address told to others for --listen-external, if it is not the same")
           .optional();
 
-  /** Health, metrics and console. */
+  /** Health and metrics. */
   public static final ConfigKey<ServerAddress> ADMIN =
-      ConfigKey.address("admin", "HTTP address of health, metrics and console")
-          .withDefault("127.0.0.1:0");
+      ConfigKey.address("admin", "HTTP address of /health and /metrics").withDefault("127.0.0.1:0");
+
+  static final ConfigKey<List<String>> ADMIN_HOSTS =
+      ConfigKey.of(
+              "admin.hosts",
+              "more DNS names of the admin port, separated by commas; *.example.org and * match many",
+              AdminServer::parseHosts)
+          .optional();
 
   /** T. */
   public static final ConfigKey<Duration> LEASE_TTL =

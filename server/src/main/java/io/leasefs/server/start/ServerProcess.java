@@ -1,11 +1,14 @@
 package io.leasefs.server.start;
 
 import com.google.common.base.Joiner;
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.sun.management.ThreadMXBean;
 import io.leasefs.common.config.Config;
 import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.config.ConfigReader;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.server.admin.AdminServer;
+import io.leasefs.server.admin.Health;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -17,6 +20,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -24,6 +28,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +44,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ServerProcess implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(ServerProcess.class);
+
+  private static final Duration STOP_LIMIT = Duration.ofSeconds(60);
 
   /** Builds and starts all parts of a server; returns once it serves. Runs on the main thread. */
   public interface Start {
@@ -90,7 +98,8 @@ public final class ServerProcess implements AutoCloseable {
    */
   public static void run(
       String role, List<String> arguments, List<ConfigKey<?>> keys, Start server) {
-    List<ConfigKey<?>> all = withLogKeys(keys);
+    DnsCache.shorten();
+    List<ConfigKey<?>> all = withCommonKeys(keys);
     if (arguments.contains("--help") || arguments.contains("-h")) {
       printHelp(System.out, role, all);
       System.exit(0);
@@ -99,8 +108,9 @@ public final class ServerProcess implements AutoCloseable {
       Config config = new ConfigReader(all).read(arguments, System.getenv());
       LogSetup.forServer(config.get(ServerKeys.LOG_LEVEL), config.find(ServerKeys.LOG_FILE));
       ServerProcess process = new ServerProcess(role, config, false);
+      Thread.setDefaultUncaughtExceptionHandler(process::threadDied);
       process.bindProcessMetrics();
-      Runtime.getRuntime().addShutdownHook(new Thread(process::stop, "stop"));
+      Runtime.getRuntime().addShutdownHook(new Thread(process::stopOrHalt, "stop"));
       for (Config.Setting setting : config.settings()) {
         logger.info(
             "setting name={} value={} source={}", setting.name(), setting.text(), setting.source());
@@ -117,6 +127,25 @@ public final class ServerProcess implements AutoCloseable {
       logger.error("start failed role={}", role, e);
       System.err.println("leasefs: " + role + ": start failed: " + e);
       System.exit(1);
+    }
+  }
+
+  /** An Error leaves queues and locks in an unknown state: the server would hang, not serve. */
+  private void threadDied(Thread thread, Throwable cause) {
+    if (cause instanceof Error) {
+      halt("thread " + thread.getName() + " died", cause);
+    } else {
+      logger.error("thread died name={}", thread.getName(), cause);
+    }
+  }
+
+  private void stopOrHalt() {
+    Thread stopper = Thread.ofPlatform().name("stop").start(this::stop);
+    Uninterruptibles.joinUninterruptibly(stopper, STOP_LIMIT);
+    if (stopper.isAlive()) {
+      Exception where = new TimeoutException("after " + STOP_LIMIT.toSeconds() + " s");
+      where.setStackTrace(stopper.getStackTrace());
+      halt("shutdown did not finish", where);
     }
   }
 
@@ -141,7 +170,7 @@ public final class ServerProcess implements AutoCloseable {
    */
   public static ServerProcess within(
       String role, List<String> arguments, List<ConfigKey<?>> keys, Start server) throws Exception {
-    Config config = new ConfigReader(withLogKeys(keys)).read(arguments, Map.of());
+    Config config = new ConfigReader(withCommonKeys(keys)).read(arguments, Map.of());
     ServerProcess process = new ServerProcess(role, config, true);
     try {
       server.start(process);
@@ -152,12 +181,24 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  private static List<ConfigKey<?>> withLogKeys(List<ConfigKey<?>> keys) {
+  private static List<ConfigKey<?>> withCommonKeys(List<ConfigKey<?>> keys) {
     List<ConfigKey<?>> all = new ArrayList<>(keys);
+    all.add(ServerKeys.ADMIN_HOSTS);
     all.add(ServerKeys.END_WITH_INPUT);
     all.add(ServerKeys.LOG_FILE);
     all.add(ServerKeys.LOG_LEVEL);
     return all;
+  }
+
+  /**
+   * Opens the admin port, under the advertised and configured host names, until the process stops.
+   */
+  public AdminServer startAdmin(List<String> advertisedHosts, Supplier<Health> health) {
+    AdminServer admin = AdminServer.start(config.get(ServerKeys.ADMIN), health, metrics);
+    onStop("admin", admin);
+    admin.allowHosts(advertisedHosts);
+    config.find(ServerKeys.ADMIN_HOSTS).ifPresent(admin::allowHosts);
+    return admin;
   }
 
   /** The settings. */
@@ -214,16 +255,21 @@ public final class ServerProcess implements AutoCloseable {
    * could harm what is on the disk. Exit code 1.
    */
   public void halt(String why, Throwable cause) {
-    logger.error("halt role={} reason={}", role, why, cause);
-    if (within) {
-      synchronized (this) {
-        halted = cause;
+    try {
+      logger.error("halt role={} reason={}", role, why, cause);
+      if (within) {
+        synchronized (this) {
+          halted = cause;
+        }
+        return;
       }
-      return;
+      System.err.println("leasefs: " + role + ": halted: " + why + ": " + cause);
+      System.err.flush();
+    } finally {
+      if (!within) {
+        Runtime.getRuntime().halt(1); // even if there is no memory left for logging
+      }
     }
-    System.err.println("leasefs: " + role + ": halted: " + why + ": " + cause);
-    System.err.flush();
-    Runtime.getRuntime().halt(1);
   }
 
   /**
@@ -323,7 +369,7 @@ public final class ServerProcess implements AutoCloseable {
     }
     out.println();
     out.println(
-        "Exit codes: 1 failed, 2 wrong setting, folder or port, 7 data is damaged or lost, 9 no"
+        "Exit codes: 1 failed, 2 wrong setting, directory or port, 3 out of memory, 7 data is damaged or lost, 9 no"
             + " room on the disk, 130 and 143 stopped");
   }
 }

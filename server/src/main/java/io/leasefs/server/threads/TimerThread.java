@@ -38,6 +38,10 @@ public final class TimerThread implements Scheduler, AutoCloseable {
       task.run();
     } catch (RuntimeException bug) {
       logger.error("timer task failed", bug);
+    } catch (Error fatal) {
+      // The executor would hide it in a future that nobody reads.
+      Thread thread = Thread.currentThread();
+      thread.getUncaughtExceptionHandler().uncaughtException(thread, fatal);
     }
   }
 

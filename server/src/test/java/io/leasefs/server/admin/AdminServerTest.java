@@ -101,6 +101,24 @@ class AdminServerTest {
   }
 
   @Test
+  void dottedNamesAreServedOnceAllowed() throws IOException {
+    assertThat(metricsOf("master.leasefs.svc"))
+        .startsWith("HTTP/1.1 403 ")
+        .contains("--admin-hosts");
+    admin.allowHosts(AdminServer.parseHosts("*.leasefs.svc, M1.example"));
+    assertThat(metricsOf("master.leasefs.svc:21001")).startsWith("HTTP/1.1 200 ");
+    assertThat(metricsOf("m1.example.:1")).startsWith("HTTP/1.1 200 ");
+    assertThat(metricsOf("m.leasefs.svc.example")).startsWith("HTTP/1.1 403 ");
+    assertThatThrownBy(() -> AdminServer.parseHosts("a.b:1"))
+        .hasMessageContaining("not a host name");
+    assertThat(get("/")).startsWith("HTTP/1.1 200 ").contains("/metrics");
+  }
+
+  private String metricsOf(String host) throws IOException {
+    return exchange("GET /metrics HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n\r\n");
+  }
+
+  @Test
   void bodyOverTheBoundIsRefused() throws IOException {
     assertThat(
             exchange(

@@ -36,7 +36,7 @@ class EventLogTest {
         .isEqualTo(
             "{\"number\":1,\"recorder\":\"cs1\",\"wallMillis\":1000,\"monotonicNanos\":77,"
                 + "\"kind\":\"HOLDER_GRANTED\",\"subject\":\"cs2\",\"chunk\":\"0x51c\",\"version\":8,\"fields\":{\"why\":\"a"
-                + " \\\"b\\\" \\\\ \\u000a c\"}}");
+                + " \\\"b\\\" \\\\ \\n c\"}}");
   }
 
   private void record(String name, String value) {

@@ -1,7 +1,9 @@
 package io.leasefs.server.start;
 
+import io.leasefs.common.config.ConfigKey;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
+import io.leasefs.server.threads.TimerThread;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -9,13 +11,15 @@ import java.util.concurrent.CountDownLatch;
 
 /** A server with nothing to serve, run as a process of its own by {@link ServerProcessTest}. */
 final class SampleServer {
+  private static final ConfigKey<Boolean> CRASH = ConfigKey.onOff("crash", "throw an Error");
+
   private SampleServer() {}
 
   public static void main(String[] arguments) {
     ServerProcess.run(
         "sample",
         List.of(arguments),
-        List.of(ServerKeys.DATA, ServerKeys.ADMIN, ServerKeys.ALLOW_FAULTS),
+        List.of(ServerKeys.DATA, ServerKeys.ADMIN, ServerKeys.ALLOW_FAULTS, CRASH),
         SampleServer::start);
   }
 
@@ -23,12 +27,16 @@ final class SampleServer {
     DataFolder folder =
         DataFolder.open(process.config().get(ServerKeys.DATA), "sample", "one", Optional.empty());
     process.onStop("folder", folder);
-    AdminServer admin =
-        AdminServer.start(
-            process.config().get(ServerKeys.ADMIN),
-            () -> new Health(true, "serving", Map.of()),
-            process.metrics());
-    process.onStop("admin", admin);
+    AdminServer admin = process.startAdmin(List.of(), () -> new Health(true, "serving", Map.of()));
+    if (process.config().get(CRASH)) {
+      var _ =
+          new TimerThread("timer")
+              .after(
+                  0,
+                  () -> {
+                    throw new OutOfMemoryError("no direct memory");
+                  });
+    }
     if (process.config().get(ServerKeys.ALLOW_FAULTS)) {
       process.onStop(
           "stubborn",

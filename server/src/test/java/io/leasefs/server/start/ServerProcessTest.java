@@ -89,6 +89,21 @@ class ServerProcessTest {
             "leasefs: sample: unknown argument '--date'", "hint: did you mean --data?");
   }
 
+  @Test
+  void errorOnAnyThreadEndsTheProcessAndIsLogged() throws Exception {
+    Path log = temporary.resolve("log");
+    Process process = start("--data", data(), "--log-file", log.toString(), "--crash");
+    assertThat(process.waitFor(20, TimeUnit.SECONDS)).isTrue();
+    assertThat(process.exitValue()).isEqualTo(1);
+    assertThat(log).content().contains("thread timer died", "OutOfMemoryError: no direct memory");
+  }
+
+  @Test
+  void unwritableLogFileEndsWithCodeTwo() throws Exception {
+    assertThat(refusal("--data", data(), "--log-file", temporary.toString()).get(0))
+        .endsWith("the log file cannot be opened");
+  }
+
   private String data() {
     return temporary.resolve("data").toString();
   }
