@@ -1,5 +1,7 @@
 package io.leasefs.master.replicated;
 
+import io.leasefs.master.state.StateSnapshot;
+import java.util.function.Supplier;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.state.MetadataState;
@@ -20,28 +22,38 @@ import java.util.zip.CRC32C;
 /** Writes and reads checkpoints; the format is in this package's description. */
 public final class Checkpoint {
   /** The format that is written, and the newest that is read. */
-  public static final int FORMAT = 2;
+  public static final int FORMAT = 3;
 
   private static final byte[] MAGIC = "LEASEFSC".getBytes(StandardCharsets.US_ASCII);
   private static final int BLOCK = 1 << 16;
-
-  /** What is made room for at first: most states of a young cluster fit in it. */
-  private static final int FIRST_BLOCK = 1 << 12;
 
   private Checkpoint() {}
 
   /** Writes a whole checkpoint and flushes; the caller makes it durable. */
   public static void write(MetadataState state, OutputStream out) throws IOException {
+    try (StateSnapshot snapshot = state.snapshot()) {
+      write(snapshot::next, out);
+    }
+  }
+
+  /** Writes pieces of content until the first empty one. */
+  static void write(Supplier<byte[]> content, OutputStream out) throws IOException {
     DataOutputStream file = new DataOutputStream(out);
     file.write(MAGIC);
     file.writeInt(FORMAT);
-    Blocks blocks = new Blocks(file);
-    try {
-      state.write(blocks);
-      blocks.end();
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
+    long total = 0;
+    for (byte[] piece = content.get(); piece.length > 0; piece = content.get()) {
+      for (int at = 0; at < piece.length; at += BLOCK) {
+        int length = Math.min(BLOCK, piece.length - at);
+        file.writeInt(length);
+        file.writeInt(crc(piece, at, length));
+        file.write(piece, at, length);
+      }
+      total += piece.length;
     }
+    file.writeInt(0);
+    file.writeInt(crc(total));
+    file.writeLong(total);
     file.flush();
   }
 
@@ -75,85 +87,16 @@ public final class Checkpoint {
     return new LeaseFsException(ErrorCode.CORRUPT, "damaged checkpoint: " + why);
   }
 
-  private static int crc(byte[] bytes, int length) {
+  private static int crc(byte[] bytes, int offset, int length) {
     CRC32C crc = new CRC32C();
-    crc.update(bytes, 0, length);
+    crc.update(bytes, offset, length);
     return (int) crc.getValue();
   }
 
   private static int crc(long total) {
-    return crc(ByteBuffer.allocate(Long.BYTES).putLong(total).array(), Long.BYTES);
+    return crc(ByteBuffer.allocate(Long.BYTES).putLong(total).array(), 0, Long.BYTES);
   }
 
-  private static final class Blocks implements StateSink {
-    private final DataOutputStream file;
-    private byte[] block = new byte[FIRST_BLOCK];
-    private int used;
-    private long total;
-
-    Blocks(DataOutputStream file) {
-      this.file = file;
-    }
-
-    @Override
-    public void number(long value) {
-      long left = (value << 1) ^ (value >> 63);
-      while ((left & ~0x7fL) != 0) {
-        put((byte) (left | 0x80));
-        left >>>= 7;
-      }
-      put((byte) left);
-    }
-
-    @Override
-    public void bytes(byte[] value) {
-      number(value.length);
-      for (byte each : value) {
-        put(each);
-      }
-    }
-
-    private void put(byte value) {
-      if (used == block.length) {
-        makeRoom();
-      }
-      block[used] = value;
-      used++;
-    }
-
-    private void makeRoom() {
-      if (used == BLOCK) {
-        flushBlock();
-      } else {
-        block = Arrays.copyOf(block, 2 * used);
-      }
-    }
-
-    private void flushBlock() {
-      try {
-        file.writeInt(used);
-        file.writeInt(crc(block, used));
-        file.write(block, 0, used);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      total += used;
-      used = 0;
-    }
-
-    void end() {
-      if (used > 0) {
-        flushBlock();
-      }
-      try {
-        file.writeInt(0);
-        file.writeInt(crc(total));
-        file.writeLong(total);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-  }
 
   private static final class Content implements StateSource {
     private final DataInputStream file;
@@ -193,22 +136,28 @@ public final class Checkpoint {
         throw damaged("a string of " + count + " bytes");
       }
       byte[] value = new byte[(int) count];
-      for (int i = 0; i < value.length; i++) {
-        value[i] = get();
+      for (int done = 0; done < value.length; ) {
+        fill();
+        int part = Math.min(value.length - done, length - at);
+        System.arraycopy(block, at, value, done, part);
+        at += part;
+        done += part;
       }
       return value;
     }
 
     private byte get() {
+      fill();
+      return block[at++];
+    }
+
+    private void fill() {
       if (at == length) {
         nextBlock();
         if (length == 0) {
           throw damaged("its content ends too early");
         }
       }
-      byte value = block[at];
-      at++;
-      return value;
     }
 
     private void nextBlock() {
@@ -227,7 +176,7 @@ public final class Checkpoint {
           return;
         }
         file.readFully(block, 0, length);
-        if (crc(block, length) != crc) {
+        if (crc(block, 0, length) != crc) {
           throw damaged("wrong checksum near byte " + total);
         }
         total += length;

@@ -1,5 +1,6 @@
 package io.leasefs.master.replicated;
 
+import io.leasefs.master.state.StateSnapshot;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog.Committed;
@@ -84,13 +85,53 @@ public class ReplicatedState {
     }
   }
 
-  /** For logs only, on the applying thread: writes a checkpoint; readers go on meanwhile. */
+  /** For logs only: writes a checkpoint of the current state. */
   public void writeCheckpoint(OutputStream out) throws IOException {
-    lock.readLock().lock();
+    try (Snapshot snapshot = snapshot()) {
+      snapshot.writeTo(out);
+    }
+  }
+
+  /** For logs only: fixes the current state for a checkpoint. The caller must close the result. */
+  public Snapshot snapshot() {
+    lock.writeLock().lock();
     try {
-      Checkpoint.write(state, out);
+      return new Snapshot(state.snapshot());
     } finally {
-      lock.readLock().unlock();
+      lock.writeLock().unlock();
+    }
+  }
+
+  /** The state at one point of the log. Any thread may write it, once, while the log continues. */
+  public final class Snapshot implements AutoCloseable {
+    private final StateSnapshot content;
+
+    private Snapshot(StateSnapshot content) {
+      this.content = content;
+    }
+
+    /** Holds the read lock to encode one piece at a time, and never during I/O. */
+    public void writeTo(OutputStream out) throws IOException {
+      Checkpoint.write(this::next, out);
+    }
+
+    private byte[] next() {
+      lock.readLock().lock();
+      try {
+        return content.next();
+      } finally {
+        lock.readLock().unlock();
+      }
+    }
+
+    @Override
+    public void close() {
+      lock.writeLock().lock();
+      try {
+        content.close();
+      } finally {
+        lock.writeLock().unlock();
+      }
     }
   }
 

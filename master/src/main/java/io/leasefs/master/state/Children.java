@@ -1,5 +1,7 @@
 package io.leasefs.master.state;
 
+import java.util.NoSuchElementException;
+import java.util.Iterator;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -10,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The children of one folder, sorted by name: blocks of references, so that a folder of a million
  * costs little more than four bytes a child and an insertion moves at most one block.
  */
-final class Children {
+final class Children implements Iterable<Inode> {
   private static final int MAX_BLOCK = 256;
 
   private static final class Block {
@@ -58,7 +60,7 @@ final class Children {
     if (block.size == MAX_BLOCK) {
       Block next = new Block();
       blocks.add(which + 1, next);
-      if (at == MAX_BLOCK) {
+      if (at == MAX_BLOCK && next == blocks.getLast()) {
         block = next;
         at = 0;
       } else {
@@ -115,12 +117,31 @@ final class Children {
     return found;
   }
 
-  void forEach(Consumer<Inode> action) {
-    for (Block block : blocks) {
-      for (int i = 0; i < block.size; i++) {
-        action.accept(block.items[i]);
+  @Override
+  public Iterator<Inode> iterator() {
+    return new Iterator<>() {
+      private int block;
+      private int at;
+
+      @Override
+      public boolean hasNext() {
+        return block < blocks.size();
       }
-    }
+
+      @Override
+      public Inode next() {
+        if (!hasNext()) {
+          throw new NoSuchElementException();
+        }
+        Block current = blocks.get(block);
+        Inode child = current.items[at++];
+        if (at == current.size) {
+          block++;
+          at = 0;
+        }
+        return child;
+      }
+    };
   }
 
   /** The last block whose first name is not above this one; the first block if there is none. */

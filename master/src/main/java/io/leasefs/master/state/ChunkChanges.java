@@ -534,7 +534,7 @@ final class ChunkChanges {
 
   /** Forgets the learners at a server that is removed. */
   void removeLearners(ServerId server) {
-    for (ChunkHandle handle : List.copyOf(chunks.at(server))) {
+    for (ChunkHandle handle : List.copyOf(chunks.learning())) {
       ChunkEntry chunk = chunks.get(handle);
       List<Learner> left = new ArrayList<>(chunk.learners());
       left.removeIf(l -> l.member().server().equals(server));
@@ -544,9 +544,7 @@ final class ChunkChanges {
 
   /** The generation is raised: what this log says of versions is not all that there was. */
   void raise(int generation) {
-    for (ChunkEntry chunk : List.copyOf(chunks.all().values())) {
-      chunks.put(chunk.inGeneration(generation));
-    }
+    chunks.forEach(chunk -> chunks.put(chunk.inGeneration(generation)));
   }
 
   // ---------------------------------------------------------------- common

@@ -1,5 +1,11 @@
 package io.leasefs.master.state;
 
+import java.util.function.Consumer;
+import java.util.function.BiConsumer;
+import java.util.Comparator;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
@@ -17,48 +23,94 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All chunks, and who holds what: each change of an entry goes through here and keeps the indexes.
+ * All chunks and their indexes. Chunks that are being written or repaired are objects; the rest are
+ * in {@link PackedChunks}.
  */
 final class ChunkTable {
-  private final NavigableMap<ChunkHandle, ChunkEntry> chunks = new TreeMap<>();
-  private final SortedMap<ServerId, NavigableSet<ChunkHandle>> byServer = new TreeMap<>();
+  private static final Usage NO_USAGE = new Usage(0, 0, 0, 0, 0);
+  private static final int SCAN_CHUNKS = 1024;
+
+  private final NavigableMap<ChunkHandle, ChunkEntry> active = new TreeMap<>();
+  private final PackedChunks packed = new PackedChunks();
+  private final SortedMap<ServerId, Integer> countByServer = new TreeMap<>();
   private final SortedMap<SessionId, NavigableSet<ChunkHandle>> bySession = new TreeMap<>();
   private final NavigableSet<ChunkHandle> leased = new TreeSet<>();
   private final NavigableSet<ChunkHandle> unsealed = new TreeSet<>();
   private final NavigableSet<ChunkHandle> changing = new TreeSet<>();
   private final NavigableSet<ChunkHandle> learning = new TreeSet<>();
+  private BiConsumer<FileId, Usage> usageListener = (file, change) -> {};
+  private long size;
   private long members;
 
+  /** Reports by how much each later change alters the usage of the chunk's file. */
+  void onUsageChange(BiConsumer<FileId, Usage> listener) {
+    usageListener = listener;
+  }
+
   @Nullable ChunkEntry find(ChunkHandle handle) {
-    return chunks.get(handle);
+    ChunkEntry entry = active.get(handle);
+    return entry != null ? entry : packed.find(handle.value());
   }
 
   ChunkEntry get(ChunkHandle handle) {
-    return Objects.requireNonNull(chunks.get(handle), handle::toString);
+    return Objects.requireNonNull(find(handle), handle::toString);
   }
 
-  /** Adds or replaces. */
+  /** Adds or replaces. The chunk's file must exist. */
   void put(ChunkEntry entry) {
-    index(chunks.put(entry.handle(), entry), false);
-    index(entry, true);
+    ChunkEntry old = find(entry.handle());
+    if (old != null) {
+      count(old, -1);
+      index(old, false);
+    }
+    if (PackedChunks.accepts(entry)) {
+      active.remove(entry.handle());
+      packed.put(entry);
+    } else {
+      if (active.put(entry.handle(), entry) == null && old != null) {
+        packed.remove(entry.handle().value());
+      }
+      index(entry, true);
+    }
+    count(entry, 1);
+    reportUsage(entry, old == null ? NO_USAGE : usage(old), usage(entry));
   }
 
   void remove(ChunkHandle handle) {
-    index(chunks.remove(handle), false);
+    ChunkEntry old = get(handle);
+    if (active.remove(handle) == null) {
+      packed.remove(handle.value());
+    }
+    count(old, -1);
+    index(old, false);
+    reportUsage(old, usage(old), NO_USAGE);
   }
 
-  private void index(@Nullable ChunkEntry entry, boolean add) {
-    if (entry == null) {
-      return;
+  private void reportUsage(ChunkEntry entry, Usage before, Usage after) {
+    if (!before.equals(after)) {
+      usageListener.accept(entry.spec().file(), InodeTree.sum(after, before, -1));
     }
-    ChunkHandle handle = entry.handle();
-    members += add ? entry.active().members().size() : -entry.active().members().size();
+  }
+
+  private void count(ChunkEntry entry, int sign) {
+    size += sign;
     for (Member member : entry.active().members()) {
-      change(byServer, member.server(), handle, add);
+      members += sign;
+      count(member.server(), sign);
     }
     for (Learner learner : entry.learners()) {
-      change(byServer, learner.member().server(), handle, add);
+      if (entry.active().memberAt(learner.member().server()).isEmpty()) {
+        count(learner.member().server(), sign);
+      }
     }
+  }
+
+  private void count(ServerId server, int sign) {
+    countByServer.merge(server, sign, (a, b) -> a + b == 0 ? null : a + b);
+  }
+
+  private void index(ChunkEntry entry, boolean add) {
+    ChunkHandle handle = entry.handle();
     entry.lease().ifPresent(lease -> change(bySession, lease.session(), handle, add));
     change(leased, handle, add && entry.lease().isPresent());
     change(unsealed, handle, add && !entry.isSealed());
@@ -91,12 +143,27 @@ final class ChunkTable {
 
   // ---------------------------------------------------------------- reads
 
-  NavigableMap<ChunkHandle, ChunkEntry> all() {
-    return Collections.unmodifiableNavigableMap(chunks);
+  long size() {
+    return size;
   }
 
-  NavigableSet<ChunkHandle> at(ServerId server) {
-    return byServer.getOrDefault(server, Collections.emptyNavigableSet());
+  /** The number of chunks with a member or learner at the server. */
+  int countAt(ServerId server) {
+    return countByServer.getOrDefault(server, 0);
+  }
+
+  /** What the chunk adds to its file's usage; nothing if it is not in the table. */
+  Usage usage(ChunkHandle handle) {
+    ChunkEntry entry = active.get(handle);
+    return entry != null ? usage(entry) : Objects.requireNonNullElse(packed.usage(handle.value()), NO_USAGE);
+  }
+
+  private static Usage usage(ChunkEntry entry) {
+    return usage(entry.seal().map(ChunkSeal::lengthBytes).orElse(0L), entry.active().members().size());
+  }
+
+  static Usage usage(long lengthBytes, long replicas) {
+    return new Usage(0, 0, lengthBytes, lengthBytes * replicas, 1);
   }
 
   NavigableSet<ChunkHandle> leasesOf(SessionId session) {
@@ -124,40 +191,77 @@ final class ChunkTable {
   }
 
   List<ChunkEntry> after(ChunkHandle handle, int limit) {
-    List<ChunkEntry> found = new ArrayList<>();
-    for (ChunkEntry entry : chunks.tailMap(handle, false).values()) {
-      if (found.size() >= limit) {
+    List<ChunkEntry> found = packed.after(handle.value(), limit);
+    int left = limit;
+    for (ChunkEntry entry : active.tailMap(handle, false).values()) {
+      if (left-- <= 0) {
         break;
       }
       found.add(entry);
     }
-    return found;
+    found.sort(Comparator.comparing(ChunkEntry::handle));
+    return found.size() > limit ? found.subList(0, limit) : found;
+  }
+
+  /** Visits all chunks in order. The visitor may replace the chunk it is given. */
+  void forEach(Consumer<ChunkEntry> visitor) {
+    List<ChunkEntry> page = after(new ChunkHandle(0), SCAN_CHUNKS);
+    while (!page.isEmpty()) {
+      page.forEach(visitor);
+      page = after(page.getLast().handle(), SCAN_CHUNKS);
+    }
   }
 
   // ---------------------------------------------------------------- checkpoint and check
 
-  void write(StateSink sink) {
-    sink.number(chunks.size());
-    chunks.values().forEach(entry -> ChunkEntryCodec.write(sink, entry));
+  void capture(StateSnapshot snapshot) {
+    snapshot.addList(new ArrayList<>(active.values()), ChunkEntryCodec::write);
+    packed.capture(snapshot);
+    snapshot.add(
+        sink -> {
+          sink.number(size);
+          sink.number(members);
+          sink.number(countByServer.size());
+          countByServer.forEach(
+              (server, count) -> {
+                sink.text(server.name());
+                sink.number(count);
+              });
+        });
   }
 
-  static ChunkTable read(StateSource source) {
-    ChunkTable table = new ChunkTable();
-    for (long left = source.number(); left > 0; left--) {
-      table.put(ChunkEntryCodec.read(source));
+  /** Fills an empty table. The namespace must have been read. */
+  void read(StateSource source) {
+    if (source.format() < 3) {
+      for (long left = source.number(); left > 0; left--) {
+        put(ChunkEntryCodec.read(source));
+      }
+      return;
     }
-    return table;
+    for (ChunkEntry entry : ChunkEntryCodec.readList(source, ChunkEntryCodec::read)) {
+      active.put(entry.handle(), entry);
+      index(entry, true);
+    }
+    packed.read(source);
+    size = source.number();
+    members = source.number();
+    for (long left = source.number(); left > 0; left--) {
+      countByServer.put(new ServerId(source.text()), (int) source.number());
+    }
   }
 
-  /** Each index equals the one built anew; each entry is consistent in itself. */
+  /** Checks each entry, and compares the indexes with rebuilt ones. */
   void invariant() {
     ChunkTable fresh = new ChunkTable();
-    for (ChunkEntry entry : chunks.values()) {
-      ChunkChanges.check(entry);
-      fresh.put(entry);
-    }
+    forEach(
+        entry -> {
+          ChunkChanges.check(entry);
+          fresh.count(entry, 1);
+          fresh.index(entry, true);
+        });
     boolean equal =
-        fresh.byServer.equals(byServer)
+        fresh.countByServer.equals(countByServer)
+            && fresh.size == size
             && fresh.bySession.equals(bySession)
             && fresh.leased.equals(leased)
             && fresh.unsealed.equals(unsealed)

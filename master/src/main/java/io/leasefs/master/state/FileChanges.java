@@ -82,7 +82,7 @@ final class FileChanges {
             session,
             ordinal,
             operation.wallMillis());
-    namespace.open(file, new Opening(session, ordinal, 0));
+    namespace.writers().open(file, new Opening(session, ordinal, 0));
     Optional<ChunkHandle> chunk = Optional.empty();
     if (!operation.firstChunk().isEmpty()) {
       chunk = Optional.of(chunkChanges.birth(file, operation.firstChunk(), ordinal));
@@ -94,7 +94,7 @@ final class FileChanges {
     Inode.File file = namespace.requireFile(operation.path());
     FileId id = new FileId(file.id);
     checkToken(id, operation.token());
-    namespace.open(file, new Opening(session, ordinal, operation.token()));
+    namespace.writers().open(file, new Opening(session, ordinal, operation.token()));
     return new Opened(id, session, ordinal, lastChunk(file), false);
   }
 
@@ -153,12 +153,12 @@ final class FileChanges {
     Inode.File file = namespace.requireFile(operation.file());
     Optional<ChunkEntry> last = lastChunk(file).map(chunks::get);
     boolean open =
-        namespace.openings(operation.file()).stream()
+        namespace.writers().openings(operation.file()).stream()
             .anyMatch(
                 o ->
                     o.session().equals(session)
                         && o.openNumber() == operation.openNumber()
-                        && o.token() >= namespace.fenceFloor(operation.file()));
+                        && o.token() >= namespace.writers().fenceFloor(operation.file()));
     boolean seals = open && last.isPresent() && isOf(last.get(), operation.sealed());
     if (seals) {
       chunkChanges.checkSeal(last.get(), operation.sealed().orElseThrow().seal());
@@ -175,7 +175,7 @@ final class FileChanges {
       chunkChanges.logSeal(
           last.get(), operation.sealed().orElseThrow().seal(), operation.wallMillis());
     }
-    namespace.close(operation.file(), session, operation.openNumber());
+    namespace.writers().close(operation.file(), session, operation.openNumber());
     operation
         .publication()
         .flatMap(Publication::modifiedMillis)
@@ -206,7 +206,7 @@ final class FileChanges {
   private Inode.File requireOpen(FileId id, SessionId session) {
     Inode.File file = namespace.requireFile(id);
     long token = -1;
-    for (Opening opening : namespace.openings(id)) {
+    for (Opening opening : namespace.writers().openings(id)) {
       if (opening.session().equals(session)) {
         token = Math.max(token, opening.token());
       }
@@ -220,10 +220,10 @@ final class FileChanges {
   }
 
   private void checkToken(FileId file, long token) {
-    if (token < namespace.fenceFloor(file)) {
+    if (token < namespace.writers().fenceFloor(file)) {
       throw new LeaseFsException(
           ErrorCode.FENCED,
-          "file " + file + ": token " + token + " is below " + namespace.fenceFloor(file));
+          "file " + file + ": token " + token + " is below " + namespace.writers().fenceFloor(file));
     }
   }
 

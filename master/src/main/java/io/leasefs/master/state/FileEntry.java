@@ -25,7 +25,7 @@ public record FileEntry(
     List<Opening> openings,
     long fenceFloor) {
   public FileEntry {
-    chunks = List.copyOf(chunks);
+    chunks = chunks instanceof HandleList ? chunks : List.copyOf(chunks);
     openings = List.copyOf(openings);
   }
 

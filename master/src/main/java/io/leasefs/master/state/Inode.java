@@ -1,25 +1,65 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Configuration;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation.Participant;
+import io.leasefs.master.state.FileEntry.Opening;
+import io.leasefs.master.state.FileEntry.Place;
 import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file or folder in memory. There are millions: no path, no map, names as bytes; what few files
- * have (openings, fence floor) lies in the namespace's side tables.
+ * A file or directory in memory. There are millions, so an inode holds no path and no map; what few
+ * files have is in {@link WriterTable}. Call {@link Namespace#edit} before changing any field, and
+ * replace arrays instead of writing into them: a checkpoint may be in progress.
  */
 abstract sealed class Inode {
   final long id;
-  byte[] name;
-  @Nullable Folder parent;
+  final long createdMillis;
   long modifiedMillis;
-  long createdMillis;
-  short mode;
+  byte[] name;
+  InodeAttributes attributes;
+  @Nullable Folder parent;
 
-  private Inode(long id, byte[] name, int mode, long wallMillis) {
+  private Inode(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
     this.id = id;
     this.name = name;
-    this.mode = (short) mode;
+    this.attributes = attributes;
     this.modifiedMillis = wallMillis;
     this.createdMillis = wallMillis;
   }
@@ -29,15 +69,44 @@ abstract sealed class Inode {
   }
 
   int modeBits() {
-    return mode & 0xffff;
+    return attributes.mode();
+  }
+
+  /** A copy of the fields that a checkpoint stores. */
+  Inode copy() {
+    Inode copy =
+        switch (this) {
+          case Folder folder -> {
+            Folder other = new Folder(id, name, attributes, createdMillis);
+            other.usage = folder.usage;
+            other.pathBytesBelow = folder.pathBytesBelow;
+            yield other;
+          }
+          case File file -> {
+            File other = new File(id, name, attributes, createdMillis);
+            other.chunks = file.chunks;
+            yield other;
+          }
+        };
+    copy.modifiedMillis = modifiedMillis;
+    copy.parent = parent;
+    return copy;
   }
 
   /** Holds children, ordered by name as unsigned bytes. */
   static final class Folder extends Inode {
+    static final Usage EMPTY = new Usage(0, 1, 0, 0, 0);
+
     final Children children = new Children();
 
-    Folder(long id, byte[] name, int mode, long wallMillis) {
-      super(id, name, mode, wallMillis);
+    /** Totals of the subtree, including this directory. */
+    Usage usage = EMPTY;
+
+    /** An upper bound on how much longer the path of a descendant is than this directory's. */
+    int pathBytesBelow;
+
+    Folder(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
+      super(id, name, attributes, wallMillis);
     }
   }
 
@@ -45,39 +114,26 @@ abstract sealed class Inode {
   static final class File extends Inode {
     private static final long[] NONE = {};
 
-    short replication;
-    final boolean synced;
-    final int chunkBytes;
     long[] chunks = NONE;
 
-    File(
-        long id,
-        byte[] name,
-        int mode,
-        long wallMillis,
-        int replication,
-        Durability durability,
-        long chunkBytes) {
-      super(id, name, mode, wallMillis);
-      this.replication = (short) replication;
-      this.synced = durability == Durability.SYNCED;
-      this.chunkBytes = Math.toIntExact(chunkBytes);
+    File(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
+      super(id, name, attributes, wallMillis);
     }
 
     int replication() {
-      return replication;
+      return attributes.replication();
     }
 
     long chunkBytes() {
-      return chunkBytes;
+      return attributes.chunkBytes();
     }
 
     Durability durability() {
-      return synced ? Durability.SYNCED : Durability.REPLICATED;
+      return attributes.durability();
     }
 
     void addChunk(long handle) {
-      long[] longer = java.util.Arrays.copyOf(chunks, chunks.length + 1);
+      long[] longer = Arrays.copyOf(chunks, chunks.length + 1);
       longer[chunks.length] = handle;
       chunks = longer;
     }

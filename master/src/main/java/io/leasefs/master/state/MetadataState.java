@@ -82,7 +82,11 @@ public final class MetadataState implements StateView {
 
   /** The state before the first entry. */
   public MetadataState() {
-    this(new Namespace(), new ChunkTable(), new SessionTable(), new RequestHistory());
+    this(new ChunkTable());
+  }
+
+  private MetadataState(ChunkTable chunks) {
+    this(new Namespace(chunks), chunks, new SessionTable(), new RequestHistory());
   }
 
   private MetadataState(
@@ -224,23 +228,29 @@ public final class MetadataState implements StateView {
 
   // ---------------------------------------------------------------- checkpoint
 
-  /** Writes all of it. Equal states write the same. */
-  public void write(StateSink sink) {
+  /** Takes a snapshot, which the caller must close. The same log gives the same content. */
+  public StateSnapshot snapshot() {
+    StateSnapshot snapshot = new StateSnapshot();
+    snapshot.add(this::writeSmallTables);
+    captureTreeAndChunks(snapshot);
+    return snapshot;
+  }
+
+  private void writeSmallTables(StateSink sink) {
     sink.number(lastApplied);
     sink.text(clusterId);
     sink.number(generation);
     sink.number(forgotten);
     sessions.write(sink);
     history.write(sink);
-    writeTreeAndChunks(sink);
   }
 
-  void writeTreeAndChunks(StateSink sink) {
-    namespace.write(sink);
-    chunks.write(sink);
+  void captureTreeAndChunks(StateSnapshot snapshot) {
+    namespace.capture(snapshot);
+    chunks.capture(snapshot);
   }
 
-  /** Reads what {@link #write} wrote. */
+  /** Reads the content of a {@link #snapshot}. */
   public static MetadataState read(StateSource source) {
     long lastApplied = source.number();
     String clusterId = source.text();
@@ -248,8 +258,10 @@ public final class MetadataState implements StateView {
     long forgotten = source.number();
     SessionTable sessions = SessionTable.read(source);
     RequestHistory history = RequestHistory.read(source);
-    Namespace namespace = Namespace.read(source);
-    MetadataState state = new MetadataState(namespace, ChunkTable.read(source), sessions, history);
+    ChunkTable chunks = new ChunkTable();
+    Namespace namespace = new Namespace(chunks, source);
+    chunks.read(source);
+    MetadataState state = new MetadataState(namespace, chunks, sessions, history);
     state.lastApplied = lastApplied;
     state.clusterId = clusterId;
     state.generation = generation;
@@ -264,7 +276,7 @@ public final class MetadataState implements StateView {
     chunks.invariant();
     long[] held = new long[1];
     namespace.invariant(
-        (file, place) -> {
+        file -> {
           for (int i = 0; i < file.chunks.length; i++) {
             ChunkEntry chunk = chunks.get(new ChunkHandle(file.chunks[i]));
             held[0]++;
@@ -272,8 +284,8 @@ public final class MetadataState implements StateView {
             check(chunk.isSealed() || i == file.chunks.length - 1, "unsealed, not last", chunk);
           }
         });
-    if (held[0] != chunks.all().size()) {
-      throw new IllegalStateException("chunks " + chunks.all().size() + ", in files " + held[0]);
+    if (held[0] != chunks.size()) {
+      throw new IllegalStateException("chunks " + chunks.size() + ", in files " + held[0]);
     }
     for (ChunkHandle handle : chunks.leased()) {
       ChunkEntry chunk = chunks.get(handle);
@@ -286,7 +298,7 @@ public final class MetadataState implements StateView {
     }
     for (SessionEntry session : sessions.sessions().values()) {
       check(
-          session.client().isPresent() || namespace.openFiles(session.session()).isEmpty(),
+          session.client().isPresent() || namespace.writers().openFiles(session.session()).isEmpty(),
           "a server's session has files open",
           session);
     }
@@ -364,12 +376,18 @@ public final class MetadataState implements StateView {
 
   @Override
   public List<ChunkHandle> chunksAt(ServerId server) {
-    return List.copyOf(chunks.at(server));
+    List<ChunkHandle> found = new ArrayList<>();
+    chunks.forEach(chunk -> {
+      if (chunk.active().memberAt(server).isPresent() || chunk.learnerAt(server).isPresent()) {
+        found.add(chunk.handle());
+      }
+    });
+    return found;
   }
 
   @Override
   public int chunkCountAt(ServerId server) {
-    return chunks.at(server).size();
+    return chunks.countAt(server);
   }
 
   @Override
@@ -401,7 +419,7 @@ public final class MetadataState implements StateView {
   public List<ChunkHandle> chunksToClose() {
     List<ChunkHandle> found = new ArrayList<>();
     for (ChunkHandle handle : chunks.unsealed()) {
-      if (namespace.openings(chunks.get(handle).spec().file()).isEmpty()) {
+      if (namespace.writers().openings(chunks.get(handle).spec().file()).isEmpty()) {
         found.add(handle);
       }
     }
@@ -415,7 +433,7 @@ public final class MetadataState implements StateView {
 
   @Override
   public long chunkCount() {
-    return chunks.all().size();
+    return chunks.size();
   }
 
   @Override
@@ -464,14 +482,14 @@ public final class MetadataState implements StateView {
               id,
               false,
               offset(file, file.chunks.length),
-              file.replication,
-              file.chunkBytes,
+              file.replication(),
+              file.chunkBytes(),
               file.durability(),
               inode.modeBits(),
               inode.modifiedMillis,
               inode.createdMillis,
               (int)
-                  namespace.openings(id).stream()
+                  namespace.writers().openings(id).stream()
                       .map(FileEntry.Opening::session)
                       .distinct()
                       .count(),
@@ -484,20 +502,16 @@ public final class MetadataState implements StateView {
     if (!(namespace.find(id) instanceof Inode.File file)) {
       return Optional.empty();
     }
-    List<ChunkHandle> handles = new ArrayList<>(file.chunks.length);
-    for (long chunk : file.chunks) {
-      handles.add(new ChunkHandle(chunk));
-    }
     return Optional.of(
         new FileEntry(
             id,
             namespace.placeOf(file),
-            file.replication,
-            file.chunkBytes,
+            file.replication(),
+            file.chunkBytes(),
             file.durability(),
-            handles,
-            namespace.openings(id),
-            namespace.fenceFloor(id)));
+            new HandleList(file.chunks),
+            namespace.writers().openings(id),
+            namespace.writers().fenceFloor(id)));
   }
 
   @Override
@@ -517,7 +531,7 @@ public final class MetadataState implements StateView {
     long offset = 0;
     for (int i = 0; i < index; i++) {
       offset +=
-          chunks.get(new ChunkHandle(file.chunks[i])).seal().map(ChunkSeal::lengthBytes).orElse(0L);
+          chunks.usage(new ChunkHandle(file.chunks[i])).lengthBytes();
     }
     return offset;
   }
@@ -538,54 +552,29 @@ public final class MetadataState implements StateView {
 
   @Override
   public Usage usage(FilePath path) {
-    long files = 0;
-    long folders = 0;
-    long length = 0;
-    long stored = 0;
-    long count = 0;
-    Deque<Inode> todo = new ArrayDeque<>();
-    todo.add(namespace.require(path));
-    while (!todo.isEmpty()) {
-      switch (todo.removeLast()) {
-        case Inode.Folder folder -> {
-          folders++;
-          folder.children.forEach(todo::addLast);
-        }
-        case Inode.File file -> {
-          files++;
-          count += file.chunks.length;
-          for (long handle : file.chunks) {
-            ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
-            long bytes = chunk.seal().map(ChunkSeal::lengthBytes).orElse(0L);
-            length += bytes;
-            stored += bytes * chunk.active().members().size();
-          }
-        }
-      }
-    }
-    return new Usage(files, folders, length, stored, count);
+    return namespace.usage(namespace.require(path));
   }
 
   @Override
   public List<FileId> openFiles(SessionId session) {
-    return List.copyOf(namespace.openFiles(session));
+    return List.copyOf(namespace.writers().openFiles(session));
   }
 
   @Override
   public long fileCount() {
-    return namespace.visibleFiles();
+    return usage(FilePath.ROOT).files();
   }
 
   @Override
   public long folderCount() {
-    return namespace.visibleFolders();
+    return usage(FilePath.ROOT).folders() - 1;
   }
 
   @Override
   public List<Trashed> trash() {
     List<Trashed> found = new ArrayList<>();
-    for (Namespace.TrashEntry entry : namespace.trash().descendingMap().values()) {
-      Inode inode = entry.inode();
+    for (Trash.Entry entry : namespace.trash().before(Long.MAX_VALUE)) {
+      Inode inode = namespace.known(entry.inode());
       boolean folder = inode instanceof Inode.Folder;
       long length = inode instanceof Inode.File file ? offset(file, file.chunks.length) : 0;
       found.add(
@@ -596,7 +585,7 @@ public final class MetadataState implements StateView {
 
   @Override
   public OptionalLong oldestTrashMillis() {
-    return namespace.trash().values().stream().mapToLong(Namespace.TrashEntry::deletedMillis).min();
+    return namespace.trash().oldestMillis();
   }
 
   @Override

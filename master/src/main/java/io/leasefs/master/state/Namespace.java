@@ -1,5 +1,9 @@
 package io.leasefs.master.state;
 
+import java.util.Comparator;
+import java.util.function.Consumer;
+import java.util.Iterator;
+import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Durability;
@@ -27,52 +31,60 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tree of files and folders, the trash and the doomed; knows chunks by handle only. Every
- * method that throws {@link LeaseFsException} has changed nothing.
+ * Operations by path on the directory tree, the trash and the subtrees pending deletion. A method
+ * that throws {@link LeaseFsException} has changed nothing.
  */
 final class Namespace {
   static final FileId ROOT = new FileId(0);
   private static final byte[] HIDDEN = FilePath.HIDDEN_PREFIX.getBytes(StandardCharsets.UTF_8);
   private static final int FOLDER_MODE = 0755;
-  private static final long NO_PARENT = -1;
 
-  /** A deleted file or folder that may come back. */
-  record TrashEntry(Inode inode, FilePath path, long deletedMillis) {}
-
-  private final Inode.Folder root = new Inode.Folder(ROOT.value(), new byte[0], FOLDER_MODE, 0);
-  private final InodeIndex byId = new InodeIndex();
-  private final NavigableMap<Long, TrashEntry> trash = new TreeMap<>();
-  private final SortedMap<FilePath, NavigableSet<Long>> trashByPath = new TreeMap<>();
-  private final SortedMap<Long, Long> trashById = new TreeMap<>();
-  private final NavigableMap<Long, Inode> doomed = new TreeMap<>();
-  private final SortedMap<Long, List<Opening>> openings = new TreeMap<>();
-  private final SortedMap<SessionId, NavigableSet<FileId>> openFiles = new TreeMap<>();
-  private final SortedMap<Long, Long> fenceFloors = new TreeMap<>();
-  private final SortedMap<Long, SessionId> hidden = new TreeMap<>();
+  private final InodeTable inodes = new InodeTable();
+  private final Trash trash = new Trash();
+  private final WriterTable writers = new WriterTable();
+  private final NavigableSet<Inode> pendingDeletion = new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
+  private final InodeTree tree;
+  private final Inode.Folder root;
   private long lastIndex;
-  private long visibleFiles;
-  private long visibleFolders;
 
-  Namespace() {
-    byId.add(root);
+  /** An empty namespace. */
+  Namespace(ChunkTable chunks) {
+    tree = new InodeTree(inodes, chunks);
+    root = new Inode.Folder(ROOT.value(), new byte[0], InodeAttributes.ofDirectory(FOLDER_MODE), 0);
+    inodes.add(root);
+  }
+
+  /** Reads what {@link #capture} wrote. */
+  Namespace(ChunkTable chunks, StateSource source) {
+    tree = new InodeTree(inodes, chunks);
+    lastIndex = source.number();
+    new InodeCodec().readAll(source, inodes, tree);
+    root = InodeCodec.directory(inodes, ROOT.value());
+    trash.read(source);
+    for (long left = source.number(); left > 0; left--) {
+      pendingDeletion.add(known(source.number()));
+    }
+    writers.read(source);
   }
 
   // ---------------------------------------------------------------- looking up
 
   @Nullable Inode find(FileId file) {
-    return byId.get(file.value());
+    return inodes.get(file.value());
+  }
+
+  Inode known(long id) {
+    Inode inode = inodes.get(id);
+    if (inode == null) {
+      throw new IllegalStateException("unknown inode " + id);
+    }
+    return inode;
   }
 
   Inode require(FilePath path) {
-    Inode inode = root;
-    for (String name : path.names()) {
-      if (!(inode instanceof Inode.Folder folder)) {
-        throw notAFolder(pathOf(inode));
-      }
-      inode = folder.children.get(bytes(name));
-      if (inode == null) {
-        throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": no such file or folder");
-      }
+    Inode inode = findOrNull(path);
+    if (inode == null) {
+      throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": no such file or folder");
     }
     return inode;
   }
@@ -115,7 +127,7 @@ final class Namespace {
     if (top == root) {
       return Place.VISIBLE;
     }
-    return doomed.containsKey(top.id) ? Place.DOOMED : Place.TRASH;
+    return pendingDeletion.contains(top) ? Place.DOOMED : Place.TRASH;
   }
 
   /** The visible path, or where it lay before it was deleted. */
@@ -126,48 +138,30 @@ final class Namespace {
       names.addFirst(top.nameText());
       top = parent;
     }
-    Long deletion = trashById.get(top.id);
-    FilePath path = FilePath.ROOT;
-    if (deletion != null) {
-      path = Objects.requireNonNull(trash.get(deletion)).path();
-    } else if (top != root) {
-      path = FilePath.ROOT.child(top.nameText());
+    if (top != root) {
+      Trash.Entry deletion = trash.ofInode(top.id);
+      names.addFirst(deletion == null ? top.nameText() : deletion.path().text().substring(1));
     }
-    for (String name : names) {
-      path = path.child(name);
-    }
-    return path;
+    return new FilePath("/" + String.join("/", names));
   }
 
-  List<Opening> openings(FileId file) {
-    return openings.getOrDefault(file.value(), List.of());
+  Usage usage(Inode inode) {
+    return tree.usage(inode);
   }
 
-  NavigableSet<FileId> openFiles(SessionId session) {
-    return openFiles.getOrDefault(session, Collections.emptyNavigableSet());
+  WriterTable writers() {
+    return writers;
   }
 
-  long fenceFloor(FileId file) {
-    return fenceFloors.getOrDefault(file.value(), 0L);
-  }
-
-  long visibleFiles() {
-    return visibleFiles;
-  }
-
-  long visibleFolders() {
-    return visibleFolders;
-  }
-
-  NavigableMap<Long, TrashEntry> trash() {
+  Trash trash() {
     return trash;
   }
 
   /** Children that a listing shows. */
   int visibleChildren(Inode.Folder folder) {
     int count = folder.children.size();
-    for (long id : hidden.keySet()) {
-      Inode inode = byId.get(id);
+    for (long id : writers.unfinishedPuts()) {
+      Inode inode = inodes.get(id);
       if (inode != null && inode.parent == folder) {
         count--;
       }
@@ -196,15 +190,15 @@ final class Namespace {
 
   /** Must be called before any field of an inode is changed. */
   <T extends Inode> T edit(T inode) {
-    return inode;
+    return inodes.edit(inode);
   }
 
   void setMode(Inode inode, int mode) {
-    edit(inode).mode = (short) mode;
+    edit(inode).attributes = inodes.share(inode.attributes.withMode(mode));
   }
 
   void setReplication(Inode.File file, int replication) {
-    edit(file).replication = (short) replication;
+    edit(file).attributes = inodes.share(file.attributes.withReplication(replication));
   }
 
   // ---------------------------------------------------------------- creating
@@ -248,19 +242,20 @@ final class Namespace {
     Inode.Folder folder = slot.existing();
     slot.missing().forEach(Namespace::checkNotReserved);
     for (String name : slot.missing()) {
-      Inode.Folder next = new Inode.Folder(nextId(ordinal), bytes(name), FOLDER_MODE, wallMillis);
-      byId.add(next);
-      attach(folder, next, wallMillis);
-      folder = next;
+      folder = addFolder(folder, name, FOLDER_MODE, ordinal, wallMillis);
     }
     return folder;
   }
 
   Inode.Folder createFolder(Slot slot, int mode, long ordinal, long wallMillis) {
     checkNotReserved(slot.name());
-    Inode.Folder parent = make(slot, ordinal, wallMillis);
-    Inode.Folder folder = new Inode.Folder(nextId(ordinal), bytes(slot.name()), mode, wallMillis);
-    byId.add(folder);
+    return addFolder(make(slot, ordinal, wallMillis), slot.name(), mode, ordinal, wallMillis);
+  }
+
+  private Inode.Folder addFolder(Inode.Folder parent, String name, int mode, long ordinal, long wallMillis) {
+    InodeAttributes attributes = inodes.share(InodeAttributes.ofDirectory(mode));
+    Inode.Folder folder = new Inode.Folder(reserveIds(1, ordinal), bytes(name), attributes, wallMillis);
+    inodes.add(folder);
     attach(parent, folder, wallMillis);
     return folder;
   }
@@ -275,21 +270,42 @@ final class Namespace {
       long ordinal,
       long wallMillis) {
     Inode.Folder parent = make(slot, ordinal, wallMillis);
-    Inode.File file =
-        new Inode.File(
-            nextId(ordinal),
-            bytes(slot.name()),
-            mode,
-            wallMillis,
-            replication,
-            durability,
-            chunkBytes);
-    byId.add(file);
-    attach(parent, file, wallMillis);
+    InodeAttributes attributes = InodeAttributes.ofFile(mode, replication, durability, chunkBytes);
+    Inode.File file = addFile(parent, reserveIds(1, ordinal), slot.name(), attributes, wallMillis);
     if (startsHidden(file.name)) {
-      hidden.put(file.id, session);
+      writers.beginPut(file.id, session);
     }
     return file;
+  }
+
+  /** Creates a file with a reserved id. A replaced file goes to the trash under this ordinal. */
+  Inode.File putFile(long id, FilePath path, boolean parents, boolean replace, int mode, int replication,
+      Durability durability, long chunkBytes, long ordinal, long wallMillis) {
+    checkNotReserved(path.name());
+    Inode existing = findOrNull(path);
+    if (existing instanceof Inode.Folder) {
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a folder");
+    }
+    if (existing != null && replace) {
+      moveToTrash(existing, path, ordinal, wallMillis);
+    }
+    Inode.Folder parent = make(slotFor(path, parents), ordinal, wallMillis);
+    InodeAttributes attributes = InodeAttributes.ofFile(mode, replication, durability, chunkBytes);
+    return addFile(parent, id, path.name(), attributes, wallMillis);
+  }
+
+  private Inode.File addFile(Inode.Folder parent, long id, String name, InodeAttributes attributes, long wallMillis) {
+    Inode.File file = new Inode.File(id, bytes(name), inodes.share(attributes), wallMillis);
+    inodes.add(file);
+    attach(parent, file, wallMillis);
+    return file;
+  }
+
+  /** Allocates consecutive inode ids in the ordinal's generation and returns the first. */
+  long reserveIds(int count, long ordinal) {
+    long first = Ordinal.of(Ordinal.generation(ordinal), lastIndex + 1);
+    lastIndex += count;
+    return first;
   }
 
   // ---------------------------------------------------------------- moving
@@ -315,46 +331,20 @@ final class Namespace {
     if (there != null && (!replace || moved instanceof Inode.Folder)) {
       throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
     }
-    Inode.Folder target = there == null ? slotFor(to, false).existing() : checkParent(there);
-    checkLengths(moved, from, to);
+    Inode.Folder target = there == null ? slotFor(to, false).existing() : Objects.requireNonNull(there.parent);
+    if (moved instanceof Inode.Folder folder && !InodeTree.pathsFit(folder, bytes(to.text()).length)) {
+      throw new LeaseFsException(ErrorCode.INVALID_PATH, to + ": a path below it would exceed 4096 bytes");
+    }
     if (there != null) {
       moveToTrash(there, to, ordinal, wallMillis);
     }
-    unlink(moved, wallMillis);
-    moved.name = bytes(to.name());
-    link(target, moved);
-    target.modifiedMillis = wallMillis;
-    if (!startsHidden(moved.name)) {
-      hidden.remove(moved.id);
-    }
+    detach(moved, wallMillis);
+    edit(moved).name = bytes(to.name());
+    attach(target, moved, wallMillis);
+    writers.finishPut(moved.id);
     return moved;
   }
 
-  /** Refuses a move after which some path below would be longer than a path may be. */
-  private static void checkLengths(Inode moved, FilePath from, FilePath to) {
-    int base = to.text().getBytes(StandardCharsets.UTF_8).length;
-    if (base <= from.text().getBytes(StandardCharsets.UTF_8).length
-        || !(moved instanceof Inode.Folder folder)) {
-      return;
-    }
-    record Below(Inode.Folder folder, int length) {}
-    Deque<Below> todo = new ArrayDeque<>();
-    todo.add(new Below(folder, base));
-    while (!todo.isEmpty()) {
-      Below below = todo.removeLast();
-      below.folder.children.forEach(
-          child -> {
-            int length = below.length + 1 + child.name.length;
-            if (length > FilePath.MAX_PATH_BYTES) {
-              throw new LeaseFsException(
-                  ErrorCode.INVALID_PATH, to + ": a path below it would exceed 4096 bytes");
-            }
-            if (child instanceof Inode.Folder next) {
-              todo.addLast(new Below(next, length));
-            }
-          });
-    }
-  }
 
   // ---------------------------------------------------------------- deleting
 
@@ -367,7 +357,7 @@ final class Namespace {
       throw new LeaseFsException(ErrorCode.NOT_EMPTY, path + ": folder is not empty");
     }
     if (skipTrash) {
-      doom(inode, wallMillis);
+      deletePermanently(inode, wallMillis);
     } else {
       moveToTrash(inode, path, ordinal, wallMillis);
     }
@@ -375,230 +365,82 @@ final class Namespace {
 
   private void moveToTrash(Inode inode, FilePath path, long ordinal, long wallMillis) {
     detach(inode, wallMillis);
-    putTrash(ordinal, new TrashEntry(inode, path, wallMillis));
+    trash.add(new Trash.Entry(ordinal, inode.id, path, wallMillis));
   }
 
-  private void putTrash(long ordinal, TrashEntry entry) {
-    trash.put(ordinal, entry);
-    trashByPath.computeIfAbsent(entry.path(), p -> new TreeSet<>()).add(ordinal);
-    trashById.put(entry.inode().id, ordinal);
-  }
-
-  private void doom(Inode inode, long wallMillis) {
+  private void deletePermanently(Inode inode, long wallMillis) {
     detach(inode, wallMillis);
-    doomed.put(inode.id, inode);
+    pendingDeletion.add(inode);
   }
 
   Inode restore(FilePath path, long wallMillis) {
-    NavigableSet<Long> deletions = trashByPath.get(path);
-    if (deletions == null) {
+    Trash.Entry entry = trash.newestAt(path);
+    if (entry == null) {
       throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": not in the trash");
     }
     Slot slot = slotFor(path, false);
-    TrashEntry entry = takeFromTrash(deletions.last());
-    attach(slot.existing(), entry.inode(), wallMillis);
-    return entry.inode();
+    trash.remove(entry);
+    Inode inode = known(entry.inode());
+    attach(slot.existing(), inode, wallMillis);
+    return inode;
   }
 
-  /** Dooms what was deleted before this wall time; answers how many entries. */
+  /** Permanently deletes the trash entries older than this wall time; returns how many. */
   long emptyTrash(long deletedBeforeMillis) {
-    List<Long> old = new ArrayList<>();
-    trash.forEach(
-        (ordinal, entry) -> {
-          if (entry.deletedMillis() < deletedBeforeMillis) {
-            old.add(ordinal);
-          }
-        });
-    for (long ordinal : old) {
-      Inode inode = takeFromTrash(ordinal).inode();
-      doomed.put(inode.id, inode);
-    }
-    return old.size();
+    List<Trash.Entry> expired = trash.removeOlderThan(deletedBeforeMillis);
+    expired.forEach(entry -> pendingDeletion.add(known(entry.inode())));
+    return expired.size();
   }
 
-  private TrashEntry takeFromTrash(long ordinal) {
-    TrashEntry entry = Objects.requireNonNull(trash.remove(ordinal));
-    NavigableSet<Long> sameName = Objects.requireNonNull(trashByPath.get(entry.path()));
-    sameName.remove(ordinal);
-    if (sameName.isEmpty()) {
-      trashByPath.remove(entry.path());
-    }
-    trashById.remove(entry.inode().id);
-    return entry;
-  }
-
-  /** Takes a doomed inode out for good: a file, or a folder that is empty. */
+  /** Removes a file or an empty directory that is pending deletion. */
   void purge(Inode inode) {
-    Inode.Folder parent = inode.parent;
-    if (parent != null) {
-      parent.children.remove(inode);
+    if (inode.parent != null) {
+      tree.unlink(inode);
     } else {
-      doomed.remove(inode.id);
+      pendingDeletion.remove(inode);
     }
-    byId.remove(inode.id);
-    for (Opening opening : openings(new FileId(inode.id))) {
-      forgetOpening(opening.session(), new FileId(inode.id));
-    }
-    openings.remove(inode.id);
-    fenceFloors.remove(inode.id);
-    hidden.remove(inode.id);
+    inodes.remove(inode.id);
+    writers.remove(inode);
   }
 
-  /** Doomed ones, deepest first, that the filter lets pass, and folders that are empty. */
+  /** Empty directories and free files that are pending deletion. Stops walking at the limit. */
   List<FileId> purgeable(int limit, Predicate<Inode.File> free) {
     List<FileId> found = new ArrayList<>();
-    for (Inode top : doomed.values()) {
-      Deque<Inode> todo = new ArrayDeque<>();
-      todo.add(top);
-      while (!todo.isEmpty()) {
-        if (found.size() >= limit) {
-          return found;
-        }
-        Inode inode = todo.removeLast();
-        boolean take =
-            switch (inode) {
-              case Inode.File file -> free.test(file);
-              case Inode.Folder folder -> {
-                folder.children.forEach(todo::addLast);
-                yield folder.children.size() == 0;
-              }
-            };
-        if (take) {
-          found.add(new FileId(inode.id));
-        }
+    Deque<Iterator<Inode>> stack = new ArrayDeque<>(List.of(pendingDeletion.iterator()));
+    while (!stack.isEmpty() && found.size() < limit) {
+      if (!stack.getLast().hasNext()) {
+        stack.removeLast();
+        continue;
+      }
+      Inode inode = stack.getLast().next();
+      if (inode instanceof Inode.Folder folder && folder.children.size() > 0) {
+        stack.addLast(folder.children.iterator());
+      } else if (!(inode instanceof Inode.File file) || free.test(file)) {
+        found.add(new FileId(inode.id));
       }
     }
     return found;
   }
 
-  // ---------------------------------------------------------------- openings
-
-  void open(Inode.File file, Opening opening) {
-    FileId id = new FileId(file.id);
-    List<Opening> more = new ArrayList<>(openings(id));
-    more.add(opening);
-    openings.put(file.id, List.copyOf(more));
-    openFiles.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(id);
-    if (opening.token() > fenceFloor(id)) {
-      fenceFloors.put(file.id, opening.token());
-    }
-  }
-
-  /** Ends one opening; false where it is not there. */
-  boolean close(FileId file, SessionId session, long openNumber) {
-    List<Opening> left = new ArrayList<>(openings(file));
-    if (!left.removeIf(o -> o.session().equals(session) && o.openNumber() == openNumber)) {
-      return false;
-    }
-    putOpenings(file, left);
-    if (left.stream().noneMatch(o -> o.session().equals(session))) {
-      forgetOpening(session, file);
-    }
-    return true;
-  }
-
-  /** Ends all openings of a session and dooms its unfinished puts. */
+  /** Closes the session's files and deletes its unfinished puts. */
   void endSession(SessionId session, long wallMillis) {
-    NavigableSet<FileId> files = openFiles.remove(session);
-    if (files != null) {
-      for (FileId file : files) {
-        List<Opening> left = new ArrayList<>(openings(file));
-        left.removeIf(o -> o.session().equals(session));
-        putOpenings(file, left);
-      }
-    }
-    List<Inode> unfinished = new ArrayList<>();
-    hidden.forEach(
-        (id, owner) -> {
-          Inode inode = byId.get(id);
-          if (owner.equals(session) && inode != null) {
-            unfinished.add(inode);
-          }
-        });
-    for (Inode inode : unfinished) {
-      hidden.remove(inode.id);
-      switch (placeOf(inode)) {
-        case VISIBLE -> doom(inode, wallMillis);
-        case TRASH -> {
-          if (inode.parent != null) {
-            unlink(inode, wallMillis);
-            doomed.put(inode.id, inode);
-          }
-        }
-        case DOOMED -> {}
+    for (long id : writers.endSession(session)) {
+      Inode inode = known(id);
+      if (inode.parent != null && placeOf(inode) != Place.DOOMED) {
+        deletePermanently(inode, wallMillis);
       }
     }
   }
 
-  private void putOpenings(FileId file, List<Opening> left) {
-    if (left.isEmpty()) {
-      openings.remove(file.value());
-    } else {
-      openings.put(file.value(), List.copyOf(left));
-    }
-  }
-
-  private void forgetOpening(SessionId session, FileId file) {
-    NavigableSet<FileId> files = openFiles.get(session);
-    if (files != null) {
-      files.remove(file);
-      if (files.isEmpty()) {
-        openFiles.remove(session);
-      }
-    }
-  }
-
-  // ---------------------------------------------------------------- the tree itself
+  // ---------------------------------------------------------------- links and names
 
   private void attach(Inode.Folder parent, Inode child, long wallMillis) {
-    link(parent, child);
-    parent.modifiedMillis = wallMillis;
-    count(child, 1);
+    tree.link(parent, child);
+    edit(parent).modifiedMillis = wallMillis;
   }
 
   private void detach(Inode child, long wallMillis) {
-    unlink(child, wallMillis);
-    count(child, -1);
-  }
-
-  private static void link(Inode.Folder parent, Inode child) {
-    parent.children.add(child);
-    child.parent = parent;
-  }
-
-  private static void unlink(Inode child, long wallMillis) {
-    Inode.Folder parent = checkParent(child);
-    parent.children.remove(child);
-    parent.modifiedMillis = wallMillis;
-    child.parent = null;
-  }
-
-  /** Counts a subtree that comes to, or leaves, the visible tree. */
-  private void count(Inode top, int sign) {
-    Deque<Inode> todo = new ArrayDeque<>();
-    todo.add(top);
-    while (!todo.isEmpty()) {
-      switch (todo.removeLast()) {
-        case Inode.File file -> visibleFiles += sign;
-        case Inode.Folder folder -> {
-          visibleFolders += sign;
-          folder.children.forEach(todo::addLast);
-        }
-      }
-    }
-  }
-
-  private static Inode.Folder checkParent(Inode child) {
-    Inode.Folder parent = child.parent;
-    if (parent == null) {
-      throw new IllegalStateException("inode " + child.id + " is not in the tree");
-    }
-    return parent;
-  }
-
-  private long nextId(long ordinal) {
-    lastIndex++;
-    return Ordinal.of(Ordinal.generation(ordinal), lastIndex);
+    edit(tree.unlink(child)).modifiedMillis = wallMillis;
   }
 
   /** What has such a name goes with a session: only an unfinished put may. */
@@ -610,7 +452,7 @@ final class Namespace {
     }
   }
 
-  private static boolean startsHidden(byte[] name) {
+  static boolean startsHidden(byte[] name) {
     return name.length >= HIDDEN.length
         && Arrays.equals(name, 0, HIDDEN.length, HIDDEN, 0, HIDDEN.length);
   }
@@ -625,244 +467,34 @@ final class Namespace {
 
   // ---------------------------------------------------------------- checkpoint
 
-  /** Writes all of it; folders before their children. */
-  void write(StateSink sink) {
-    sink.number(lastIndex);
-    sink.number(root.modifiedMillis);
-    sink.number(root.mode);
-    sink.number(byId.size() - 1);
-    writeBelow(sink, root);
-    trash.values().forEach(entry -> writeTree(sink, entry.inode()));
-    doomed.values().forEach(inode -> writeTree(sink, inode));
-    sink.number(trash.size());
-    trash.forEach(
-        (ordinal, entry) -> {
-          sink.number(ordinal);
-          sink.number(entry.inode().id);
-          sink.text(entry.path().text());
-          sink.number(entry.deletedMillis());
-        });
-    sink.number(doomed.size());
-    doomed.keySet().forEach(sink::number);
-    sink.number(openings.size());
-    openings.forEach(
-        (file, list) -> {
-          sink.number(file);
-          sink.number(list.size());
-          for (Opening opening : list) {
-            sink.number(opening.session().value());
-            sink.number(opening.openNumber());
-            sink.number(opening.token());
-          }
-        });
-    sink.number(fenceFloors.size());
-    fenceFloors.forEach(
-        (file, floor) -> {
-          sink.number(file);
-          sink.number(floor);
-        });
-    sink.number(hidden.size());
-    hidden.forEach(
-        (file, session) -> {
-          sink.number(file);
-          sink.number(session.value());
-        });
+  void capture(StateSnapshot snapshot) {
+    snapshot.add(sink -> sink.number(lastIndex));
+    inodes.capture(snapshot, new InodeCodec()::write);
+    trash.capture(snapshot);
+    snapshot.addList(new ArrayList<>(pendingDeletion), (sink, inode) -> sink.number(inode.id));
+    snapshot.add(writers::write);
   }
 
-  private static void writeTree(StateSink sink, Inode top) {
-    writeInode(sink, top);
-    if (top instanceof Inode.Folder folder) {
-      writeBelow(sink, folder);
+  /** Walks everything and throws if a table disagrees with the tree. */
+  void invariant(Consumer<Inode.File> eachFile) {
+    long found = check(root, Place.VISIBLE, eachFile);
+    for (Trash.Entry entry : trash.before(Long.MAX_VALUE)) {
+      found += check(known(entry.inode()), Place.TRASH, eachFile);
     }
+    for (Inode inode : pendingDeletion) {
+      found += check(inode, Place.DOOMED, eachFile);
+    }
+    if (found != inodes.size()) {
+      throw new IllegalStateException(inodes.size() + " inodes, of which " + found + " are linked");
+    }
+    writers.invariant(inodes);
   }
 
-  private static void writeBelow(StateSink sink, Inode.Folder top) {
-    Deque<Inode.Folder> todo = new ArrayDeque<>();
-    todo.add(top);
-    while (!todo.isEmpty()) {
-      todo.removeLast()
-          .children
-          .forEach(
-              child -> {
-                writeInode(sink, child);
-                if (child instanceof Inode.Folder folder) {
-                  todo.addLast(folder);
-                }
-              });
+  private long check(Inode top, Place place, Consumer<Inode.File> eachFile) {
+    if (top.parent != null || placeOf(top) != place) {
+      throw new IllegalStateException("inode " + top.id + " is not a root in " + place);
     }
-  }
-
-  private static void writeInode(StateSink sink, Inode inode) {
-    sink.number(inode.id);
-    sink.number(inode.parent == null ? NO_PARENT : inode.parent.id);
-    sink.bytes(inode.name);
-    sink.number(inode.modeBits());
-    sink.number(inode.createdMillis);
-    sink.number(inode.modifiedMillis);
-    switch (inode) {
-      case Inode.Folder folder -> sink.flag(true);
-      case Inode.File file -> {
-        sink.flag(false);
-        sink.number(file.replication);
-        sink.flag(file.synced);
-        sink.number(file.chunkBytes);
-        sink.number(file.chunks.length);
-        for (long chunk : file.chunks) {
-          sink.number(chunk);
-        }
-      }
-    }
-  }
-
-  /** Reads what {@link #write} wrote, into a new namespace. */
-  static Namespace read(StateSource source) {
-    Namespace namespace = new Namespace();
-    namespace.readFrom(source);
-    return namespace;
-  }
-
-  private void readFrom(StateSource source) {
-    lastIndex = source.number();
-    root.modifiedMillis = source.number();
-    root.mode = (short) source.number();
-    for (long left = source.number(); left > 0; left--) {
-      readInode(source);
-    }
-    for (long left = source.number(); left > 0; left--) {
-      long ordinal = source.number();
-      Inode inode = known(source.number());
-      putTrash(ordinal, new TrashEntry(inode, new FilePath(source.text()), source.number()));
-    }
-    for (long left = source.number(); left > 0; left--) {
-      Inode inode = known(source.number());
-      doomed.put(inode.id, inode);
-    }
-    for (long left = source.number(); left > 0; left--) {
-      long file = source.number();
-      List<Opening> list = new ArrayList<>();
-      for (long count = source.number(); count > 0; count--) {
-        Opening opening =
-            new Opening(new SessionId(source.number()), source.number(), source.number());
-        list.add(opening);
-        openFiles.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
-      }
-      openings.put(file, List.copyOf(list));
-    }
-    for (long left = source.number(); left > 0; left--) {
-      fenceFloors.put(source.number(), source.number());
-    }
-    for (long left = source.number(); left > 0; left--) {
-      hidden.put(source.number(), new SessionId(source.number()));
-    }
-    count(root, 1);
-    visibleFolders--;
-  }
-
-  private void readInode(StateSource source) {
-    long id = source.number();
-    long parent = source.number();
-    byte[] name = source.bytes();
-    int mode = (int) source.number();
-    long created = source.number();
-    long modified = source.number();
-    Inode inode;
-    if (source.flag()) {
-      inode = new Inode.Folder(id, name, mode, created);
-    } else {
-      int replication = (int) source.number();
-      Durability durability = source.flag() ? Durability.SYNCED : Durability.REPLICATED;
-      Inode.File file =
-          new Inode.File(id, name, mode, created, replication, durability, source.number());
-      file.chunks = new long[(int) source.number()];
-      for (int i = 0; i < file.chunks.length; i++) {
-        file.chunks[i] = source.number();
-      }
-      inode = file;
-    }
-    inode.modifiedMillis = modified;
-    byId.add(inode);
-    if (parent != NO_PARENT) {
-      if (!(known(parent) instanceof Inode.Folder folder)) {
-        throw new IllegalStateException("inode " + id + " lies in " + parent + ", not a folder");
-      }
-      link(folder, inode);
-    }
-  }
-
-  private Inode known(long id) {
-    Inode inode = byId.get(id);
-    if (inode == null) {
-      throw new IllegalStateException("unknown inode " + id);
-    }
-    return inode;
-  }
-
-  // ---------------------------------------------------------------- checking
-
-  /** Walks everything and throws where a side table disagrees with the tree. */
-  void invariant(BiConsumer<Inode.File, Place> eachFile) {
-    long[] counted = new long[3];
-    check(root, Place.VISIBLE, counted, eachFile);
-    require(counted[0] == visibleFiles, "visible files " + visibleFiles);
-    require(counted[1] - 1 == visibleFolders, "visible folders " + visibleFolders);
-    trash.forEach(
-        (ordinal, entry) -> {
-          check(entry.inode(), Place.TRASH, counted, eachFile);
-          require(
-              ordinal.equals(trashById.get(entry.inode().id))
-                  && trashByPath.getOrDefault(entry.path(), new TreeSet<>()).contains(ordinal),
-              "trash entry " + ordinal);
-        });
-    require(trashById.size() == trash.size(), "trash by id");
-    doomed.values().forEach(inode -> check(inode, Place.DOOMED, counted, eachFile));
-    require(counted[2] == byId.size(), "inodes " + byId.size() + ", found " + counted[2]);
-    SortedMap<SessionId, NavigableSet<FileId>> expected = new TreeMap<>();
-    openings.forEach(
-        (file, list) -> {
-          require(byId.get(file) instanceof Inode.File && !list.isEmpty(), "openings of " + file);
-          for (Opening opening : list) {
-            expected.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
-          }
-        });
-    require(expected.equals(openFiles), "open files by session");
-    for (long file : fenceFloors.keySet()) {
-      require(byId.get(file) != null, "fence floor of " + file);
-    }
-    for (long file : hidden.keySet()) {
-      Inode inode = byId.get(file);
-      require(inode != null && startsHidden(inode.name), "unfinished put " + file);
-    }
-  }
-
-  private void check(
-      Inode top, Place place, long[] counted, BiConsumer<Inode.File, Place> eachFile) {
-    require(byId.get(top.id) == top, "inode " + top.id + " by id");
-    require(placeOf(top) == place, "inode " + top.id + " in " + place);
-    counted[2]++;
-    switch (top) {
-      case Inode.File file -> {
-        counted[0] += place == Place.VISIBLE ? 1 : 0;
-        eachFile.accept(file, place);
-      }
-      case Inode.Folder folder -> {
-        counted[1] += place == Place.VISIBLE ? 1 : 0;
-        byte[][] last = new byte[1][];
-        folder.children.forEach(
-            child -> {
-              require(child.parent == folder, "parent of " + child.id);
-              require(
-                  last[0] == null || Arrays.compareUnsigned(last[0], child.name) < 0,
-                  "order of names in " + folder.id);
-              last[0] = child.name;
-              check(child, place, counted, eachFile);
-            });
-      }
-    }
-  }
-
-  private static void require(boolean holds, String what) {
-    if (!holds) {
-      throw new IllegalStateException("namespace: " + what);
-    }
+    tree.invariant(top, eachFile);
+    return usage(top).files() + usage(top).folders();
   }
 }

@@ -185,10 +185,13 @@ final class SessionChanges {
       throw new LeaseFsException(
           ErrorCode.NOT_EMPTY, server.server() + ": its session lives; stop it first");
     }
-    long members =
-        chunks.at(server.server()).stream()
-            .filter(h -> chunks.get(h).active().memberAt(server.server()).isPresent())
+    long onlyLearners =
+        chunks.learning().stream()
+            .map(chunks::get)
+            .filter(chunk -> chunk.learnerAt(server.server()).isPresent())
+            .filter(chunk -> chunk.active().memberAt(server.server()).isEmpty())
             .count();
+    long members = chunks.countAt(server.server()) - onlyLearners;
     if (members > 0) {
       throw new LeaseFsException(
           ErrorCode.NOT_EMPTY,

@@ -57,10 +57,10 @@ public interface StateView {
 
   Optional<ChunkEntry> chunk(ChunkHandle chunk);
 
-  /** Chunks with a member or learner there. */
+  /** Chunks with a member or learner there. Scans all chunks: not for a request or a tick. */
   List<ChunkHandle> chunksAt(ServerId server);
 
-  /** How many these are. */
+  /** How many these are, without a scan. */
   int chunkCountAt(ServerId server);
 
   /** Chunks whose lease, revoked or not, is this session's. */

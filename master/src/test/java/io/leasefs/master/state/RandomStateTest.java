@@ -121,19 +121,32 @@ class RandomStateTest {
   }
 
   private static byte[] treeAndChunks(MetadataState state) {
-    StringBuilder text = new StringBuilder();
-    state.writeTreeAndChunks(
-        new StateSink() {
-          @Override
-          public void number(long value) {
-            text.append(value).append(' ');
-          }
+    StateSnapshot snapshot = new StateSnapshot();
+    state.captureTreeAndChunks(snapshot);
+    return content(snapshot);
+  }
 
-          @Override
-          public void bytes(byte[] value) {
-            text.append(new String(value, java.nio.charset.StandardCharsets.UTF_8)).append(' ');
-          }
-        });
-    return text.toString().getBytes(java.nio.charset.StandardCharsets.UTF_8);
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4})
+  void noOperationChangesAnEarlierSnapshot(int seed) {
+    MetadataState state = new MetadataState();
+    RandomOperations random = new RandomOperations(new Random(seed), state);
+    for (int step = 0; step < STEPS; step++) {
+      byte[] expected = content(state.snapshot());
+      StateSnapshot snapshot = state.snapshot();
+      Operation operation = random.next();
+      apply(state, step, operation);
+      assertThat(content(snapshot)).as("%s", operation).isEqualTo(expected);
+    }
+  }
+
+  static byte[] content(StateSnapshot snapshot) {
+    try (snapshot) {
+      ByteArrayOutputStream out = new ByteArrayOutputStream();
+      for (byte[] piece = snapshot.next(); piece.length > 0; piece = snapshot.next()) {
+        out.writeBytes(piece);
+      }
+      return out.toByteArray();
+    }
   }
 }

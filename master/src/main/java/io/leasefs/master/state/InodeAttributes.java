@@ -1,0 +1,34 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.model.Durability;
+
+/**
+ * The attributes that many inodes have in common. Equal values share one instance.
+ *
+ * @param owner empty if not set
+ * @param group empty if not set
+ * @param replication 0 for a directory
+ * @param chunkBytes 0 for a directory
+ */
+record InodeAttributes(
+    int mode, String owner, String group, int replication, Durability durability, long chunkBytes) {
+  InodeAttributes {
+    mode &= 0xffff;
+  }
+
+  static InodeAttributes ofDirectory(int mode) {
+    return new InodeAttributes(mode, "", "", 0, Durability.REPLICATED, 0);
+  }
+
+  static InodeAttributes ofFile(int mode, int replication, Durability durability, long chunkBytes) {
+    return new InodeAttributes(mode, "", "", replication, durability, chunkBytes);
+  }
+
+  InodeAttributes withMode(int newMode) {
+    return new InodeAttributes(newMode, owner, group, replication, durability, chunkBytes);
+  }
+
+  InodeAttributes withReplication(int newReplication) {
+    return new InodeAttributes(mode, owner, group, newReplication, durability, chunkBytes);
+  }
+}

@@ -1,0 +1,165 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Configuration;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation.Participant;
+import io.leasefs.master.state.FileEntry.Opening;
+import io.leasefs.master.state.FileEntry.Place;
+import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Links inodes to directories and keeps each directory's subtree totals current. */
+final class InodeTree {
+  private static final Usage EMPTY_FILE = new Usage(1, 0, 0, 0, 0);
+
+  private final InodeTable inodes;
+  private final ChunkTable chunks;
+
+  InodeTree(InodeTable inodes, ChunkTable chunks) {
+    this.inodes = inodes;
+    this.chunks = chunks;
+    chunks.onUsageChange(this::fileChanged);
+  }
+
+  void link(Inode.Folder parent, Inode child) {
+    parent.children.add(child);
+    inodes.edit(child).parent = parent;
+    addToAncestors(child, usage(child), 1);
+    int below = child instanceof Inode.Folder folder ? folder.pathBytesBelow : 0;
+    for (Inode at = child; at.parent != null; at = at.parent) {
+      below = Math.min(FilePath.MAX_PATH_BYTES, below + 1 + at.name.length);
+      if (below <= at.parent.pathBytesBelow) {
+        break;
+      }
+      inodes.edit(at.parent).pathBytesBelow = below;
+    }
+  }
+
+  /** Returns the former parent. */
+  Inode.Folder unlink(Inode child) {
+    Inode.Folder parent = Objects.requireNonNull(child.parent);
+    addToAncestors(child, usage(child), -1);
+    parent.children.remove(child);
+    inodes.edit(child).parent = null;
+    return parent;
+  }
+
+  Usage usage(Inode inode) {
+    return switch (inode) {
+      case Inode.Folder folder -> folder.usage;
+      case Inode.File file -> {
+        Usage total = EMPTY_FILE;
+        for (long handle : file.chunks) {
+          total = sum(total, chunks.usage(new ChunkHandle(handle)), 1);
+        }
+        yield total;
+      }
+    };
+  }
+
+  /** Whether all paths below the directory stay legal if its own path has this many bytes. */
+  static boolean pathsFit(Inode.Folder top, int pathBytes) {
+    record Below(Inode.Folder folder, int length) {}
+    Deque<Below> todo = new ArrayDeque<>(List.of(new Below(top, pathBytes)));
+    while (!todo.isEmpty()) {
+      Below below = todo.removeLast();
+      if (below.length + below.folder.pathBytesBelow <= FilePath.MAX_PATH_BYTES) {
+        continue;
+      }
+      for (Inode child : below.folder.children) {
+        int length = below.length + 1 + child.name.length;
+        if (length > FilePath.MAX_PATH_BYTES) {
+          return false;
+        }
+        if (child instanceof Inode.Folder next) {
+          todo.addLast(new Below(next, length));
+        }
+      }
+    }
+    return true;
+  }
+
+  /** Returns {@code a + sign * b}. */
+  static Usage sum(Usage a, Usage b, int sign) {
+    return new Usage(
+        a.files() + sign * b.files(),
+        a.folders() + sign * b.folders(),
+        a.lengthBytes() + sign * b.lengthBytes(),
+        a.storedBytes() + sign * b.storedBytes(),
+        a.chunks() + sign * b.chunks());
+  }
+
+  private void fileChanged(FileId file, Usage change) {
+    Inode inode = inodes.get(file.value());
+    if (inode == null) {
+      throw new IllegalStateException("chunk of unknown file " + file);
+    }
+    addToAncestors(inode, change, 1);
+  }
+
+  private void addToAncestors(Inode inode, Usage change, int sign) {
+    for (Inode.Folder at = inode.parent; at != null; at = at.parent) {
+      inodes.edit(at).usage = sum(at.usage, change, sign);
+    }
+  }
+
+  /** Checks a subtree's links, order and totals, and passes each file to the visitor. */
+  void invariant(Inode top, Consumer<Inode.File> visitor) {
+    check(inodes.get(top.id) == top, "index entry", top);
+    if (top instanceof Inode.File file) {
+ visitor.accept(file);
+ } else if (top instanceof Inode.Folder folder) {
+      Usage total = Inode.Folder.EMPTY;
+      byte[] previous = {};
+      for (Inode child : folder.children) {
+        check(child.parent == folder, "parent", child);
+        check(Arrays.compareUnsigned(previous, child.name) < 0, "order of names", folder);
+        previous = child.name;
+        invariant(child, visitor);
+        total = sum(total, usage(child), 1);
+      }
+      check(total.equals(folder.usage), "totals", folder);
+    }
+  }
+
+  private static void check(boolean holds, String what, Inode inode) {
+    if (!holds) {
+      throw new IllegalStateException("inode " + inode.id + ": wrong " + what);
+    }
+  }
+}

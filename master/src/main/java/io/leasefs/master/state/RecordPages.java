@@ -1,0 +1,191 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Configuration;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation.Participant;
+import io.leasefs.master.state.FileEntry.Opening;
+import io.leasefs.master.state.FileEntry.Place;
+import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A sorted map from numbers to short byte strings, packed into immutable pages of 1 to 2 KiB. An
+ * entry costs a few bytes and no object. A change replaces one page, so a snapshot only copies the
+ * references to the pages.
+ *
+ * <p>A page is a sequence of (key, value) in ascending order, encoded by {@link StateSink}.
+ */
+final class RecordPages {
+  private static final int MAX_PAGE_BYTES = 2048;
+  private static final byte[] NOTHING = {};
+
+  /** By first key. */
+  private final NavigableMap<Long, byte[]> pages = new TreeMap<>();
+
+  /** Steps through the records of a page and reads the numbers in their values. */
+  static final class Cursor {
+    private final byte[] page;
+    private long key;
+    private int start;
+    private int end;
+    private int at;
+
+    private Cursor(byte[] page) {
+      this.page = page;
+    }
+
+    long key() {
+      return key;
+    }
+
+    long number() {
+      long value = 0;
+      for (int shift = 0; ; shift += 7) {
+        byte next = page[at++];
+        value |= (long) (next & 0x7f) << shift;
+        if (next >= 0) {
+          return (value >>> 1) ^ -(value & 1);
+        }
+      }
+    }
+
+    private boolean advance() {
+      start = end;
+      at = end;
+      if (at == page.length) {
+        return false;
+      }
+      key = number();
+      int length = (int) number();
+      end = at + length;
+      return true;
+    }
+
+    /** Stops at the first record that is not below the key, or at the end; true on a match. */
+    private boolean seek(long wanted) {
+      while (advance()) {
+        if (key >= wanted) {
+          return key == wanted;
+        }
+      }
+      return false;
+    }
+  }
+
+  @Nullable Cursor get(long key) {
+    Map.Entry<Long, byte[]> page = pages.floorEntry(key);
+    if (page == null) {
+      return null;
+    }
+    Cursor cursor = new Cursor(page.getValue());
+    return cursor.seek(key) ? cursor : null;
+  }
+
+  /** Visits the records above this key in order, while the visitor returns true. */
+  void scan(long after, Predicate<Cursor> visitor) {
+    long first = Objects.requireNonNullElse(pages.floorKey(after), after);
+    for (byte[] page : pages.tailMap(first, true).values()) {
+      Cursor cursor = new Cursor(page);
+      while (cursor.advance()) {
+        if (cursor.key > after && !visitor.test(cursor)) {
+          return;
+        }
+      }
+    }
+  }
+
+  void put(long key, byte[] value) {
+    StateSink record = new StateSink();
+    record.number(key);
+    record.bytes(value);
+    replace(key, record.drain());
+  }
+
+  void remove(long key) {
+    replace(key, NOTHING);
+  }
+
+  private void replace(long key, byte[] record) {
+    Map.Entry<Long, byte[]> found = pages.floorEntry(key);
+    if (found == null) {
+      found = pages.firstEntry();
+    }
+    byte[] old = found == null ? NOTHING : found.getValue();
+    Cursor cursor = new Cursor(old);
+    int rest = cursor.seek(key) ? cursor.end : cursor.start;
+    byte[] page = Arrays.copyOf(old, cursor.start + record.length + old.length - rest);
+    System.arraycopy(record, 0, page, cursor.start, record.length);
+    System.arraycopy(old, rest, page, cursor.start + record.length, old.length - rest);
+    if (found != null && cursor.start == 0) {
+      pages.remove(found.getKey());
+    }
+    if (page.length <= MAX_PAGE_BYTES) {
+      store(page);
+    } else {
+      int middle = middleRecord(page);
+      store(Arrays.copyOf(page, middle));
+      store(Arrays.copyOfRange(page, middle, page.length));
+    }
+  }
+
+  /** The offset of the first record in the second half, or else of the last record. */
+  private static int middleRecord(byte[] page) {
+    Cursor cursor = new Cursor(page);
+    int start = 0;
+    while (start < page.length / 2 && cursor.advance()) {
+      start = cursor.start;
+    }
+    return start;
+  }
+
+  private void store(byte[] page) {
+    if (page.length > 0) {
+      pages.put(new Cursor(page).number(), page);
+    }
+  }
+
+  void capture(StateSnapshot snapshot) {
+    snapshot.addList(new ArrayList<>(pages.values()), StateSink::bytes);
+  }
+
+  void read(StateSource source) {
+    for (long left = source.number(); left > 0; left--) {
+      store(source.bytes());
+    }
+  }
+}

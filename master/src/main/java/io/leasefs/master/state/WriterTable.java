@@ -1,0 +1,218 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Configuration;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation.Participant;
+import io.leasefs.master.state.FileEntry.Opening;
+import io.leasefs.master.state.FileEntry.Place;
+import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import java.util.AbstractList;
+import java.util.RandomAccess;
+
+/** The files that are open for writing, their fencing tokens, and the owners of unfinished puts. */
+final class WriterTable {
+  private final SortedMap<Long, List<Opening>> openings = new TreeMap<>();
+  private final SortedMap<SessionId, NavigableSet<FileId>> openFiles = new TreeMap<>();
+  private final SortedMap<Long, Long> fenceFloors = new TreeMap<>();
+  private final SortedMap<Long, SessionId> hidden = new TreeMap<>();
+
+  List<Opening> openings(FileId file) {
+    return openings.getOrDefault(file.value(), List.of());
+  }
+
+  NavigableSet<FileId> openFiles(SessionId session) {
+    return openFiles.getOrDefault(session, Collections.emptyNavigableSet());
+  }
+
+  long fenceFloor(FileId file) {
+    return fenceFloors.getOrDefault(file.value(), 0L);
+  }
+
+  void open(Inode.File file, Opening opening) {
+    FileId id = new FileId(file.id);
+    List<Opening> more = new ArrayList<>(openings(id));
+    more.add(opening);
+    openings.put(file.id, List.copyOf(more));
+    openFiles.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(id);
+    if (opening.token() > fenceFloor(id)) {
+      fenceFloors.put(file.id, opening.token());
+    }
+  }
+
+  /** Ends one opening; false where it is not there. */
+  boolean close(FileId file, SessionId session, long openNumber) {
+    List<Opening> left = new ArrayList<>(openings(file));
+    if (!left.removeIf(o -> o.session().equals(session) && o.openNumber() == openNumber)) {
+      return false;
+    }
+    putOpenings(file, left);
+    if (left.stream().noneMatch(o -> o.session().equals(session))) {
+      forgetOpening(session, file);
+    }
+    return true;
+  }
+
+  /** Records that the file is deleted when the session ends, unless it is renamed first. */
+  void beginPut(long file, SessionId session) {
+    hidden.put(file, session);
+  }
+
+  void finishPut(long file) {
+    hidden.remove(file);
+  }
+
+  Iterable<Long> unfinishedPuts() {
+    return hidden.keySet();
+  }
+
+  /** Closes the session's files and returns its unfinished puts. */
+  List<Long> endSession(SessionId session) {
+    NavigableSet<FileId> files = openFiles.remove(session);
+    if (files != null) {
+      for (FileId file : files) {
+        List<Opening> left = new ArrayList<>(openings(file));
+        left.removeIf(o -> o.session().equals(session));
+        putOpenings(file, left);
+      }
+    }
+    List<Long> unfinished =
+        hidden.keySet().stream().filter(file -> session.equals(hidden.get(file))).toList();
+    unfinished.forEach(hidden::remove);
+    return unfinished;
+  }
+
+  /** Forgets an inode that no longer exists. */
+  void remove(Inode inode) {
+    for (Opening opening : openings(new FileId(inode.id))) {
+      forgetOpening(opening.session(), new FileId(inode.id));
+    }
+    openings.remove(inode.id);
+    fenceFloors.remove(inode.id);
+    hidden.remove(inode.id);
+  }
+
+  private void putOpenings(FileId file, List<Opening> left) {
+    if (left.isEmpty()) {
+      openings.remove(file.value());
+    } else {
+      openings.put(file.value(), List.copyOf(left));
+    }
+  }
+
+  private void forgetOpening(SessionId session, FileId file) {
+    NavigableSet<FileId> files = openFiles.get(session);
+    if (files != null) {
+      files.remove(file);
+      if (files.isEmpty()) {
+        openFiles.remove(session);
+      }
+    }
+  }
+
+  void write(StateSink sink) {
+    sink.number(openings.size());
+    openings.forEach(
+        (file, list) -> {
+          sink.number(file);
+          sink.number(list.size());
+          for (Opening opening : list) {
+            sink.number(opening.session().value());
+            sink.number(opening.openNumber());
+            sink.number(opening.token());
+          }
+        });
+    sink.number(fenceFloors.size());
+    fenceFloors.forEach(
+        (file, floor) -> {
+          sink.number(file);
+          sink.number(floor);
+        });
+    sink.number(hidden.size());
+    hidden.forEach(
+        (file, session) -> {
+          sink.number(file);
+          sink.number(session.value());
+        });
+  }
+
+  void read(StateSource source) {
+    for (long left = source.number(); left > 0; left--) {
+      long file = source.number();
+      List<Opening> list = new ArrayList<>();
+      for (long count = source.number(); count > 0; count--) {
+        Opening opening =
+            new Opening(new SessionId(source.number()), source.number(), source.number());
+        list.add(opening);
+        openFiles.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
+      }
+      openings.put(file, List.copyOf(list));
+    }
+    for (long left = source.number(); left > 0; left--) {
+      fenceFloors.put(source.number(), source.number());
+    }
+    for (long left = source.number(); left > 0; left--) {
+      hidden.put(source.number(), new SessionId(source.number()));
+    }
+  }
+
+  void invariant(InodeTable inodes) {
+    SortedMap<SessionId, NavigableSet<FileId>> expected = new TreeMap<>();
+    openings.forEach(
+        (file, list) -> {
+          require(inodes.get(file) instanceof Inode.File && !list.isEmpty(), "openings of " + file);
+          for (Opening opening : list) {
+            expected.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
+          }
+        });
+    require(expected.equals(openFiles), "open files by session");
+    for (long file : fenceFloors.keySet()) {
+      require(inodes.get(file) != null, "fence floor of " + file);
+    }
+    for (long file : hidden.keySet()) {
+      Inode inode = inodes.get(file);
+      require(inode != null && Namespace.startsHidden(inode.name), "unfinished put " + file);
+    }
+  }
+
+  private static void require(boolean holds, String what) {
+    if (!holds) {
+      throw new IllegalStateException("writer table: " + what);
+    }
+  }
+}
