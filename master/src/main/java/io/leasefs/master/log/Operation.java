@@ -1,6 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.DiskId;
@@ -191,6 +192,25 @@ public sealed interface Operation {
       Optional<Publication> publication,
       boolean endSession,
       long wallMillis)
+      implements Operation {}
+
+  /** Reserves handles and file ids for small chunks that the client stores on these servers. */
+  record ReserveChunks(ClientCall call, int count, List<Placement> placements)
+      implements Operation {
+    public ReserveChunks {
+      placements = List.copyOf(placements);
+    }
+  }
+
+  /**
+   * Creates, closes and puts files; each change succeeds or fails on its own.
+   *
+   * @param batch with the cluster's defaults filled in
+   * @param noSpace if not empty, new files are refused with this message; closes still apply
+   * @param term as in {@link CreateFile}
+   */
+  record WriteFiles(
+      ClientCall call, SmallFiles.Batch batch, String noSpace, long wallMillis, long term)
       implements Operation {}
 
   record Mkdir(ClientCall call, FilePath path, boolean parents, int mode, long wallMillis)

@@ -13,6 +13,7 @@ import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.ProtoCodec;
+import io.leasefs.common.rpc.SmallFilesCodec;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.LeaseId;
@@ -61,6 +62,8 @@ public final class OperationCodec {
       case Operation.OpenForWrite o -> to.setOpenForWrite(toProto(o)).build();
       case Operation.AddChunk o -> to.setAddChunk(toProto(o)).build();
       case Operation.CloseFile o -> to.setCloseFile(toProto(o)).build();
+      case Operation.ReserveChunks o -> to.setReserveChunks(toProto(o)).build();
+      case Operation.WriteFiles o -> to.setWriteFiles(toProto(o)).build();
       case Operation.Mkdir o -> to.setMkdir(toProto(o)).build();
       case Operation.Rename o -> to.setRename(toProto(o)).build();
       case Operation.Delete o -> to.setDelete(toProto(o)).build();
@@ -97,6 +100,8 @@ public final class OperationCodec {
       case OPEN_FOR_WRITE -> toModel(from.getOpenForWrite());
       case ADD_CHUNK -> toModel(from.getAddChunk());
       case CLOSE_FILE -> toModel(from.getCloseFile());
+      case RESERVE_CHUNKS -> toModel(from.getReserveChunks());
+      case WRITE_FILES -> toModel(from.getWriteFiles());
       case MKDIR -> toModel(from.getMkdir());
       case RENAME -> toModel(from.getRename());
       case DELETE -> toModel(from.getDelete());
@@ -310,6 +315,40 @@ public final class OperationCodec {
             : Optional.empty(),
         from.getEndSession(),
         from.getWallMillis());
+  }
+
+  private static OperationProto.ReserveChunks toProto(Operation.ReserveChunks o) {
+    return OperationProto.ReserveChunks.newBuilder()
+        .setCall(toProto(o.call()))
+        .setCount(o.count())
+        .addAllPlacements(each(o.placements(), OperationCodec::toProto))
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.ReserveChunks from) {
+    return new Operation.ReserveChunks(
+        toModel(from.getCall()),
+        from.getCount(),
+        each(from.getPlacementsList(), OperationCodec::toModel));
+  }
+
+  private static OperationProto.WriteFiles toProto(Operation.WriteFiles o) {
+    return OperationProto.WriteFiles.newBuilder()
+        .setCall(toProto(o.call()))
+        .setBatch(SmallFilesCodec.toProto(o.batch()))
+        .setNoSpace(o.noSpace())
+        .setWallMillis(o.wallMillis())
+        .setTerm(o.term())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.WriteFiles from) {
+    return new Operation.WriteFiles(
+        toModel(from.getCall()),
+        SmallFilesCodec.toModel(from.getBatch()),
+        from.getNoSpace(),
+        from.getWallMillis(),
+        from.getTerm());
   }
 
   private static OperationProto.Mkdir toProto(Operation.Mkdir o) {

@@ -6,6 +6,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.SessionId;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -64,4 +65,25 @@ public sealed interface OperationResult {
 
   /** Of OrderReplica: the new replica. */
   record Ordered(ReplicaId replica) implements Value {}
+
+  /** Of ReserveChunks: {@code count} consecutive handles and as many consecutive file ids. */
+  record Reserved(
+      SessionId session,
+      long firstChunk,
+      long firstFile,
+      int count,
+      List<Operation.Placement> placements)
+      implements Value {
+    public Reserved {
+      placements = List.copyOf(placements);
+    }
+  }
+
+  /** Of WriteFiles: for each change, {@link Touched} or a rejection. */
+  record FilesWritten(SessionId session, long openNumber, List<OperationResult> results)
+      implements Value {
+    public FilesWritten {
+      results = List.copyOf(results);
+    }
+  }
 }

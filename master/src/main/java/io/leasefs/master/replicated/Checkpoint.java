@@ -1,11 +1,9 @@
 package io.leasefs.master.replicated;
 
-import io.leasefs.master.state.StateSnapshot;
-import java.util.function.Supplier;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.state.MetadataState;
-import io.leasefs.master.state.StateSink;
+import io.leasefs.master.state.StateSnapshot;
 import io.leasefs.master.state.StateSource;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -17,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
 /** Writes and reads checkpoints; the format is in this package's description. */
@@ -96,7 +95,6 @@ public final class Checkpoint {
   private static int crc(long total) {
     return crc(ByteBuffer.allocate(Long.BYTES).putLong(total).array(), 0, Long.BYTES);
   }
-
 
   private static final class Content implements StateSource {
     private final DataInputStream file;

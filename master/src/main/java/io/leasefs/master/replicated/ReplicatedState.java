@@ -1,11 +1,11 @@
 package io.leasefs.master.replicated;
 
-import io.leasefs.master.state.StateSnapshot;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.MetadataState;
+import io.leasefs.master.state.StateSnapshot;
 import io.leasefs.master.state.StateView;
 import java.io.IOException;
 import java.io.InputStream;

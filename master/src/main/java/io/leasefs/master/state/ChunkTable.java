@@ -1,18 +1,16 @@
 package io.leasefs.master.state;
 
-import java.util.function.Consumer;
-import java.util.function.BiConsumer;
-import java.util.Comparator;
-import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.model.FileId;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.ChunkEntry.Learner;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
@@ -20,6 +18,8 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -155,11 +155,14 @@ final class ChunkTable {
   /** What the chunk adds to its file's usage; nothing if it is not in the table. */
   Usage usage(ChunkHandle handle) {
     ChunkEntry entry = active.get(handle);
-    return entry != null ? usage(entry) : Objects.requireNonNullElse(packed.usage(handle.value()), NO_USAGE);
+    return entry != null
+        ? usage(entry)
+        : Objects.requireNonNullElse(packed.usage(handle.value()), NO_USAGE);
   }
 
   private static Usage usage(ChunkEntry entry) {
-    return usage(entry.seal().map(ChunkSeal::lengthBytes).orElse(0L), entry.active().members().size());
+    return usage(
+        entry.seal().map(ChunkSeal::lengthBytes).orElse(0L), entry.active().members().size());
   }
 
   static Usage usage(long lengthBytes, long replicas) {

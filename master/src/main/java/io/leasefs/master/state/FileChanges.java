@@ -223,7 +223,12 @@ final class FileChanges {
     if (token < namespace.writers().fenceFloor(file)) {
       throw new LeaseFsException(
           ErrorCode.FENCED,
-          "file " + file + ": token " + token + " is below " + namespace.writers().fenceFloor(file));
+          "file "
+              + file
+              + ": token "
+              + token
+              + " is below "
+              + namespace.writers().fenceFloor(file));
     }
   }
 

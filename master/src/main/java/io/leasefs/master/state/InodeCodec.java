@@ -1,51 +1,15 @@
 package io.leasefs.master.state;
 
 import io.leasefs.common.api.MasterApi.Usage;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.model.ChunkSpec;
-import io.leasefs.common.model.Configuration;
-import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FileId;
-import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.Member;
-import io.leasefs.common.model.ReplicaId;
-import io.leasefs.common.model.ServerId;
-import io.leasefs.common.model.SessionId;
-import io.leasefs.master.log.Operation.Participant;
-import io.leasefs.master.state.FileEntry.Opening;
-import io.leasefs.master.state.FileEntry.Place;
-import java.nio.charset.StandardCharsets;
-import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.Deque;
-import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.NavigableSet;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Writes or reads the inodes of one checkpoint. Ids, times and attributes are stored relative to the
- * previous inode, so an instance serves one pass.
+ * Writes or reads the inodes of one checkpoint. Ids, times and attributes are stored relative to
+ * the previous inode, so an instance serves one pass.
  */
 final class InodeCodec {
   private static final long NO_PARENT = -1;
@@ -116,7 +80,8 @@ final class InodeCodec {
         adopt(parent, inode);
       }
     }
-    early.forEach((key, children) -> children.forEach(child -> adopt(directory(inodes, key), child)));
+    early.forEach(
+        (key, children) -> children.forEach(child -> adopt(directory(inodes, key), child)));
   }
 
   /** Links without updating totals, which the checkpoint stores. */
@@ -134,14 +99,20 @@ final class InodeCodec {
     if (source.flag()) {
       attributes =
           inodes.share(
-              new InodeAttributes((int) source.number(), source.text(), source.text(),
-                  (int) source.number(), readDurability(source), source.number()));
+              new InodeAttributes(
+                  (int) source.number(),
+                  source.text(),
+                  source.text(),
+                  (int) source.number(),
+                  readDurability(source),
+                  source.number()));
     }
     Inode inode;
     if (source.flag()) {
       Inode.Folder folder = new Inode.Folder(id, name, attributes, createdMillis);
       folder.usage =
-          new Usage(source.number(), source.number(), source.number(), source.number(), source.number());
+          new Usage(
+              source.number(), source.number(), source.number(), source.number(), source.number());
       folder.pathBytesBelow = (int) source.number();
       inode = folder;
     } else {
@@ -154,7 +125,8 @@ final class InodeCodec {
   /** Formats 1 and 2 store the root separately, parents before children, and no totals. */
   private static void readFormat2(StateSource source, InodeTable inodes, InodeTree tree) {
     long rootModified = source.number();
-    Inode root = new Inode.Folder(0, new byte[0], InodeAttributes.ofDirectory((int) source.number()), 0);
+    Inode root =
+        new Inode.Folder(0, new byte[0], InodeAttributes.ofDirectory((int) source.number()), 0);
     root.modifiedMillis = rootModified;
     inodes.add(root);
     for (long left = source.number(); left > 0; left--) {
@@ -166,10 +138,12 @@ final class InodeCodec {
       long modified = source.number();
       Inode inode;
       if (source.flag()) {
-        inode = new Inode.Folder(id, name, inodes.share(InodeAttributes.ofDirectory(mode)), created);
+        inode =
+            new Inode.Folder(id, name, inodes.share(InodeAttributes.ofDirectory(mode)), created);
       } else {
         InodeAttributes attributes =
-            InodeAttributes.ofFile(mode, (int) source.number(), readDurability(source), source.number());
+            InodeAttributes.ofFile(
+                mode, (int) source.number(), readDurability(source), source.number());
         inode = readChunks(source, new Inode.File(id, name, inodes.share(attributes), created));
       }
       inode.modifiedMillis = modified;

@@ -5,7 +5,6 @@ import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
@@ -43,19 +42,19 @@ import io.leasefs.master.log.Operation.RegisterServer;
 import io.leasefs.master.log.Operation.RemoveReplica;
 import io.leasefs.master.log.Operation.RemoveServer;
 import io.leasefs.master.log.Operation.Rename;
+import io.leasefs.master.log.Operation.ReserveChunks;
 import io.leasefs.master.log.Operation.Restore;
 import io.leasefs.master.log.Operation.RevokeLease;
 import io.leasefs.master.log.Operation.SealChunk;
 import io.leasefs.master.log.Operation.SetAttributes;
+import io.leasefs.master.log.Operation.WriteFiles;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Applied;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.FileEntry.Place;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -75,6 +74,7 @@ public final class MetadataState implements StateView {
   private final ChunkChanges chunkChanges;
   private final SessionChanges sessionChanges;
   private final FileChanges fileChanges;
+  private final SmallFileChanges smallFiles;
   private String clusterId = "";
   private int generation;
   private long forgotten;
@@ -98,6 +98,15 @@ public final class MetadataState implements StateView {
     chunkChanges = new ChunkChanges(namespace, chunks, sessions);
     sessionChanges = new SessionChanges(sessions, history, namespace, chunks, chunkChanges);
     fileChanges = new FileChanges(namespace, chunks, chunkChanges, sessionChanges);
+    smallFiles =
+        new SmallFileChanges(
+            namespace,
+            chunks,
+            sessions,
+            chunkChanges,
+            fileChanges,
+            sessionChanges,
+            this::reserveOrdinals);
   }
 
   // ---------------------------------------------------------------- changing
@@ -153,6 +162,8 @@ public final class MetadataState implements StateView {
       case OpenForWrite o -> once(o.call(), at, session -> fileChanges.open(o, session, at));
       case AddChunk o -> once(o.call(), at, session -> fileChanges.addChunk(o, session, at));
       case CloseFile o -> once(o.call(), at, session -> fileChanges.close(o, session, at));
+      case ReserveChunks o -> once(o.call(), at, session -> smallFiles.reserve(o, session, at));
+      case WriteFiles o -> once(o.call(), at, session -> smallFiles.write(o, session, at, term));
       case Mkdir o -> once(o.call(), at, session -> fileChanges.mkdir(o, at));
       case Rename o -> once(o.call(), at, session -> fileChanges.rename(o, at));
       case Delete o -> once(o.call(), at, session -> fileChanges.delete(o, at));
@@ -206,6 +217,7 @@ public final class MetadataState implements StateView {
     for (ServerEntry server : servers()) {
       server.session().ifPresent(session -> sessionChanges.end(session, ordinal, 0));
     }
+    sessions.reservations().clear();
     chunkChanges.raise(generation);
     return Done.DONE;
   }
@@ -298,7 +310,8 @@ public final class MetadataState implements StateView {
     }
     for (SessionEntry session : sessions.sessions().values()) {
       check(
-          session.client().isPresent() || namespace.writers().openFiles(session.session()).isEmpty(),
+          session.client().isPresent()
+              || namespace.writers().openFiles(session.session()).isEmpty(),
           "a server's session has files open",
           session);
     }
@@ -375,13 +388,19 @@ public final class MetadataState implements StateView {
   }
 
   @Override
+  public Reservations.Status reservation(ChunkHandle chunk, ServerId server) {
+    return sessions.reservations().status(chunk, server);
+  }
+
+  @Override
   public List<ChunkHandle> chunksAt(ServerId server) {
     List<ChunkHandle> found = new ArrayList<>();
-    chunks.forEach(chunk -> {
-      if (chunk.active().memberAt(server).isPresent() || chunk.learnerAt(server).isPresent()) {
-        found.add(chunk.handle());
-      }
-    });
+    chunks.forEach(
+        chunk -> {
+          if (chunk.active().memberAt(server).isPresent() || chunk.learnerAt(server).isPresent()) {
+            found.add(chunk.handle());
+          }
+        });
     return found;
   }
 
@@ -530,8 +549,7 @@ public final class MetadataState implements StateView {
   private long offset(Inode.File file, int index) {
     long offset = 0;
     for (int i = 0; i < index; i++) {
-      offset +=
-          chunks.usage(new ChunkHandle(file.chunks[i])).lengthBytes();
+      offset += chunks.usage(new ChunkHandle(file.chunks[i])).lengthBytes();
     }
     return offset;
   }

@@ -1,8 +1,5 @@
 package io.leasefs.master.state;
 
-import java.util.Comparator;
-import java.util.function.Consumer;
-import java.util.Iterator;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -11,22 +8,19 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.state.FileEntry.Opening;
 import io.leasefs.master.state.FileEntry.Place;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +36,8 @@ final class Namespace {
   private final InodeTable inodes = new InodeTable();
   private final Trash trash = new Trash();
   private final WriterTable writers = new WriterTable();
-  private final NavigableSet<Inode> pendingDeletion = new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
+  private final NavigableSet<Inode> pendingDeletion =
+      new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
   private final InodeTree tree;
   private final Inode.Folder root;
   private long lastIndex;
@@ -252,9 +247,11 @@ final class Namespace {
     return addFolder(make(slot, ordinal, wallMillis), slot.name(), mode, ordinal, wallMillis);
   }
 
-  private Inode.Folder addFolder(Inode.Folder parent, String name, int mode, long ordinal, long wallMillis) {
+  private Inode.Folder addFolder(
+      Inode.Folder parent, String name, int mode, long ordinal, long wallMillis) {
     InodeAttributes attributes = inodes.share(InodeAttributes.ofDirectory(mode));
-    Inode.Folder folder = new Inode.Folder(reserveIds(1, ordinal), bytes(name), attributes, wallMillis);
+    Inode.Folder folder =
+        new Inode.Folder(reserveIds(1, ordinal), bytes(name), attributes, wallMillis);
     inodes.add(folder);
     attach(parent, folder, wallMillis);
     return folder;
@@ -279,8 +276,17 @@ final class Namespace {
   }
 
   /** Creates a file with a reserved id. A replaced file goes to the trash under this ordinal. */
-  Inode.File putFile(long id, FilePath path, boolean parents, boolean replace, int mode, int replication,
-      Durability durability, long chunkBytes, long ordinal, long wallMillis) {
+  Inode.File putFile(
+      long id,
+      FilePath path,
+      boolean parents,
+      boolean replace,
+      int mode,
+      int replication,
+      Durability durability,
+      long chunkBytes,
+      long ordinal,
+      long wallMillis) {
     checkNotReserved(path.name());
     Inode existing = findOrNull(path);
     if (existing instanceof Inode.Folder) {
@@ -294,7 +300,8 @@ final class Namespace {
     return addFile(parent, id, path.name(), attributes, wallMillis);
   }
 
-  private Inode.File addFile(Inode.Folder parent, long id, String name, InodeAttributes attributes, long wallMillis) {
+  private Inode.File addFile(
+      Inode.Folder parent, long id, String name, InodeAttributes attributes, long wallMillis) {
     Inode.File file = new Inode.File(id, bytes(name), inodes.share(attributes), wallMillis);
     inodes.add(file);
     attach(parent, file, wallMillis);
@@ -331,9 +338,12 @@ final class Namespace {
     if (there != null && (!replace || moved instanceof Inode.Folder)) {
       throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
     }
-    Inode.Folder target = there == null ? slotFor(to, false).existing() : Objects.requireNonNull(there.parent);
-    if (moved instanceof Inode.Folder folder && !InodeTree.pathsFit(folder, bytes(to.text()).length)) {
-      throw new LeaseFsException(ErrorCode.INVALID_PATH, to + ": a path below it would exceed 4096 bytes");
+    Inode.Folder target =
+        there == null ? slotFor(to, false).existing() : Objects.requireNonNull(there.parent);
+    if (moved instanceof Inode.Folder folder
+        && !InodeTree.pathsFit(folder, bytes(to.text()).length)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_PATH, to + ": a path below it would exceed 4096 bytes");
     }
     if (there != null) {
       moveToTrash(there, to, ordinal, wallMillis);
@@ -344,7 +354,6 @@ final class Namespace {
     writers.finishPut(moved.id);
     return moved;
   }
-
 
   // ---------------------------------------------------------------- deleting
 

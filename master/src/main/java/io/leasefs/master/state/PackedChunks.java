@@ -1,8 +1,6 @@
 package io.leasefs.master.state;
 
 import io.leasefs.common.api.MasterApi.Usage;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
@@ -10,37 +8,15 @@ import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation.Participant;
-import io.leasefs.master.state.FileEntry.Opening;
-import io.leasefs.master.state.FileEntry.Place;
-import java.nio.charset.StandardCharsets;
-import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,7 +98,8 @@ final class PackedChunks {
     StateSink sink = new StateSink();
     ChunkSeal seal = entry.seal().orElseThrow();
     sink.number(seal.lengthBytes());
-    ChunkEntryCodec.writeList(sink, entry.active().members(), member -> write(sink, handle, member));
+    ChunkEntryCodec.writeList(
+        sink, entry.active().members(), member -> write(sink, handle, member));
     sink.number(seal.serial());
     sink.number(seal.checksum());
     sink.number(entry.active().version());
@@ -162,7 +139,10 @@ final class PackedChunks {
     long flags = record.number();
     ChunkEntry entry =
         new ChunkEntry(
-            new ChunkSpec(new ChunkHandle(handle), new FileId(handle - record.number()), record.number(),
+            new ChunkSpec(
+                new ChunkHandle(handle),
+                new FileId(handle - record.number()),
+                record.number(),
                 (flags & SYNCED) != 0 ? Durability.SYNCED : Durability.REPLICATED),
             (int) record.number(),
             active.version() + record.number(),
@@ -185,7 +165,8 @@ final class PackedChunks {
 
   private Member readMember(RecordPages.Cursor record) {
     Location location = locations.get((int) record.number());
-    return new Member(location.server, location.disk, new ReplicaId(record.key() + record.number()));
+    return new Member(
+        location.server, location.disk, new ReplicaId(record.key() + record.number()));
   }
 
   private int register(Location location) {

@@ -12,10 +12,12 @@ import io.leasefs.master.log.OperationResult.Added;
 import io.leasefs.master.log.OperationResult.Applied;
 import io.leasefs.master.log.OperationResult.Counted;
 import io.leasefs.master.log.OperationResult.Done;
+import io.leasefs.master.log.OperationResult.FilesWritten;
 import io.leasefs.master.log.OperationResult.Opened;
 import io.leasefs.master.log.OperationResult.Ordered;
 import io.leasefs.master.log.OperationResult.Registered;
 import io.leasefs.master.log.OperationResult.Rejected;
+import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.log.OperationResult.Value;
 import java.util.ArrayList;
@@ -207,6 +209,16 @@ final class RequestHistory {
         sink.number(7);
         sink.number(ordered.replica().value());
       }
+      case Reserved reserved -> {
+        sink.number(8);
+        Reservations.write(sink, reserved);
+      }
+      case FilesWritten written -> {
+        sink.number(9);
+        sink.number(written.session().value());
+        sink.number(written.openNumber());
+        ChunkEntryCodec.writeList(sink, written.results(), result -> write(sink, result));
+      }
     }
   }
 
@@ -230,6 +242,13 @@ final class RequestHistory {
       case 5 -> new Applied(new Touched(new FileId(source.number())));
       case 6 -> new Applied(new Counted(source.number()));
       case 7 -> new Applied(new Ordered(new ReplicaId(source.number())));
+      case 8 -> new Applied(Reservations.readOne(source));
+      case 9 ->
+          new Applied(
+              new FilesWritten(
+                  new SessionId(source.number()),
+                  source.number(),
+                  ChunkEntryCodec.readList(source, RequestHistory::readResult)));
       default -> throw new IllegalStateException("unknown kind of result " + kind);
     };
   }

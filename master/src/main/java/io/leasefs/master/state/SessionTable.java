@@ -20,7 +20,13 @@ final class SessionTable {
   /** Of each disk that has ever shown a lineage, also when another has taken its place. */
   private final NavigableMap<DiskId, LastLife> disks = new TreeMap<>();
 
+  private final Reservations reservations = new Reservations();
+
   private record LastLife(long incarnation, long mark) {}
+
+  Reservations reservations() {
+    return reservations;
+  }
 
   @Nullable ServerEntry server(ServerId server) {
     return servers.get(server);
@@ -52,6 +58,7 @@ final class SessionTable {
 
   void end(SessionId session) {
     sessions.remove(session);
+    reservations.endSession(session);
   }
 
   /** The disk has been registered with this incarnation. */
@@ -110,6 +117,7 @@ final class SessionTable {
           sink.number(last.incarnation);
           sink.number(last.mark);
         });
+    reservations.write(sink);
   }
 
   private static void write(StateSink sink, ServerAddress address) {
@@ -150,10 +158,14 @@ final class SessionTable {
     for (long left = source.format() >= 2 ? source.number() : 0; left > 0; left--) {
       table.disks.put(new DiskId(source.text()), new LastLife(source.number(), source.number()));
     }
+    if (source.format() >= 3) {
+      table.reservations.readFrom(source);
+    }
     return table;
   }
 
   void invariant() {
+    check(sessions.keySet().containsAll(reservations.owners()), "reservation of an ended session");
     for (ServerEntry server : servers.values()) {
       if (server.session().isPresent()) {
         SessionEntry session = sessions.get(server.session().get());

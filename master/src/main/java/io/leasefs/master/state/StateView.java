@@ -57,6 +57,9 @@ public interface StateView {
 
   Optional<ChunkEntry> chunk(ChunkHandle chunk);
 
+  /** Whether a replica of an unknown chunk at this server may still be committed. */
+  Reservations.Status reservation(ChunkHandle chunk, ServerId server);
+
   /** Chunks with a member or learner there. Scans all chunks: not for a request or a tick. */
   List<ChunkHandle> chunksAt(ServerId server);
 

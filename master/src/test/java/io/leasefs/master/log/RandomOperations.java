@@ -1,6 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
@@ -50,6 +51,8 @@ public final class RandomOperations {
   private final TreeMap<ClientId, Long> sequences = new TreeMap<>();
   private final TreeMap<ClientId, Long> floors = new TreeMap<>();
   private long serial;
+  private long firstReserved = 1;
+  private ClientId reserver = new ClientId(-5, 0);
   private long wall = 1_000_000;
 
   public RandomOperations(Random random, StateView state) {
@@ -60,7 +63,7 @@ public final class RandomOperations {
   /** The next operation; the term of an entry is 3, of a stale clock decision 2. */
   public Operation next() {
     wall += random.nextInt(50);
-    return switch (random.nextInt(34)) {
+    return switch (random.nextInt(37)) {
       case 0, 1 -> register();
       case 2 -> new Operation.EndSessions(term(), someSessions(), wall);
       case 3 -> new Operation.ForgetClients(term(), random.nextLong(state.lastApplied() + 1));
@@ -92,6 +95,8 @@ public final class RandomOperations {
           new Operation.AbandonChange(
               someChunk().orElse(new ChunkHandle(1)),
               someEntry().flatMap(ChunkEntry::pending).map(Pending::version).orElse(2L));
+      case 33 -> reserve();
+      case 34, 35 -> writeFiles();
       default ->
           switch (random.nextInt(8)) {
             case 0 -> new Operation.FoundCluster("cluster", wall);
@@ -154,7 +159,10 @@ public final class RandomOperations {
   }
 
   private ClientCall call() {
-    ClientId client = new ClientId(-5, random.nextInt(CLIENTS));
+    return call(new ClientId(-5, random.nextInt(CLIENTS)));
+  }
+
+  private ClientCall call(ClientId client) {
     long last = sequences.getOrDefault(client, 0L);
     long sequence = random.nextInt(8) == 0 && last > 0 ? last : last + 1;
     sequences.put(client, sequence);
@@ -218,6 +226,48 @@ public final class RandomOperations {
         random.nextInt(4) == 0 ? List.of() : placements(),
         wall,
         term());
+  }
+
+  private Operation reserve() {
+    ClientCall call = call();
+    reserver = call.id().client();
+    firstReserved = state.lastApplied() + 2;
+    return new Operation.ReserveChunks(call, random.nextInt(12), placements());
+  }
+
+  private Operation writeFiles() {
+    List<SmallFiles.Change> changes = new ArrayList<>();
+    for (int left = random.nextInt(5); left > 0; left--) {
+      changes.add(smallChange());
+    }
+    List<ChunkHandle> released =
+        random.nextInt(5) == 0 ? List.of(new ChunkHandle(firstReserved)) : List.of();
+    return new Operation.WriteFiles(
+        random.nextInt(5) == 0 ? call() : call(reserver),
+        new SmallFiles.Batch(changes, released, random.nextInt(10) == 0),
+        random.nextInt(20) == 0 ? "full" : "",
+        wall,
+        term());
+  }
+
+  private SmallFiles.Change smallChange() {
+    var create =
+        new SmallFiles.Create(
+            path(), random.nextBoolean(), random.nextInt(4), 1 << 20, Durability.REPLICATED, 0644);
+    var content =
+        Optional.of(
+                new SmallFiles.Content(
+                    new ChunkHandle(firstReserved + random.nextInt(8)),
+                    random.nextInt(30),
+                    random.nextInt()))
+            .filter(any -> random.nextInt(4) > 0);
+    Operation.CloseFile close = (Operation.CloseFile) close();
+    return switch (random.nextInt(3)) {
+      case 0 -> create;
+      case 1 ->
+          new SmallFiles.Close(close.file(), close.openNumber(), content, close.publication());
+      default -> new SmallFiles.Put(create, content, random.nextBoolean(), Optional.of(wall - 5));
+    };
   }
 
   private Operation addChunk() {

@@ -1,0 +1,280 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SmallFiles.Change;
+import io.leasefs.common.api.SmallFiles.Close;
+import io.leasefs.common.api.SmallFiles.Content;
+import io.leasefs.common.api.SmallFiles.Create;
+import io.leasefs.common.api.SmallFiles.Put;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Configuration;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation.CloseFile;
+import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.log.Operation.ReserveChunks;
+import io.leasefs.master.log.Operation.WriteFiles;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.log.OperationResult.Applied;
+import io.leasefs.master.log.OperationResult.FilesWritten;
+import io.leasefs.master.log.OperationResult.Reserved;
+import io.leasefs.master.log.OperationResult.Touched;
+import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.FileEntry.Opening;
+import io.leasefs.master.state.FileEntry.Place;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntToLongFunction;
+
+/**
+ * Applies the operations of the {@link SmallFiles} protocol. Each change is checked completely
+ * before it modifies anything.
+ */
+final class SmallFileChanges {
+  private static final int MAX_REPLICATION = 16;
+
+  /** No write is acknowledged with fewer replicas, unless the file's replication is 1. */
+  private static final int MIN_REPLICAS = 2;
+
+  private final Namespace namespace;
+  private final ChunkTable chunks;
+  private final SessionTable sessions;
+  private final ChunkChanges chunkChanges;
+  private final FileChanges fileChanges;
+  private final SessionChanges sessionChanges;
+  private final IntToLongFunction ordinals;
+
+  /**
+   * Takes fresh ordinals from {@code ordinals}, which returns the first of as many as requested.
+   */
+  SmallFileChanges(
+      Namespace namespace,
+      ChunkTable chunks,
+      SessionTable sessions,
+      ChunkChanges chunkChanges,
+      FileChanges fileChanges,
+      SessionChanges sessionChanges,
+      IntToLongFunction ordinals) {
+    this.namespace = namespace;
+    this.chunks = chunks;
+    this.sessions = sessions;
+    this.chunkChanges = chunkChanges;
+    this.fileChanges = fileChanges;
+    this.sessionChanges = sessionChanges;
+    this.ordinals = ordinals;
+  }
+
+  Value reserve(ReserveChunks operation, SessionId session, long ordinal) {
+    int count = operation.count();
+    if (count < 1 || count > SmallFiles.MAX_RESERVED || operation.placements().isEmpty()) {
+      throw invalid(
+          "a reservation needs a server and 1 to " + SmallFiles.MAX_RESERVED + " handles");
+    }
+    chunkChanges.checkPlacements(operation.placements());
+    Reserved reservation =
+        new Reserved(
+            session,
+            ordinals.applyAsLong(count),
+            namespace.reserveIds(count, ordinal),
+            count,
+            operation.placements());
+    sessions.reservations().add(reservation);
+    return reservation;
+  }
+
+  Value write(WriteFiles operation, SessionId session, long ordinal, long entryTerm) {
+    SessionChanges.checkTerm(operation.term(), entryTerm);
+    List<OperationResult> results = new ArrayList<>();
+    for (Change change : operation.batch().changes()) {
+      try {
+        Inode.File file =
+            switch (change) {
+              case Create create -> create(create, operation, session, ordinal);
+              case Close close -> close(close, operation, session);
+              case Put put -> put(put, operation, session);
+            };
+        results.add(new Applied(new Touched(new FileId(file.id))));
+      } catch (LeaseFsException e) {
+        results.add(MetadataState.rejected(e));
+      }
+    }
+    for (ChunkHandle first : operation.batch().released()) {
+      sessions.reservations().release(session, first.value());
+    }
+    if (operation.batch().endSession() && namespace.writers().openFiles(session).isEmpty()) {
+      sessionChanges.end(session, ordinal, operation.wallMillis());
+    }
+    return new FilesWritten(session, ordinal, results);
+  }
+
+  private Inode.File create(Create create, WriteFiles operation, SessionId session, long ordinal) {
+    checkNewFile(create, operation);
+    Inode.File file =
+        namespace.createFile(
+            namespace.slotFor(create.path(), create.parents()),
+            create.mode(),
+            create.replication(),
+            create.durability(),
+            create.chunkBytes(),
+            session,
+            ordinal,
+            operation.wallMillis());
+    namespace.writers().open(file, new Opening(session, ordinal, 0));
+    return file;
+  }
+
+  private Inode.File close(Close close, WriteFiles operation, SessionId session) {
+    Inode.File file = namespace.requireFile(close.file());
+    Reserved reservation = null;
+    if (close.content().isPresent()) {
+      checkOnlyWriter(file, new Opening(session, close.openNumber(), 0));
+      reservation = checkContent(close.content().get(), file.replication(), session);
+    }
+    // A replaced file needs an ordinal of its own as its key in the trash.
+    var _ =
+        fileChanges.close(
+            new CloseFile(
+                operation.call(),
+                close.file(),
+                close.openNumber(),
+                Optional.empty(),
+                close.publication(),
+                false,
+                operation.wallMillis()),
+            session,
+            ordinals.applyAsLong(1));
+    if (reservation != null) {
+      attach(file, close.content().orElseThrow(), reservation);
+      namespace.edit(file).modifiedMillis =
+          close.publication().flatMap(Publication::modifiedMillis).orElse(operation.wallMillis());
+    }
+    return file;
+  }
+
+  private Inode.File put(Put put, WriteFiles operation, SessionId session) {
+    Create create = put.file();
+    checkNewFile(create, operation);
+    long ordinal = ordinals.applyAsLong(1);
+    Optional<Reserved> reservation =
+        put.content().map(content -> checkContent(content, create.replication(), session));
+    long id =
+        reservation.isPresent()
+            ? fileId(reservation.get(), put.content().orElseThrow())
+            : namespace.reserveIds(1, ordinal);
+    Inode.File file =
+        namespace.putFile(
+            id,
+            create.path(),
+            create.parents(),
+            put.replace(),
+            create.mode(),
+            create.replication(),
+            create.durability(),
+            create.chunkBytes(),
+            ordinal,
+            operation.wallMillis());
+    reservation.ifPresent(reserved -> attach(file, put.content().orElseThrow(), reserved));
+    namespace.edit(file).modifiedMillis = put.modifiedMillis().orElse(operation.wallMillis());
+    return file;
+  }
+
+  private static long fileId(Reserved reservation, Content content) {
+    return reservation.firstFile() + (content.chunk().value() - reservation.firstChunk());
+  }
+
+  private void attach(Inode.File file, Content content, Reserved reservation) {
+    ReplicaId replica = new ReplicaId(content.chunk().value());
+    List<Member> members = new ArrayList<>();
+    for (Placement place : reservation.placements()) {
+      members.add(new Member(place.server(), place.disk(), replica));
+    }
+    chunks.put(
+        new ChunkEntry(
+            new ChunkSpec(
+                content.chunk(), new FileId(file.id), file.chunkBytes(), file.durability()),
+            0,
+            1,
+            new Configuration(1, Optional.empty(), members, 0),
+            List.of(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.of(content.seal()),
+            false,
+            List.of(),
+            1));
+    namespace.edit(file).addChunk(content.chunk().value());
+  }
+
+  private static void checkNewFile(Create create, WriteFiles operation) {
+    if (create.replication() < 1 || create.replication() > MAX_REPLICATION) {
+      throw invalid("replication is 1 to " + MAX_REPLICATION + ", not " + create.replication());
+    }
+    if (create.chunkBytes() < ChunkSpec.MIN_CAPACITY
+        || create.chunkBytes() > ChunkSpec.MAX_CAPACITY) {
+      throw invalid("chunk size " + create.chunkBytes() + ": must be 1 MiB to 1 GiB");
+    }
+    if (!operation.noSpace().isEmpty()) {
+      throw new LeaseFsException(ErrorCode.NO_SPACE, operation.noSpace());
+    }
+  }
+
+  /** Concurrent writers and fencing tokens need a primary to order the writes. */
+  private void checkOnlyWriter(Inode.File file, Opening opening) {
+    FileId id = new FileId(file.id);
+    if (namespace.placeOf(file) == Place.DOOMED) {
+      throw new LeaseFsException(ErrorCode.NOT_FOUND, "file " + id + ": has been deleted");
+    }
+    if (file.chunks.length > 0
+        || namespace.writers().fenceFloor(id) > 0
+        || !namespace.writers().openings(id).stream().allMatch(opening::equals)) {
+      throw new LeaseFsException(ErrorCode.NOT_EMPTY, "file " + id + ": has another writer");
+    }
+  }
+
+  private Reserved checkContent(Content content, int replication, SessionId session) {
+    ChunkHandle chunk = content.chunk();
+    if (content.lengthBytes() < 1 || content.lengthBytes() > SmallFiles.MAX_FILE_BYTES) {
+      throw invalid("chunk " + chunk + ": invalid length " + content.lengthBytes());
+    }
+    Reserved reservation =
+        sessions
+            .reservations()
+            .findActive(chunk)
+            .filter(found -> found.session().equals(session))
+            .orElseThrow(() -> stale(chunk, "its reservation has ended"));
+    if (chunks.find(chunk) != null
+        || namespace.find(new FileId(fileId(reservation, content))) != null) {
+      throw invalid("chunk " + chunk + ": is already committed");
+    }
+    if (reservation.placements().size() < Math.min(MIN_REPLICAS, replication)) {
+      throw new LeaseFsException(
+          ErrorCode.TOO_FEW_SERVERS,
+          "chunk " + chunk + ": too few replicas for replication " + replication);
+    }
+    for (Placement place : reservation.placements()) {
+      // A restart may have lost the replica, and a drained server must stay empty.
+      ServerEntry server = sessions.server(place.server());
+      if (server == null
+          || server.draining()
+          || !server.session().equals(Optional.of(place.session()))) {
+        throw stale(chunk, place.server() + " has restarted, is down or is draining");
+      }
+    }
+    return reservation;
+  }
+
+  private static LeaseFsException stale(ChunkHandle chunk, String reason) {
+    return new LeaseFsException(ErrorCode.STALE_VERSION, "chunk " + chunk + ": " + reason);
+  }
+
+  private static LeaseFsException invalid(String message) {
+    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message);
+  }
+}
