@@ -21,7 +21,8 @@ final class LayoutRules {
 
   /** A request for a file's layout leaves a client. */
   void asks(Host client) {
-    asked.put(client, client.nanos());
+    // Reading the clock can pause this task while later requests are recorded.
+asked.merge(client, client.nanos(), Math::max);
   }
 
   /** A client has read this file by its cache. */
