@@ -22,7 +22,7 @@ final class LayoutRules {
   /** A request for a file's layout leaves a client. */
   void asks(Host client) {
     // Reading the clock can pause this task while later requests are recorded.
-asked.merge(client, client.nanos(), Math::max);
+    asked.merge(client, client.nanos(), Math::max);
   }
 
   /** A client has read this file by its cache. */

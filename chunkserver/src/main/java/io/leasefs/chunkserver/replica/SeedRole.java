@@ -26,6 +26,11 @@ import org.jspecify.annotations.Nullable;
 final class SeedRole {
   private static final long AGAIN_NANOS = 300_000_000;
 
+  /**
+   * Unanswered requests in a row after which a target is reported unreachable. It is still retried.
+   */
+  private static final int MAX_UNANSWERED = 2;
+
   /** Most bytes read back at once for one target. */
   private static final long WINDOW_BYTES = 4L << 20;
 
@@ -47,6 +52,7 @@ final class SeedRole {
     long acknowledged;
     long sent;
     long movedAt;
+    int unanswered;
 
     Target(Member member) {
       this.member = member;
@@ -138,6 +144,7 @@ final class SeedRole {
     Target target = targets.get(message.target());
     if (target != null && message.version() == version && !target.reconciled) {
       target.reconciled = true;
+      target.unanswered = 0;
       target.acknowledged = message.commonSerial();
       target.sent = message.commonSerial();
       target.movedAt = replica.now();
@@ -160,6 +167,7 @@ final class SeedRole {
     if (target == null || message.version() != version) {
       return;
     }
+    target.unanswered = 0;
     if (message.lastSerial() >= end) {
       targets.remove(message.target());
     } else if (target.reconciled && message.lastSerial() > target.acknowledged) {
@@ -211,6 +219,10 @@ final class SeedRole {
 
   private void fail(Target target, MemberFailure failure, String why) {
     targets.remove(target.member.server());
+    report(target, failure, why);
+  }
+
+  private void report(Target target, MemberFailure failure, String why) {
     replica.emit(
         new ReplicaAction.ReportFailedMember(
             new Heartbeat.FailedMember(
@@ -226,6 +238,9 @@ final class SeedRole {
     for (Map.Entry<ServerId, Target> entry : targets.entrySet()) {
       Target target = entry.getValue();
       if (replica.now() - target.movedAt >= AGAIN_NANOS && !target.readingBack) {
+        if (!target.reconciled && ++target.unanswered == MAX_UNANSWERED) {
+          report(target, MemberFailure.UNREACHABLE, "does not answer");
+        }
         reconcile(target);
       }
     }

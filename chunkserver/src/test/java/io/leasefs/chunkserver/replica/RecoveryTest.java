@@ -684,4 +684,21 @@ class RecoveryTest {
             new Heartbeat.RecoverCommand(SPEC, 2, List.of(self), false, false, 0)));
     assertThat(chain.network).isEmpty();
   }
+
+  @Test
+  void sourceReportsASilentTargetAfterTwoRequestsAndKeepsTrying() {
+    chain.seal(2, "a", "b", "c");
+    chain.cut.add("b");
+    chain.recover("a", 2, false, false, "b", "c");
+    chain.pass(500 * TestChain.MILLI);
+    assertThat(a.all(ReplicaAction.ReportFailedMember.class)).isEmpty();
+    chain.pass(200 * TestChain.MILLI);
+    assertThat(a.all(ReplicaAction.ReportFailedMember.class))
+        .extracting(report -> report.failed().member())
+        .containsExactly(new ServerId("b"));
+
+    chain.cut.clear();
+    chain.pass(400 * TestChain.MILLI);
+    assertThat(started(b)).isPresent();
+  }
 }

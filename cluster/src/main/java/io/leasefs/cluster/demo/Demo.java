@@ -30,6 +30,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -408,7 +409,9 @@ public final class Demo {
       }
       case PARTITION_PEERS -> {
         story.tell("cut " + victim + " off from its secondaries");
-        for (String peer : secondaries(Evidence.STAYING, victim)) {
+        Set<String> peers = new TreeSet<>(secondaries(Evidence.STAYING, victim));
+        peers.addAll(secondaries(Evidence.APPENDS, victim));
+        for (String peer : peers) {
           fault(victim, "cut", List.of(peer, "both"));
         }
       }

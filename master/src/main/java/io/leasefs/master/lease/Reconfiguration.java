@@ -162,6 +162,16 @@ public final class Reconfiguration {
   private @Nullable ServerId leading;
 
   private @Nullable ServerId loneSeed;
+
+  /** As of the last plan, a recovery source qualifies but too few replicas can join it. */
+  private boolean lacksReplicas;
+
+  /**
+   * A source of this change was replaced already; later ones get the full time, in case all are
+   * slow.
+   */
+  private boolean sourceReplaced;
+
   private @Nullable Long usableSince;
   private @Nullable Long enoughSince;
   private @Nullable Long recoveringSince;
@@ -180,6 +190,7 @@ public final class Reconfiguration {
   public Reconfiguration(long version, Reconfiguration before, long now) {
     this(version, before.blamed, now);
     gaps.putAll(before.gaps);
+    sourceReplaced = before.sourceReplaced;
   }
 
   public long version() {
@@ -284,6 +295,7 @@ public final class Reconfiguration {
   public Plan plan(ChunkEntry chunk, Servers servers, Settings settings, long now) {
     Pending pending = chunk.pending().orElseThrow();
     loneSeed = null;
+    lacksReplicas = false;
     leading = pending.seed().map(Seed::server).orElse(null);
     return pending.seed().isEmpty()
         ? sealing(chunk, pending, servers, settings, now)
@@ -348,6 +360,7 @@ public final class Reconfiguration {
     List<Participant> able = ableToJoin(chunk, best.server, servers, settings);
     if (able.size() < settings.minReplicas()) {
       loneSeed = useUncertain ? null : best.server;
+      lacksReplicas = true;
       return waiting(
           commands,
           new Waiting(
@@ -593,8 +606,10 @@ public final class Reconfiguration {
     if (started.size() < settings.minReplicas()) {
       boolean passedOver = reachesNobody(chunk, seed, started, awaited);
       long limit = recoveringSince + (passedOver ? ALONE_NANOS : STALLED_NANOS);
-      if (now >= limit) {
+      boolean cutOff = passedOver && !sourceReplaced && refused.containsAll(awaited);
+      if (cutOff || now >= limit) {
         if (passedOver) {
+          sourceReplaced = true;
           blamed.clear(); // who blamed the others was cut off from them
           blamed.add(seed.server());
         } else {
@@ -815,6 +830,14 @@ public final class Reconfiguration {
     return answered != null
         && (answered.answer.certainty() == Certainty.UNKNOWN_CHUNK
             || (answered.answer.certainty() == Certainty.UNCERTAIN && needsCopy(member)));
+  }
+
+  /**
+   * Whether the change waits for more replicas and this member has no data at all. Copying to it
+   * destroys nothing, so an uncertain source is enough.
+   */
+  public boolean canRefill(Member member, Servers servers) {
+    return lacksReplicas && hasNothing(member, servers);
   }
 
   private boolean hasNothing(Member member, Servers servers) {

@@ -545,6 +545,38 @@ class ReconfigurationTest {
   }
 
   @Test
+  void sourceThatReportsAllTargetsUnreachableIsReplacedAtOnceButOnlyOnce() {
+    change.blame(id("x"));
+    ChunkEntry chunk = recovering(ChangeReason.MEMBER_FAILED, "p", "x", "y");
+    started("p", 11);
+    change.targetFailed(id("p"), X, MemberFailure.UNREACHABLE);
+    assertThat(plan(chunk, 0).proposal()).isEmpty();
+    change.targetFailed(id("p"), Y, MemberFailure.UNREACHABLE);
+    assertThat(plan(chunk, 0).proposal().orElseThrow()).isInstanceOf(BeginChange.class);
+    assertThat(change.blamed()).containsExactly(id("p"));
+
+    change = new Reconfiguration(5, change, 0);
+    started("x", 11);
+    change.targetFailed(id("x"), Y, MemberFailure.UNREACHABLE);
+    assertThat(plan(recovering(ChangeReason.MEMBER_FAILED, "x", "y"), 0).proposal()).isEmpty();
+  }
+
+  @Test
+  void emptyMemberIsRefilledFromAnUncertainSurvivorOnceAllHaveAnswered() {
+    sealed("x", 4, 10, Certainty.UNCERTAIN, 5);
+    sealed("p", 0, 0, Certainty.UNKNOWN_CHUNK, 0);
+    assertThat(plan(begun(ChangeReason.PRIMARY_LOST), 0).proposal()).isEmpty();
+    assertThat(change.canRefill(P, servers)).isFalse();
+
+    sealed("y", 4, 10, Certainty.DAMAGED, 0);
+    assertThat(plan(begun(ChangeReason.PRIMARY_LOST), 0).proposal()).isEmpty();
+    assertThat(List.of(P, X, Y))
+        .filteredOn(member -> change.canRefill(member, servers))
+        .containsExactly(P);
+    assertThat(change.loneSeed()).isEmpty();
+  }
+
+  @Test
   void amongUncertainMembersTheOneThatHasMostSeedsThoughItIsBlamed() {
     change.blame(id("y"));
     sealed("x", 4, 10, Certainty.UNCERTAIN, 5);
