@@ -18,6 +18,7 @@ import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.session.ClusterConnector;
+import io.leasefs.chunkserver.session.IncarnationStore;
 import io.leasefs.chunkserver.session.MasterSession;
 import io.leasefs.chunkserver.session.News;
 import io.leasefs.chunkserver.session.ServerRecord;
@@ -46,6 +47,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.server.events.EventLog;
@@ -55,6 +57,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -224,9 +227,10 @@ public final class ChunkServer implements ChunkApi {
                     config.acceptsOldImage()),
                 record.clusterId(),
                 record.term(),
-                record.ordinal()),
+                record.ordinal(),
+                this::reports),
             record,
-            store,
+            new Incarnations(),
             edges.heartbeats,
             new SerialExecutor(edges.disk),
             edges.scheduler,
@@ -259,6 +263,35 @@ public final class ChunkServer implements ChunkApi {
     }
     session.post(new SessionEvent.Start(endpoints, diskReport()));
     maintain();
+  }
+
+  private List<Heartbeat.ReplicaReport> reports(long afterHandle, int limit) {
+    TreeMap<Long, Heartbeat.ReplicaReport> all = new TreeMap<>();
+    table.reports(afterHandle, limit).forEach(each -> all.put(each.spec().handle().value(), each));
+    unreadable().forEach(each -> all.put(each.spec().handle().value(), each));
+    return all.tailMap(afterHandle, false).values().stream().limit(limit).toList();
+  }
+
+  private final class Incarnations implements IncarnationStore {
+    @Override
+    public long raiseIncarnation(long by) throws IOException {
+      return store.raiseIncarnation(by);
+    }
+
+    @Override
+    public void confirmIncarnation() throws IOException {
+      store.confirmIncarnation();
+    }
+
+    @Override
+    public Lineage lineage() {
+      return store.lineage();
+    }
+
+    @Override
+    public void giveUpOpenCopies() throws IOException {
+      store.giveUpOpenCopies();
+    }
   }
 
   /** What the master is told of copies that do not even tell which ones they are. */
@@ -494,9 +527,7 @@ public final class ChunkServer implements ChunkApi {
     public ReplicaLoop create(ChunkSpec spec, ReplicaId replica, Certainty certainty)
         throws IOException {
       StoredChunk stored = store.create(spec, replica, certainty);
-      ReplicaLoop born = loop(stored, ReplicaCore.born(stored.image(), terms));
-      session.post(new SessionEvent.Told(new News.Born(born.core().report())));
-      return born;
+      return loop(stored, ReplicaCore.born(stored.image(), terms));
     }
 
     @Override
@@ -772,7 +803,7 @@ public final class ChunkServer implements ChunkApi {
   public record Standing(boolean registered, boolean stopping, long chunks, long leases) {}
 
   public Standing standing() {
-    return new Standing(joined, stopping, table.all().size(), session.heldLeases());
+    return new Standing(session.isConnected(), stopping, table.all().size(), session.heldLeases());
   }
 
   /** One copy of a chunk, for a look from outside. */

@@ -20,12 +20,9 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -45,8 +42,7 @@ final class MasterOrders implements SessionListener {
   private final Peers peers;
   private final ChunkCopier copier;
   private final BiConsumer<Heartbeat.MendCommand, ReplicaLoop> mender;
-  private final Scheduler scheduler;
-  private final long forgetNanos;
+  private final EndedSessionNotifier endedSessions;
   private final BiConsumer<SessionId, LeaseTerms> whenJoined;
   private final Consumer<LeaseFsException> whenRefused;
   private final Consumer<Boolean> whenStopped;
@@ -73,8 +69,9 @@ final class MasterOrders implements SessionListener {
     this.peers = peers;
     this.copier = copier;
     this.mender = mender;
-    this.scheduler = scheduler;
-    this.forgetNanos = forgetNanos;
+    this.endedSessions =
+        new EndedSessionNotifier(
+            scheduler, forgetNanos, (chunk, event) -> with(chunk, loop -> loop.step(event)));
     this.whenJoined = whenJoined;
     this.whenRefused = whenRefused;
     this.whenStopped = whenStopped;
@@ -102,41 +99,16 @@ final class MasterOrders implements SessionListener {
   }
 
   @Override
-  public void collect() {
-    Collection<ReplicaLoop> loops = table.all();
-    List<ReplicaReport> reports = new ArrayList<>(unreadable.get());
-    if (loops.isEmpty()) {
-      post(new SessionEvent.Collected(List.copyOf(reports)));
-      return;
-    }
-    AtomicInteger left = new AtomicInteger(loops.size());
-    for (ReplicaLoop loop : loops) {
-      loop.between(
-          () -> {
-            ReplicaReport report = loop.isClosed() ? null : loop.core().report();
-            synchronized (reports) {
-              if (report != null) {
-                reports.add(report);
-              }
-            }
-            if (left.decrementAndGet() == 0) {
-              synchronized (reports) {
-                post(new SessionEvent.Collected(List.copyOf(reports)));
-              }
-            }
-          });
-    }
-  }
-
-  @Override
   public void granted(LeaseGrant grant, LeaseValidity lease) {
     peers.learn(grant.peers());
+    ReplicaEvent ended = endedSessions.leaseGranted(grant);
     table
         .stripe(grant.handle())
         .execute(
             () -> {
               ReplicaLoop loop = table.forGrant(grant);
               if (loop != null) {
+                loop.step(ended);
                 loop.step(new ReplicaEvent.Granted(grant, lease));
               } else {
                 logger.warn(
@@ -154,6 +126,7 @@ final class MasterOrders implements SessionListener {
 
   @Override
   public void over(Heartbeat.LeaseName lease) {
+    endedSessions.leaseEnded(lease);
     with(lease.chunk(), loop -> loop.step(new ReplicaEvent.LeaseOver(lease.version())));
   }
 
@@ -172,15 +145,7 @@ final class MasterOrders implements SessionListener {
 
   @Override
   public void sessionsDead(long watermark, List<SessionId> living) {
-    table.sessionsDead(new ReplicaEvent.SessionsDead(watermark, living, false));
-    // Nobody asks about them any more by then: their rows may go.
-    var _ =
-        scheduler.after(
-            forgetNanos,
-            () -> {
-              ReplicaEvent forget = new ReplicaEvent.SessionsDead(watermark, living, true);
-              table.all().forEach(loop -> loop.post(forget));
-            });
+    endedSessions.sessionsEnded(watermark, living);
   }
 
   @Override

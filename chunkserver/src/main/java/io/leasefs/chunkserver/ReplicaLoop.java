@@ -9,6 +9,7 @@ import io.leasefs.chunkserver.session.MasterSession;
 import io.leasefs.chunkserver.session.News;
 import io.leasefs.chunkserver.session.SessionEvent;
 import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Scheduler;
@@ -87,6 +88,7 @@ final class ReplicaLoop {
   private long lastDiskActionDone;
   private boolean takingIn;
   private boolean closed;
+  private volatile ReplicaReport report;
 
   /** Takes over the chunk's queue: what it tells comes here. */
   ReplicaLoop(
@@ -105,6 +107,7 @@ final class ReplicaLoop {
     this.self = self;
     this.chunk = chunk;
     this.core = core;
+    this.report = core.report();
     this.stored = stored;
     this.executor = executor;
     this.peers = peers;
@@ -130,6 +133,11 @@ final class ReplicaLoop {
   /** The copy's files. */
   StoredChunk stored() {
     return stored;
+  }
+
+  /** The replica as of its last step. Any thread. */
+  ReplicaReport report() {
+    return report;
   }
 
   /** The core; between two steps only. */
@@ -198,7 +206,9 @@ final class ReplicaLoop {
       talkedTo.add(arrived.from());
     }
     List<ReplicaAction.DiskAction> toDisk = new ArrayList<>();
-    for (ReplicaAction action : core.step(event, now)) {
+    List<ReplicaAction> actions = core.step(event, now);
+    report = core.report();
+    for (ReplicaAction action : actions) {
       carryOut(action, now, toDisk);
     }
     stored.queue().submit(toDisk);
@@ -284,7 +294,7 @@ final class ReplicaLoop {
     }
   }
 
-  private void tell(News news) {
+  void tell(News news) {
     session.post(new SessionEvent.Told(news));
   }
 

@@ -1,9 +1,11 @@
 package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.session.News;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -21,6 +23,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
@@ -63,7 +66,7 @@ final class ReplicaTable {
   private final DiskId disk;
   private final Opener opener;
   private final List<Executor> stripes = new ArrayList<>();
-  private final Map<ChunkHandle, ReplicaLoop> loops = new ConcurrentSkipListMap<>();
+  private final NavigableMap<ChunkHandle, ReplicaLoop> loops = new ConcurrentSkipListMap<>();
 
   /**
    * Guarded by itself: handles that this incarnation must not give birth to any more, with the
@@ -77,7 +80,6 @@ final class ReplicaTable {
    */
   private volatile long lifeSince = Long.MAX_VALUE;
 
-  private volatile ReplicaEvent.@Nullable SessionsDead dead;
   private volatile boolean nearlyFull;
 
   ReplicaTable(ServerId self, DiskId disk, Opener opener, Executor pool) {
@@ -104,6 +106,14 @@ final class ReplicaTable {
 
   Collection<ReplicaLoop> all() {
     return List.copyOf(loops.values());
+  }
+
+  /** The reports of the lowest handles above the given one. Any thread. */
+  List<ReplicaReport> reports(long afterHandle, int limit) {
+    return loops.tailMap(new ChunkHandle(afterHandle), false).values().stream()
+        .limit(limit)
+        .map(ReplicaLoop::report)
+        .toList();
   }
 
   /** Shows all, without a list being made. */
@@ -139,12 +149,6 @@ final class ReplicaTable {
    */
   private boolean isOfThisLife(ChunkHandle chunk) {
     return chunk.value() > lifeSince;
-  }
-
-  /** What new copies are told of dead sessions. */
-  void sessionsDead(ReplicaEvent.SessionsDead newest) {
-    dead = newest;
-    all().forEach(loop -> loop.post(newest));
   }
 
   /** The first frame of a chunk carries its configuration, and may come before the grant. */
@@ -209,6 +213,7 @@ final class ReplicaTable {
     try {
       ReplicaLoop loop = opener.create(spec, member.get().replica(), certainty);
       adopt(loop);
+      loop.tell(new News.Born(loop.report()));
       return loop;
     } catch (IOException | LeaseFsException e) {
       logger.error("chunk cannot be created chunk={} reason=\"{}\"", chunk, e.toString());
@@ -227,10 +232,6 @@ final class ReplicaTable {
     loops.put(loop.handle(), loop);
     if (nearlyFull) {
       loop.step(new ReplicaEvent.SpaceChanged(true));
-    }
-    ReplicaEvent.SessionsDead newest = dead;
-    if (newest != null) {
-      loop.step(newest);
     }
   }
 

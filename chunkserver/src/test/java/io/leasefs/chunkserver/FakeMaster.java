@@ -2,6 +2,8 @@ package io.leasefs.chunkserver;
 
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.Heartbeat.PageRequest;
+import io.leasefs.common.api.Heartbeat.ReportPage;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -46,6 +48,7 @@ final class FakeMaster implements ClusterApi {
 
   private static final class Link {
     SessionId session = new SessionId(0);
+    SessionId reportedIn = new SessionId(0);
     @Nullable Consumer<Heartbeat.Response> responses;
     Heartbeat.@Nullable Request newest;
     final List<LeaseGrant> grants = new ArrayList<>();
@@ -107,8 +110,10 @@ final class FakeMaster implements ClusterApi {
     failedMembers.addAll(request.failedMembers());
     released.addAll(request.released());
     replicas.addAll(request.replicas());
-    if (request.fullReport()) {
-      fullReports.put(request.server(), request.replicas());
+    if (request.page().isPresent()) {
+      link.reportedIn = request.session();
+      fullReports.put(request.server(), request.page().get().replicas());
+      replicas.addAll(request.page().get().replicas());
     }
     answer(request.server());
   }
@@ -135,7 +140,10 @@ final class FakeMaster implements ClusterApi {
             List.copyOf(link.commands),
             0,
             List.of(),
-            0);
+            0,
+            link.reportedIn.equals(link.session)
+                ? Optional.empty()
+                : Optional.of(new PageRequest(ReportPage.START, 10_000)));
     link.grants.clear();
     link.revocations.clear();
     link.commands.clear();

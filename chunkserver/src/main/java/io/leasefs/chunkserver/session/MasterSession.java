@@ -1,6 +1,5 @@
 package io.leasefs.chunkserver.session;
 
-import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
@@ -35,7 +34,7 @@ public final class MasterSession {
   private final ServerId self;
   private final SessionCore core;
   private final ServerRecord record;
-  private final ChunkStore store;
+  private final IncarnationStore store;
   private final Executor executor;
   private final Executor diskExecutor;
   private final Scheduler scheduler;
@@ -58,6 +57,7 @@ public final class MasterSession {
   private long registering;
 
   private volatile int heldLeases;
+  private volatile boolean leaderAnswers;
 
   /**
    * @param store keeps the incarnation
@@ -68,7 +68,7 @@ public final class MasterSession {
       ServerId self,
       SessionCore core,
       ServerRecord record,
-      ChunkStore store,
+      IncarnationStore store,
       Executor executor,
       Executor diskExecutor,
       Scheduler scheduler,
@@ -116,11 +116,17 @@ public final class MasterSession {
     return heldLeases;
   }
 
+  /** Whether the leader currently answers this server's heartbeats. Any thread. */
+  public boolean isConnected() {
+    return leaderAnswers;
+  }
+
   private void step(SessionEvent event) {
     for (SessionAction action : core.step(event, clock.nanos())) {
       carryOut(action);
     }
     heldLeases = core.heldLeases();
+    leaderAnswers = core.leaderAnswers();
   }
 
   private void carryOut(SessionAction action) {
@@ -130,7 +136,6 @@ public final class MasterSession {
       case SessionAction.StoreOrdinal store -> storeOrdinal(store.ordinal());
       case SessionAction.Register register -> register(register);
       case SessionAction.Joined joined -> joined(joined);
-      case SessionAction.Collect collect -> listener.collect();
       case SessionAction.Connect connect -> connect(connect);
       case SessionAction.Disconnect disconnect -> disconnect(disconnect.connection());
       case SessionAction.Send send -> send(send);

@@ -9,6 +9,8 @@ import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -28,6 +30,9 @@ import java.util.regex.Pattern;
  * the ordinal, of an entry of the masters' log, is left out in folders of format 1. Replaced as a
  * whole and fsynced. A file that does not read is an error: nothing is made up, for with a lower
  * term the orders of a deposed master would be obeyed. Used by one thread at a time.
+ *
+ * <p>With several data directories each has a copy. The highest values count, and one working copy
+ * is enough.
  */
 public final class ServerRecord {
   private static final String NAME = "server";
@@ -36,13 +41,14 @@ public final class ServerRecord {
           "(term: (\\d{1,19})\ncluster: (\\S*)\n(?:ordinal: (\\d{1,19})\n)?)"
               + "crc32c: ([0-9a-f]{8})\n");
 
-  private final Disk disk;
+  private final List<Disk> disks;
   private long term;
   private volatile String clusterId = "";
   private long ordinal;
+  private boolean onAllDisks;
 
-  private ServerRecord(Disk disk) {
-    this.disk = disk;
+  private ServerRecord(List<Disk> disks) {
+    this.disks = List.copyOf(disks);
   }
 
   /**
@@ -51,14 +57,49 @@ public final class ServerRecord {
    * @throws LeaseFsException CORRUPT where it does not read
    */
   public static ServerRecord open(Disk disk) throws IOException {
-    ServerRecord record = new ServerRecord(disk);
-    if (disk.exists(NAME)) {
-      record.read();
+    return open(List.of(disk));
+  }
+
+  /** Reads the copies of all data directories. Fails with WRONG_CLUSTER if they disagree. */
+  public static ServerRecord open(List<Disk> disks) throws IOException {
+    ServerRecord record = new ServerRecord(disks);
+    int copies = 0;
+    Exception failure = null;
+    for (Disk disk : disks) {
+      String cluster = "";
+      try {
+        if (disk.exists(NAME)) {
+          cluster = record.read(disk);
+          copies++;
+        }
+      } catch (IOException | LeaseFsException e) {
+        failure = e;
+      }
+      record.belongsTo(cluster);
     }
+    if (copies == 0 && failure instanceof IOException unreadable) {
+      throw unreadable;
+    }
+    if (copies == 0 && failure instanceof LeaseFsException corrupt) {
+      throw corrupt;
+    }
+    record.onAllDisks = copies == disks.size();
     return record;
   }
 
-  private void read() throws IOException {
+  private void belongsTo(String cluster) {
+    if (clusterId.isEmpty()) {
+      clusterId = cluster;
+    } else if (!cluster.isEmpty() && !cluster.equals(clusterId)) {
+      throw new LeaseFsException(
+          ErrorCode.WRONG_CLUSTER,
+          "the data directories belong to different clusters: " + clusterId + " and " + cluster,
+          "use only directories of one cluster; the file 'server' in each names its cluster");
+    }
+  }
+
+  /** Merges one copy's numbers and returns its cluster. */
+  private String read(Disk disk) throws IOException {
     String text;
     try (DiskFile file = disk.open(NAME, false)) {
       ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), 4096));
@@ -70,9 +111,9 @@ public final class ServerRecord {
       throw new LeaseFsException(
           ErrorCode.CORRUPT, "the file '" + NAME + "' of the data folder is damaged");
     }
-    term = Long.parseLong(matcher.group(2));
-    clusterId = matcher.group(3);
-    ordinal = matcher.group(4) == null ? 0 : Long.parseLong(matcher.group(4));
+    term = Math.max(term, Long.parseLong(matcher.group(2)));
+    ordinal = Math.max(ordinal, matcher.group(4) == null ? 0 : Long.parseLong(matcher.group(4)));
+    return matcher.group(3);
   }
 
   public long term() {
@@ -99,7 +140,7 @@ public final class ServerRecord {
 
   /** On the disk when this returns. */
   public void storeCluster(String joined) throws IOException {
-    if (!joined.equals(clusterId)) {
+    if (!joined.equals(clusterId) || !onAllDisks) {
       write(term, joined, ordinal);
       clusterId = joined;
     }
@@ -117,7 +158,18 @@ public final class ServerRecord {
     String body =
         "term: " + newTerm + "\ncluster: " + newCluster + "\nordinal: " + newOrdinal + "\n";
     String text = body + "crc32c: " + crc(body) + "\n";
-    WholeFile.replace(disk, NAME, StandardCharsets.UTF_8.encode(text));
+    List<IOException> failures = new ArrayList<>();
+    for (Disk disk : disks) {
+      try {
+        WholeFile.replace(disk, NAME, StandardCharsets.UTF_8.encode(text));
+      } catch (IOException e) {
+        failures.add(e);
+      }
+    }
+    onAllDisks = failures.isEmpty();
+    if (failures.size() == disks.size()) {
+      throw failures.getFirst();
+    }
   }
 
   private static String crc(String body) {

@@ -35,9 +35,6 @@ public sealed interface SessionAction {
   /** A session stands: note the cluster's id for ever, and the terms. */
   record Joined(String clusterId, SessionId session, LeaseTerms terms) implements SessionAction {}
 
-  /** Ask every replica what it has, and tell. */
-  record Collect() implements SessionAction {}
-
   /** Open a heartbeat stream; its events carry the connection's number. */
   record Connect(long connection, ServerAddress master) implements SessionAction {}
 

@@ -14,8 +14,8 @@ public sealed interface SessionEvent {
   /** All replicas have been read from the disks, and the server is reached there: register. */
   record Start(Endpoints endpoints, List<Heartbeat.DiskReport> disks) implements SessionEvent {}
 
-  /** What every replica says of itself, as it was asked to. */
-  record Collected(List<Heartbeat.ReplicaReport> replicas) implements SessionEvent {}
+  /** Replicas have changed without news, so the master needs a new full report. */
+  record InventoryChanged() implements SessionEvent {}
 
   /** The raised incarnation is fsynced; the nonce is fresh. */
   record IncarnationRaised(long incarnation, long nonce, Lineage lineage) implements SessionEvent {}

@@ -13,9 +13,6 @@ public interface SessionListener {
   /** A session stands; its terms are the cluster's. */
   void joined(String clusterId, SessionId session, LeaseTerms terms);
 
-  /** Every replica is asked what it has; the answer is {@link SessionEvent.Collected}. */
-  void collect();
-
   void granted(LeaseGrant grant, LeaseValidity lease);
 
   void over(Heartbeat.LeaseName lease);

@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.common.edge.Disk;
 import io.leasefs.server.disk.LocalDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,5 +52,24 @@ class ServerRecordTest {
     Path file = folder.resolve("server");
     Files.writeString(file, Files.readString(file).replace("4711", "4710"));
     assertThatThrownBy(this::open).hasMessageContaining("damaged");
+  }
+
+  @Test
+  void survivesTheLossOfOneDirectory(@TempDir Path added) throws IOException {
+    open().storeTerm(7);
+    open().storeCluster("c1");
+    List<Disk> both = List.of(new LocalDisk(folder), new LocalDisk(added));
+    ServerRecord.open(both).storeCluster("c1");
+    Files.writeString(folder.resolve("server"), "garbage");
+    assertThat(ServerRecord.open(both).term()).isEqualTo(7);
+  }
+
+  @Test
+  void directoriesOfDifferentClustersAreRefused(@TempDir Path other) throws IOException {
+    open().storeCluster("c1");
+    ServerRecord.open(new LocalDisk(other)).storeCluster("c2");
+    assertThatThrownBy(
+            () -> ServerRecord.open(List.of(new LocalDisk(folder), new LocalDisk(other))))
+        .hasMessageContaining("different clusters");
   }
 }

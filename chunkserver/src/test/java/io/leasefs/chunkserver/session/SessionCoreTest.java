@@ -57,7 +57,8 @@ class SessionCoreTest {
             SELF, "r1", "boot", List.of(new DiskId("d1")), List.of(masters), false),
         "",
         term,
-        0);
+        0,
+        (after, limit) -> List.of());
   }
 
   private void step(SessionEvent event) {
@@ -86,8 +87,6 @@ class SessionCoreTest {
     step(new SessionEvent.Start(HERE, List.of()));
     step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
     step(new SessionEvent.Registered(last(SessionAction.Register.class).attempt(), registered()));
-    step(new SessionEvent.Collected(List.of()));
-    pass(3);
     answer(Status.OK);
   }
 
@@ -220,15 +219,15 @@ class SessionCoreTest {
   }
 
   @Test
-  void heartbeatGoesOutEveryIntervalAndCarriesTheFullReportUntilItIsAnswered() {
+  void heartbeatGoesOutEveryIntervalAndListsTheLeasesUntilItIsAnswered() {
     connect();
-    assertThat(lastSent().fullReport()).isTrue();
+    assertThat(lastSent().heldInFull()).isPresent();
     int sent = all(SessionAction.Send.class).size();
     pass(199);
     assertThat(all(SessionAction.Send.class)).hasSize(sent);
     pass(1);
     assertThat(all(SessionAction.Send.class)).hasSize(sent + 1);
-    assertThat(lastSent().fullReport()).isFalse();
+    assertThat(lastSent().heldInFull()).isEmpty();
   }
 
   @Test
@@ -357,7 +356,6 @@ class SessionCoreTest {
       step(new SessionEvent.Start(HERE, List.of()));
       step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
       step(new SessionEvent.Registered(last(SessionAction.Register.class).attempt(), registered()));
-      step(new SessionEvent.Collected(List.of()));
       pass(3);
       int before = done.size();
       answerWithEverything(4, commandOf(kind), 10);
@@ -603,7 +601,8 @@ class SessionCoreTest {
                 SELF, "r1", "boot", List.of(new DiskId("d1")), List.of(M1), false),
             "cluster",
             3,
-            700);
+            700,
+            (after, limit) -> List.of());
     step(new SessionEvent.Start(HERE, List.of()));
     step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
     Registration.Request request = last(SessionAction.Register.class).request();
@@ -678,7 +677,27 @@ class SessionCoreTest {
     assertThat(lastSent().replicas()).contains(copy(50, 50));
   }
 
-  private static ReplicaReport copy(long chunk, long replica) {
+  @Test
+  void failedDiskStartsANewFullReportButAReconnectDoesNot() {
+    connect();
+    DiskReport first = new DiskReport(new DiskId("d1"), 5, 9, false, false);
+    DiskId second = new DiskId("d2");
+    step(new SessionEvent.Disks(List.of(first, new DiskReport(second, 5, 9, false, false))));
+    pass(3);
+    long epoch = lastSent().inventoryEpoch();
+    step(new SessionEvent.Broken(last(SessionAction.Connect.class).connection(), "reset"));
+    pass(3);
+    assertThat(core.leaderAnswers()).isFalse();
+    assertThat(lastSent().inventoryEpoch()).isEqualTo(epoch);
+    answer(Status.OK);
+    assertThat(core.leaderAnswers()).isTrue();
+
+    step(new SessionEvent.Disks(List.of(first, new DiskReport(second, 0, 0, true, true))));
+    pass(3);
+    assertThat(lastSent().inventoryEpoch()).isGreaterThan(epoch);
+  }
+
+  static ReplicaReport copy(long chunk, long replica) {
     return new ReplicaReport(
         new ChunkSpec(new ChunkHandle(chunk), new FileId(3), 1 << 20, Durability.REPLICATED),
         new ReplicaId(replica),

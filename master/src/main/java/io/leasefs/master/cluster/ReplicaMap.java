@@ -1,135 +1,248 @@
 package io.leasefs.master.cluster;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReportPage;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Which copies there are, by the last reports of their servers and from nowhere else. Soft; the
- * control loop is its only user.
+ * Where the replicas are, according to the chunkservers' reports. A chunk with three sealed
+ * replicas takes under 50 bytes, including the index by server. Soft state of the control loop.
  */
 public final class ReplicaMap {
-  private final TreeMap<ChunkHandle, Map<ServerId, ReplicaReport>> byChunk = new TreeMap<>();
-  private final Map<ServerId, Set<ChunkHandle>> byServer = new TreeMap<>();
+  private static final int SWEEP_BATCH = 4096;
 
-  /**
-   * Versions that copies have started since their server's newest full report: an open chunk's
-   * members report nothing else.
-   */
-  private final Map<ServerId, Map<ChunkHandle, Started>> started = new TreeMap<>();
+  /** What one server has reported since it was last forgotten. */
+  private static final class Inventory {
+    final ServerId server;
+    final Map<DiskId, Integer> locations = new LinkedHashMap<>();
+    final PackedLongMap chunks = new PackedLongMap(192);
 
-  private record Started(ReplicaId replica, long version) {}
+    /** Replica id and version of each version start that no report reflects yet. */
+    final PackedLongMap started = new PackedLongMap(256);
 
-  /** Nothing is known. */
-  public void clear() {
-    byChunk.clear();
-    byServer.clear();
-    started.clear();
-  }
+    boolean forgotten;
 
-  /** All that a server has; what it does not name any more is gone. */
-  public void replace(ServerId server, List<ReplicaReport> reports) {
-    forget(server);
-    put(server, reports);
-  }
-
-  /** What is new or changed at a server. */
-  public void put(ServerId server, List<ReplicaReport> reports) {
-    for (ReplicaReport report : reports) {
-      ChunkHandle chunk = report.spec().handle();
-      byChunk.computeIfAbsent(chunk, c -> new TreeMap<>()).put(server, report);
-      byServer.computeIfAbsent(server, s -> new LinkedHashSet<>()).add(chunk);
+    Inventory(ServerId server) {
+      this.server = server;
     }
   }
 
-  /** A copy has started a version; that is on its disk. */
+  private record Location(Inventory inventory, DiskId disk) {}
+
+  private final PackedLongMap byChunk = new PackedLongMap(512);
+  private final Map<ServerId, Inventory> byServer = new HashMap<>();
+  private final List<Location> locations = new ArrayList<>();
+  private final ArrayDeque<Integer> freeLocations = new ArrayDeque<>();
+  private final ArrayDeque<Inventory> toSweep = new ArrayDeque<>();
+  private final Executor background;
+  private BiConsumer<ServerId, ChunkHandle> listener = (server, chunk) -> {};
+
+  /** The replicas of a forgotten server are removed in small tasks on {@code background}. */
+  public ReplicaMap(Executor background) {
+    this.background = background;
+  }
+
+  /** Adds a listener that is called after each change to a replica. It must not modify the map. */
+  public void listen(BiConsumer<ServerId, ChunkHandle> added) {
+    listener = listener.andThen(added);
+  }
+
+  /** Records a new or changed replica and returns the server's previous report of that chunk. */
+  public Optional<ReplicaReport> put(ServerId server, ReplicaReport report) {
+    Inventory inventory = byServer.computeIfAbsent(server, Inventory::new);
+    ChunkHandle chunk = report.spec().handle();
+    List<PackedReplica> replicas = replicas(chunk.value());
+    int index = indexOf(replicas, inventory);
+    Optional<ReplicaReport> previous =
+        index < 0 ? Optional.empty() : Optional.of(unpack(chunk, replicas.remove(index)));
+    if (previous.isEmpty()) {
+      inventory.chunks.add(chunk.value());
+    } else if (previous.get().equals(report)) {
+      return previous;
+    }
+    replicas.add(PackedReplica.of(location(inventory, report.disk()), report));
+    byChunk.put(chunk.value(), PackedReplica.join(replicas));
+    long started = startedVersion(inventory, chunk, report.replica());
+    if (started > 0 && started <= report.accepted()) {
+      inventory.started.remove(chunk.value());
+    }
+    listener.accept(server, chunk);
+    return previous;
+  }
+
+  /** Records that a replica has durably started a version. */
   public void started(ServerId server, ChunkHandle chunk, ReplicaId replica, long version) {
-    started
-        .computeIfAbsent(server, s -> new TreeMap<>())
-        .merge(
-            chunk,
-            new Started(replica, version),
-            (old, now) ->
-                old.replica().equals(now.replica()) && old.version() > now.version() ? old : now);
+    if (version > accepted(chunk, server, replica)) {
+      VarintBuffer out = new VarintBuffer(20);
+      out.writeSigned(replica.value() - chunk.value());
+      out.write(version);
+      byServer.computeIfAbsent(server, Inventory::new).started.put(chunk.value(), out.take());
+      listener.accept(server, chunk);
+    }
   }
 
-  /** The newest version that a member has told to have started; 0 where it has told of none. */
+  /** The newest version that a member is known to have started, or 0. */
   public long accepted(ChunkHandle chunk, Member member) {
-    Started newest = started.getOrDefault(member.server(), Map.of()).get(chunk);
-    long told = newest != null && newest.replica().equals(member.replica()) ? newest.version() : 0;
-    Optional<ReplicaReport> report =
-        find(chunk, member.server()).filter(one -> one.replica().equals(member.replica()));
-    return Math.max(told, report.map(ReplicaReport::accepted).orElse(0L));
+    return accepted(chunk, member.server(), member.replica());
   }
 
-  /** A server has it no more. */
+  private long accepted(ChunkHandle chunk, ServerId server, ReplicaId replica) {
+    ReplicaReport report = find(chunk, server).orElse(null);
+    long reported = report != null && report.replica().equals(replica) ? report.accepted() : 0;
+    return Math.max(reported, startedVersion(byServer.get(server), chunk, replica));
+  }
+
+  private static long startedVersion(
+      @Nullable Inventory inventory, ChunkHandle chunk, ReplicaId replica) {
+    byte[] started = inventory == null ? null : inventory.started.get(chunk.value());
+    if (started == null) {
+      return 0;
+    }
+    VarintBuffer in = new VarintBuffer(started);
+    return chunk.value() + in.readSigned() == replica.value() ? in.read() : 0;
+  }
+
+  /** Records that a server no longer has a replica of the chunk. */
   public void remove(ServerId server, ChunkHandle chunk) {
-    Map<ChunkHandle, Started> there = started.get(server);
-    if (there != null) {
-      there.remove(chunk);
-    }
-    Map<ServerId, ReplicaReport> copies = byChunk.get(chunk);
-    if (copies != null) {
-      copies.remove(server);
-      if (copies.isEmpty()) {
-        byChunk.remove(chunk);
-      }
-    }
-    Set<ChunkHandle> chunks = byServer.get(server);
-    if (chunks != null) {
-      chunks.remove(chunk);
+    Inventory inventory = byServer.get(server);
+    if (inventory != null) {
+      removeFrom(inventory, chunk.value());
     }
   }
 
-  /** Nothing is known of this server's copies. */
-  public void forget(ServerId server) {
-    started.remove(server);
-    Set<ChunkHandle> chunks = byServer.remove(server);
-    if (chunks != null) {
-      for (ChunkHandle chunk : List.copyOf(chunks)) {
-        remove(server, chunk);
+  private void removeFrom(Inventory inventory, long chunk) {
+    boolean started = inventory.started.remove(chunk);
+    boolean reported = inventory.chunks.remove(chunk);
+    if (reported) {
+      List<PackedReplica> replicas = replicas(chunk);
+      replicas.remove(indexOf(replicas, inventory));
+      if (replicas.isEmpty()) {
+        byChunk.remove(chunk);
+      } else {
+        byChunk.put(chunk, PackedReplica.join(replicas));
       }
+    }
+    if (started || reported) {
+      listener.accept(inventory.server, new ChunkHandle(chunk));
+    }
+  }
+
+  /** Hides all replicas of a server at once. Listeners are called later, in the background. */
+  public void forget(ServerId server) {
+    Inventory inventory = byServer.remove(server);
+    if (inventory != null) {
+      inventory.forgotten = true;
+      toSweep.add(inventory);
+      if (toSweep.size() == 1) {
+        background.execute(this::sweep);
+      }
+    }
+  }
+
+  private void sweep() {
+    Inventory inventory = toSweep.getFirst();
+    PackedLongMap left = inventory.chunks.size() > 0 ? inventory.chunks : inventory.started;
+    for (long chunk : left.keysAfter(-1, SWEEP_BATCH)) {
+      removeFrom(inventory, chunk);
+    }
+    if (inventory.chunks.size() == 0 && inventory.started.size() == 0) {
+      freeLocations.addAll(toSweep.removeFirst().locations.values());
+    }
+    if (!toSweep.isEmpty()) {
+      background.execute(this::sweep);
     }
   }
 
   public Optional<ReplicaReport> find(ChunkHandle chunk, ServerId server) {
-    Map<ServerId, ReplicaReport> copies = byChunk.get(chunk);
-    return copies == null ? Optional.empty() : Optional.ofNullable(copies.get(server));
+    List<PackedReplica> replicas = replicas(chunk.value());
+    int index = indexOf(replicas, byServer.get(server));
+    return index < 0 ? Optional.empty() : Optional.of(unpack(chunk, replicas.get(index)));
   }
 
-  /** Copies of a chunk by server. */
+  /** The replicas of a chunk, ordered by server. */
   public Map<ServerId, ReplicaReport> of(ChunkHandle chunk) {
-    Map<ServerId, ReplicaReport> copies = byChunk.get(chunk);
-    return copies == null ? Map.of() : new TreeMap<>(copies);
+    Map<ServerId, ReplicaReport> reports = new TreeMap<>();
+    for (PackedReplica replica : replicas(chunk.value())) {
+      Inventory inventory = locations.get(replica.location).inventory;
+      if (!inventory.forgotten) {
+        reports.put(inventory.server, unpack(chunk, replica));
+      }
+    }
+    return reports;
   }
 
-  /** Chunks that a server has a copy of. */
+  /** At most {@code limit} chunks above {@code after} with a replica on the server, ascending. */
+  public List<ChunkHandle> at(ServerId server, ChunkHandle after, int limit) {
+    Inventory inventory = byServer.get(server);
+    return inventory == null
+        ? List.of()
+        : Arrays.stream(inventory.chunks.keysAfter(after.value(), limit))
+            .mapToObj(ChunkHandle::new)
+            .toList();
+  }
+
+  /** All chunks with a replica on the server. */
   public List<ChunkHandle> at(ServerId server) {
-    return List.copyOf(byServer.getOrDefault(server, Set.of()));
+    return at(server, ReportPage.START, Integer.MAX_VALUE);
   }
 
   public int countAt(ServerId server) {
-    return byServer.getOrDefault(server, Set.of()).size();
+    Inventory inventory = byServer.get(server);
+    return inventory == null ? 0 : inventory.chunks.size();
   }
 
-  /** Chunks with any copy, ascending, above {@code after}, at most {@code limit}. */
-  public List<ChunkHandle> chunksAfter(ChunkHandle after, int limit) {
-    List<ChunkHandle> chunks = new ArrayList<>();
-    for (ChunkHandle chunk : byChunk.tailMap(after, false).keySet()) {
-      if (chunks.size() == limit) {
-        break;
+  /** The heap that the tables occupy. Walks all of them. */
+  long heapBytes() {
+    return byChunk.heapBytes()
+        + byServer.values().stream()
+            .mapToLong(each -> each.chunks.heapBytes() + each.started.heapBytes())
+            .sum();
+  }
+
+  private List<PackedReplica> replicas(long chunk) {
+    return PackedReplica.split(byChunk.get(chunk));
+  }
+
+  private int indexOf(List<PackedReplica> replicas, @Nullable Inventory inventory) {
+    for (int i = 0; i < replicas.size(); i++) {
+      if (locations.get(replicas.get(i).location).inventory == inventory) {
+        return i;
       }
-      chunks.add(chunk);
     }
-    return chunks;
+    return -1;
+  }
+
+  private ReplicaReport unpack(ChunkHandle chunk, PackedReplica replica) {
+    return replica.unpack(chunk, locations.get(replica.location).disk);
+  }
+
+  private int location(Inventory inventory, DiskId disk) {
+    return inventory.locations.computeIfAbsent(disk, key -> allocate(new Location(inventory, key)));
+  }
+
+  private int allocate(Location location) {
+    Integer free = freeLocations.poll();
+    if (free == null) {
+      locations.add(location);
+      return locations.size() - 1;
+    }
+    locations.set(free, location);
+    return free;
   }
 }

@@ -9,13 +9,13 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.ServerEntry;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * told since. Soft; the control loop is its only user. Times are nanoseconds of the master's clock.
  */
 public final class ServerRegistry {
-  private static final long RECENT_NANOS = 60_000_000_000L;
+  private static final long SECOND_NANOS = 1_000_000_000L;
+  private static final int RECENT_SECONDS = 60;
 
   /** Processes that want the name of one server are timed so many at once. */
   private static final int MOST_RIVALS = 16;
@@ -41,12 +42,16 @@ public final class ServerRegistry {
     /** Since when other processes want its name, by their nonce; oldest first. */
     private final LinkedHashMap<Long, Long> rivals = new LinkedHashMap<>();
 
-    /** Creations of the last minute, by when. */
-    private final ArrayList<Long> creations = new ArrayList<>();
+    /** Replicas placed here in each second of the last minute, as a ring. */
+    private final int[] creations = new int[RECENT_SECONDS];
+
+    private long creationsSecond;
+    private int creationsTotal;
 
     private Server(ServerEntry logged, long now) {
       this.logged = logged;
       this.heardNanos = now;
+      this.creationsSecond = Math.floorDiv(now, SECOND_NANOS);
     }
 
     public ServerId id() {
@@ -99,6 +104,11 @@ public final class ServerRegistry {
       return everLinked && !linked;
     }
 
+    /** Whether its current incarnation has an open heartbeat stream to this master. */
+    public boolean isConnected() {
+      return linked;
+    }
+
     public long freeBytes() {
       long sum = 0;
       for (DiskReport disk : disks) {
@@ -138,17 +148,34 @@ public final class ServerRegistry {
       return logged.disks().contains(disk);
     }
 
+    /** False for a disk that the server no longer has or has reported as failed. */
+    public boolean diskUsable(DiskId disk) {
+      for (DiskReport report : disks) {
+        if (report.disk().equals(disk) && report.totalBytes() == 0) {
+          return false;
+        }
+      }
+      return hasDisk(disk);
+    }
+
     public int recentCreations(long now) {
-      creations.removeIf(at -> at < now - RECENT_NANOS);
-      return creations.size();
+      long second = Math.floorDiv(now, SECOND_NANOS);
+      creationsSecond = Math.max(creationsSecond, second - RECENT_SECONDS);
+      while (creationsSecond < second) {
+        int slot = Math.floorMod(++creationsSecond, RECENT_SECONDS);
+        creationsTotal -= creations[slot];
+        creations[slot] = 0;
+      }
+      return creationsTotal;
     }
   }
 
   private final Map<ServerId, Server> servers = new TreeMap<>();
+  private Consumer<ServerId> reportListener = server -> {};
 
-  /** Nothing is known. */
-  public void clear() {
-    servers.clear();
+  /** Adds a listener that is called whenever a server completes a full report. */
+  public void onReported(Consumer<ServerId> listener) {
+    reportListener = reportListener.andThen(listener);
   }
 
   /** What the log says now; servers that it does not know are forgotten. */
@@ -237,10 +264,14 @@ public final class ServerRegistry {
     }
   }
 
-  public void reportedInFull(ServerId id) {
+  /** Records whether the server's current full report is complete. */
+  public void reportedInFull(ServerId id, boolean complete) {
     Server server = servers.get(id);
-    if (server != null) {
-      server.reportedInFull = true;
+    if (server != null && server.reportedInFull != complete) {
+      server.reportedInFull = complete;
+      if (complete) {
+        reportListener.accept(id);
+      }
     }
   }
 
@@ -248,7 +279,8 @@ public final class ServerRegistry {
   public void created(ServerId id, long now) {
     Server server = servers.get(id);
     if (server != null) {
-      server.creations.add(now);
+      server.creationsTotal = server.recentCreations(now) + 1;
+      server.creations[Math.floorMod(server.creationsSecond, RECENT_SECONDS)]++;
     }
   }
 

@@ -4,14 +4,11 @@ import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.FailedMember;
 import io.leasefs.common.api.Heartbeat.HeldLease;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
-import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.Request;
 import io.leasefs.common.api.Heartbeat.Response;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
 import io.leasefs.common.api.Heartbeat.Status;
 import io.leasefs.common.api.Heartbeat.VersionStarted;
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerAddress;
@@ -27,6 +24,7 @@ import io.leasefs.master.state.ChunkEntry;
 import io.leasefs.master.state.ServerEntry;
 import io.leasefs.master.state.SessionEntry;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.EndedSessions;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -51,8 +49,12 @@ public final class HeartbeatService {
   private final Map<ServerId, Stream> streams;
   private final Reconfigurator changes;
   private final Runnable onRollback;
+  private final ReportProcessor reports;
+
+  /** The requests that the next barrier will back. */
+  private Map<Stream, Request> unbacked = new LinkedHashMap<>();
+
   private boolean barrierInFlight;
-  private boolean barrierWanted;
   private long nextBarrierNanos = Long.MIN_VALUE;
 
   /**
@@ -68,6 +70,7 @@ public final class HeartbeatService {
     this.streams = connections.byServer;
     this.changes = changes;
     this.onRollback = onRollback;
+    this.reports = new ReportProcessor(context, this::answerServer);
   }
 
   /** Adopts the open streams. Requests received in earlier terms renew nothing. */
@@ -86,13 +89,11 @@ public final class HeartbeatService {
     }
     stream.open = false;
     stream.broken.accept("closed");
-    for (Map.Entry<ServerId, Stream> one : new TreeMap<>(streams).entrySet()) {
-      if (one.getValue() == stream) {
-        streams.remove(one.getKey());
-        context.servers.linked(one.getKey(), false);
-        if (context.serving()) {
-          changes.driver().serverChanged(one.getKey());
-        }
+    ServerId server = stream.server;
+    if (server != null && streams.remove(server, stream)) {
+      context.servers.linked(server, false);
+      if (context.serving()) {
+        changes.driver().serverChanged(server);
       }
     }
   }
@@ -102,7 +103,7 @@ public final class HeartbeatService {
   }
 
   /**
-   * @param fresh nothing has been acknowledged, before the request came, that is not applied here
+   * @param fresh everything committed before the request arrived has been applied here
    */
   private void received(Stream stream, Request request, boolean fresh) {
     if (!stream.open) {
@@ -131,7 +132,7 @@ public final class HeartbeatService {
       return;
     }
     if (refused != Status.OK) {
-      // Another leader may have logged its session since: told of its end it would drop its leases.
+      // A newer leader may know the session, and a wrong refusal would end its leases.
       context.afterBarrier(
           (good, failure) -> {
             if (good) {
@@ -146,11 +147,12 @@ public final class HeartbeatService {
     }
     Server server = context.servers.find(id);
     if (server == null || !context.leases.heard(request.session(), context.clock.nanos())) {
-      // its end is under way: the answer waits until that entry's fate is known
+      // The session's end is being logged; do not answer until the outcome is known.
       return;
     }
     Stream before = streams.put(id, stream);
     if (before != stream) {
+      stream.server = id;
       context.servers.linked(id, true);
       context.outbox.resend(id);
       if (before != null && before.open) {
@@ -164,20 +166,19 @@ public final class HeartbeatService {
     Request last = stream.newest;
     if (last == null || request.sequence() > last.sequence()) {
       stream.newest = request;
+      unbacked.put(stream, request);
     }
     connections.taken.put(id, new Taken(request.session(), request.sequence()));
     takeIn(server, request);
     if (before != stream || wasSilent) {
       changes.driver().serverChanged(id);
     }
-    barrierWanted = true;
     pumpBarrier();
   }
 
   /**
-   * A newer one of the same session was here already: it comes late, on a stream that its server
-   * has left. What it says of copies is out of date, its stream must not replace the newer one, and
-   * whatever in it still counts was told again in the newer one.
+   * Whether a newer request of the session has already arrived. A late one must neither undo its
+   * reports nor replace its stream; whatever still matters is sent again.
    */
   private boolean isLate(Request request) {
     Taken newest = connections.taken.get(request.server());
@@ -241,21 +242,10 @@ public final class HeartbeatService {
 
   private void takeIn(Server server, Request request) {
     ServerId id = server.id();
-    for (ReplicaReport report : request.replicas()) {
-      noteDamage(id, report);
-    }
-    if (request.fullReport() && isOfThisTerm(request)) {
-      context.replicas.replace(id, request.replicas());
-      context.servers.reportedInFull(id);
-    } else {
-      context.replicas.put(id, request.replicas());
-    }
-    for (ChunkHandle gone : request.replicasGone()) {
-      context.replicas.remove(id, gone);
-    }
+    List<ReplicaReport> reported = reports.apply(request);
     changes.leases().givenBack(id, server, request.released(), false);
     changes.leases().givenBack(id, server, request.revocationsAcknowledged(), true);
-    // Who has not heard of this term may yet get, and take, what was granted in an older one.
+    // A server that has not seen this term may still accept a grant of an older one.
     if (request.heldInFull().isPresent() && request.highestTerm() == context.term()) {
       List<HeldLease> held = request.heldInFull().get();
       changes.leases().neverHeld(id, context.leases.neverHeld(request.session(), held));
@@ -270,60 +260,15 @@ public final class HeartbeatService {
     for (FailedMember failed : request.failedMembers()) {
       changes.failures().memberFailed(id, failed);
     }
-    for (ReplicaReport report : request.replicas()) {
+    for (ReplicaReport report : reported) {
       changes.driver().mended(id, report);
       changes.seals().reported(id, report);
     }
   }
 
-  /**
-   * A report that was sent under an earlier leader may arrive late: what came after it was told to
-   * that one, and would be told to this one never.
-   */
-  private boolean isOfThisTerm(Request request) {
-    return request.highestTerm() == context.term()
-        || request.session().value() > context.startOrdinal; // nobody knew that session before
-  }
-
-  private void noteDamage(ServerId server, ReplicaReport report) {
-    ChunkHandle chunk = report.spec().handle();
-    boolean known =
-        context
-            .replicas
-            .find(chunk, server)
-            .filter(before -> before.state() == ReplicaState.DAMAGED)
-            .isPresent();
-    if (report.state() == ReplicaState.DAMAGED && !known) {
-      context.event(
-          EventKind.REPLICA_DAMAGED,
-          Optional.of(server),
-          Optional.of(chunk),
-          report.accepted(),
-          Map.of("replica", report.replica().toString()));
-    }
-    if (report.state() != ReplicaState.DAMAGED && known && isThere(server, report)) {
-      context.event(
-          EventKind.REPLICA_MENDED,
-          Optional.of(server),
-          Optional.of(chunk),
-          report.accepted(),
-          Map.of("replica", report.replica().toString()));
-    }
-  }
-
-  /** The same copy as before, and no new one in its place. */
-  private boolean isThere(ServerId server, ReplicaReport report) {
-    return context
-        .replicas
-        .find(report.spec().handle(), server)
-        .filter(before -> before.replica().equals(report.replica()))
-        .isPresent();
-  }
-
-  // ------------------------------------------------------------------ answers
-
+  /** Starts a barrier for the requests that have arrived, unless one is in flight. */
   public void pumpBarrier() {
-    if (barrierInFlight || !barrierWanted) {
+    if (barrierInFlight || unbacked.isEmpty()) {
       return;
     }
     if (!context.alone() && context.clock.nanos() < nextBarrierNanos) {
@@ -331,13 +276,8 @@ public final class HeartbeatService {
     }
     nextBarrierNanos = context.clock.nanos() + BARRIER_PAUSE_NANOS;
     barrierInFlight = true;
-    barrierWanted = false;
-    Map<Stream, Request> backs = new LinkedHashMap<>();
-    for (Stream stream : streams.values()) {
-      if (stream.newest != null && !stream.newest.equals(stream.backed)) {
-        backs.put(stream, stream.newest);
-      }
-    }
+    Map<Stream, Request> backs = unbacked;
+    unbacked = new LinkedHashMap<>();
     context.afterBarrier(
         (good, failure) -> {
           barrierInFlight = false;
@@ -348,6 +288,13 @@ public final class HeartbeatService {
         });
   }
 
+  private void answerServer(ServerId server) {
+    Stream stream = streams.get(server);
+    if (stream != null) {
+      answer(stream);
+    }
+  }
+
   private void backed(Stream stream, Request request) {
     stream.backed = request;
     answer(stream);
@@ -355,7 +302,7 @@ public final class HeartbeatService {
 
   /** When a barrier that is wanted may begin. */
   public long nextDeadline() {
-    return barrierWanted && !barrierInFlight ? nextBarrierNanos : Long.MAX_VALUE;
+    return !unbacked.isEmpty() && !barrierInFlight ? nextBarrierNanos : Long.MAX_VALUE;
   }
 
   /** Sends new grants, revocations and commands. */
@@ -413,8 +360,10 @@ public final class HeartbeatService {
       return;
     }
     Answer answer = context.leases.answer(session, request.heldDigest(), request.heldInFull());
-    boolean needFull = answer.needFull() || !server.reportedInFull();
+    boolean needFull =
+        answer.needFull() || (!server.reportedInFull() && !ReportProcessor.isPaged(request));
     long now = context.clock.nanos();
+    EndedSessions.Notice ended = context.endedSessions.since(request.knownDeadWatermark(), now);
     List<Command> commands = context.outbox.take(request.server(), now);
     stream.responses.accept(
         new Response(
@@ -429,9 +378,10 @@ public final class HeartbeatService {
             grants(answer),
             answer.revocations(),
             commands,
-            context.endedSessions.watermark(),
-            context.endedSessions.living(),
-            context.read(StateView::lastApplied)));
+            ended.watermark(),
+            ended.living(),
+            context.read(StateView::lastApplied),
+            reports.pageRequest(request.server())));
   }
 
   private List<LeaseGrant> grants(Answer answer) {

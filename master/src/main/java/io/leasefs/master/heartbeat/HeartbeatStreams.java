@@ -20,6 +20,7 @@ public final class HeartbeatStreams {
     final Consumer<Response> responses;
     final Consumer<String> broken;
     boolean open = true;
+    @Nullable ServerId server;
     @Nullable Request newest;
 
     /**

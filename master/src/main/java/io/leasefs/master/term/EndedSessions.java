@@ -2,40 +2,51 @@ package io.leasefs.master.term;
 
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.SessionEntry;
+import io.leasefs.master.state.StateView;
 import java.util.List;
 
 /** Tells chunkservers which sessions have ended: all up to a watermark, except the living. */
 public final class EndedSessions {
-  private static final int MOST_LIVING = 1_000;
+  /** With more live sessions, the watermark stops at the oldest one that does not fit. */
+  static final int MAX_LIVING = 8192;
 
-  private long watermark;
-  private List<SessionId> living = List.of();
+  /** Sessions below the watermark have ended, except the living. */
+  public record Notice(long watermark, List<SessionId> living) {
+    static final Notice NONE = new Notice(0, List.of());
+  }
+
   private final StateReads state;
+  private final long intervalNanos;
+  private Notice notice = Notice.NONE;
+  private boolean stale;
+  private long nextReadNanos = Long.MIN_VALUE;
 
-  EndedSessions(StateReads state) {
+  /** However many sessions end, there is at most one new notice per interval. */
+  EndedSessions(StateReads state, long intervalNanos) {
     this.state = state;
+    this.intervalNanos = intervalNanos;
   }
 
   /** Called after sessions have ended. */
   public void refresh() {
-    // One read: a session that began between two reads would be reported as ended.
-    state.read(
-        view -> {
-          List<SessionId> alive = view.sessions().stream().map(SessionEntry::session).toList();
-          if (alive.size() <= MOST_LIVING) {
-            watermark = view.lastApplied();
-            living = alive;
-          }
-          return alive;
-        });
+    stale = true;
   }
 
-  /** Zero if there is nothing to tell. */
-  public long watermark() {
-    return watermark;
+  /** The notice for a server that knows the given watermark; an empty one if that is current. */
+  public Notice since(long knownWatermark, long now) {
+    if (stale && now >= nextReadNanos) {
+      stale = false;
+      nextReadNanos = now + intervalNanos;
+      // One read: a session that began between two reads would be reported as ended.
+      notice = state.read(EndedSessions::read);
+    }
+    return notice.watermark > knownWatermark ? notice : Notice.NONE;
   }
 
-  public List<SessionId> living() {
-    return living;
+  private static Notice read(StateView view) {
+    List<SessionId> alive = view.sessions().stream().map(SessionEntry::session).toList();
+    return alive.size() <= MAX_LIVING
+        ? new Notice(view.lastApplied(), alive)
+        : new Notice(alive.get(MAX_LIVING).value(), alive.subList(0, MAX_LIVING));
   }
 }

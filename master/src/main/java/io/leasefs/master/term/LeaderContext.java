@@ -42,7 +42,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
   public final Leadership leadership;
   public final LeaseTable leases;
   public final ServerRegistry servers = new ServerRegistry();
-  public final ReplicaMap replicas = new ReplicaMap();
+  public final ReplicaMap replicas = new ReplicaMap(this::background);
   public final Outbox outbox;
   public final EndedSessions endedSessions;
   public final PauseDetector pauses;
@@ -78,7 +78,8 @@ public final class LeaderContext implements Reconfiguration.Servers {
     this.startNanos = clock.nanos();
     this.leases = new LeaseTable(settings.terms());
     this.outbox = new Outbox(settings.terms().heartbeatNanos() / 2);
-    this.endedSessions = new EndedSessions(environment.state());
+    this.endedSessions =
+        new EndedSessions(environment.state(), settings.terms().heartbeatNanos() / 2);
     this.pauses = new PauseDetector(settings.terms(), startNanos);
   }
 

@@ -31,7 +31,7 @@ class EndedSessionsTest {
         }
       };
 
-  private final EndedSessions ended = new EndedSessions(reads);
+  private final EndedSessions ended = new EndedSessions(reads, 100);
 
   private void beginSession() {
     entries++;
@@ -45,15 +45,41 @@ class EndedSessionsTest {
     beginSession();
 
     ended.refresh();
+    EndedSessions.Notice notice = ended.since(0, 0);
 
     assertThat(entries).isGreaterThan(1);
     List<SessionId> alive =
         state.read(view -> view.sessions()).stream().map(SessionEntry::session).toList();
-    assertThat(ended.watermark()).isPositive();
+    assertThat(notice.watermark()).isPositive();
     for (SessionId session : alive) {
-      assertThat(session.value() > ended.watermark() || ended.living().contains(session))
+      assertThat(session.value() > notice.watermark() || notice.living().contains(session))
           .as("%s is told to live", session)
           .isTrue();
     }
+  }
+
+  @Test
+  void noticeIsSentOnceAndRenewedAtMostOncePerInterval() {
+    beginSession();
+    ended.refresh();
+    long known = ended.since(0, 0).watermark();
+    ended.refresh();
+    assertThat(ended.since(known, 99)).isEqualTo(EndedSessions.Notice.NONE);
+    assertThat(ended.since(known, 100).watermark()).isGreaterThan(known);
+  }
+
+  @Test
+  void watermarkStopsAtTheFirstLiveSessionThatDoesNotFit() {
+    while (entries < EndedSessions.MAX_LIVING + 5) {
+      beginSession();
+    }
+    ended.refresh();
+    EndedSessions.Notice notice = ended.since(0, 0);
+    List<SessionId> below =
+        state.read(StateView::sessions).stream()
+            .map(SessionEntry::session)
+            .filter(session -> session.value() < notice.watermark())
+            .toList();
+    assertThat(notice.living()).hasSize(EndedSessions.MAX_LIVING).isEqualTo(below);
   }
 }

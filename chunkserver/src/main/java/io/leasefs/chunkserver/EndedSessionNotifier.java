@@ -1,0 +1,69 @@
+package io.leasefs.chunkserver;
+
+import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.common.api.Heartbeat.LeaseName;
+import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.SessionId;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+
+/**
+ * Tells primaries which client sessions have ended. Only a primary acts on that, so only chunks
+ * with a lease are notified; any other chunk learns it with its next grant. Thread-safe.
+ */
+final class EndedSessionNotifier {
+  private final Scheduler scheduler;
+  private final long forgetNanos;
+  private final BiConsumer<ChunkHandle, ReplicaEvent> deliver;
+  private final Map<ChunkHandle, Long> leasedVersions = new TreeMap<>();
+  private ReplicaEvent.SessionsDead newest = new ReplicaEvent.SessionsDead(0, List.of(), false);
+  private boolean forgetScheduled;
+
+  /** The results of an ended session's requests are kept for at least {@code forgetNanos}. */
+  EndedSessionNotifier(
+      Scheduler scheduler, long forgetNanos, BiConsumer<ChunkHandle, ReplicaEvent> deliver) {
+    this.scheduler = scheduler;
+    this.forgetNanos = forgetNanos;
+    this.deliver = deliver;
+  }
+
+  /** Returns the event that the replica must see before the grant. */
+  synchronized ReplicaEvent leaseGranted(LeaseGrant grant) {
+    leasedVersions.put(grant.handle(), grant.version());
+    return newest;
+  }
+
+  synchronized void leaseEnded(LeaseName lease) {
+    leasedVersions.computeIfPresent(
+        lease.chunk(), (chunk, held) -> held > lease.version() ? held : null);
+  }
+
+  synchronized void sessionsEnded(long watermark, List<SessionId> living) {
+    newest = new ReplicaEvent.SessionsDead(watermark, living, false);
+    notifyPrimaries(newest);
+    if (!forgetScheduled) {
+      scheduleForget(newest);
+    }
+  }
+
+  private void scheduleForget(ReplicaEvent.SessionsDead ended) {
+    forgetScheduled = true;
+    var _ = scheduler.after(forgetNanos, () -> forget(ended));
+  }
+
+  private synchronized void forget(ReplicaEvent.SessionsDead ended) {
+    forgetScheduled = false;
+    notifyPrimaries(new ReplicaEvent.SessionsDead(ended.watermark(), ended.living(), true));
+    if (newest.watermark() > ended.watermark()) {
+      scheduleForget(newest);
+    }
+  }
+
+  private void notifyPrimaries(ReplicaEvent event) {
+    leasedVersions.keySet().forEach(chunk -> deliver.accept(chunk, event));
+  }
+}

@@ -1,0 +1,199 @@
+package io.leasefs.chunkserver.session;
+
+import io.leasefs.chunkserver.lease.HeldLeases;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.api.Heartbeat.LeaseName;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.LeaseGrant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Builds heartbeats, and turns their responses into renewals, grants and commands. */
+final class HeartbeatExchange {
+  private static final long NOT_SENT = Long.MAX_VALUE;
+
+  private record Subject(Class<? extends News> kind, Object about) {}
+
+  private final Registrant self;
+  private final LogPosition log;
+  private final Consumer<SessionAction> actions;
+  private final ReplicaReporter replicas;
+
+  /** Kept apart from replica changes, so that a backlog of those cannot delay a failover. */
+  private final Outbox<Subject> recoveryNews = new Outbox<>();
+
+  private List<DiskReport> disks = List.of();
+  private boolean sendSoon;
+  private long deadWatermark;
+
+  /** Heartbeats list all held leases until one that did is answered. */
+  private boolean listDue;
+
+  private long listSequence = NOT_SENT;
+
+  /** The term of the last heartbeat. A new leader needs the list of leases. */
+  private long sentTerm;
+
+  HeartbeatExchange(
+      Registrant self,
+      LogPosition log,
+      ReplicaInventory inventory,
+      Consumer<SessionAction> actions) {
+    this.self = self;
+    this.log = log;
+    this.actions = actions;
+    this.replicas = new ReplicaReporter(inventory, log::sawOrdinal);
+  }
+
+  void sessionStarted() {
+    // Failed members were reported under leases of the previous session.
+    recoveryNews.removeIf(subject -> subject.kind == News.Failed.class);
+    listLeases();
+  }
+
+  void connected() {
+    replicas.connected();
+    sendSoon = true;
+  }
+
+  private void listLeases() {
+    listDue = true;
+    listSequence = NOT_SENT;
+    sendSoon = true;
+  }
+
+  void add(News news, @Nullable HeldLeases leases) {
+    switch (news) {
+      case News.Born created -> replicas.present(created.report(), news);
+      case News.Changed changed -> replicas.present(changed.report(), news);
+      case News.Gone gone -> replicas.gone(gone);
+      case News.Released released -> release(leases, released.lease());
+      case News.Sealed sealed -> addRecoveryNews(news, sealed.answer().chunk());
+      case News.Started started -> addRecoveryNews(news, started.started().chunk());
+      case News.Failed(Heartbeat.FailedMember failed) ->
+          addRecoveryNews(news, List.of(failed.chunk(), failed.version(), failed.member()));
+    }
+  }
+
+  private void addRecoveryNews(News news, Object about) {
+    recoveryNews.add(new Subject(news.getClass(), about), news);
+  }
+
+  private void release(@Nullable HeldLeases leases, LeaseName lease) {
+    if (leases != null) {
+      leases.release(lease);
+      actions.accept(new SessionAction.Over(lease, "released"));
+    }
+  }
+
+  void releaseAll(HeldLeases leases) {
+    for (Heartbeat.HeldLease held : leases.heldInFull()) {
+      release(leases, new LeaseName(held.chunk(), held.version()));
+    }
+  }
+
+  /** A disk that fills up affects placement at once. One that fails changes many replicas. */
+  void disks(List<DiskReport> newest) {
+    sendSoon |= !matching(newest, DiskReport::full).equals(matching(disks, DiskReport::full));
+    Predicate<DiskReport> working = disk -> disk.totalBytes() > 0;
+    if (!matching(newest, working).equals(matching(disks, working))) {
+      inventoryChanged();
+    }
+    disks = List.copyOf(newest);
+  }
+
+  private static List<DiskId> matching(List<DiskReport> disks, Predicate<DiskReport> condition) {
+    return disks.stream().filter(condition).map(DiskReport::disk).toList();
+  }
+
+  void inventoryChanged() {
+    replicas.restart();
+    sendSoon = true;
+  }
+
+  boolean isUrgent(HeldLeases leases) {
+    return sendSoon
+        || sentTerm != log.term()
+        || recoveryNews.isDue()
+        || replicas.isDue()
+        || leases.hasNews();
+  }
+
+  Heartbeat.Request request(HeldLeases leases, long sequence, long pausesSeen, long now) {
+    if (sentTerm != log.term()) {
+      sentTerm = log.term();
+      listLeases();
+    }
+    sendSoon = false;
+    listSequence = Math.min(listSequence, sequence);
+    HeldLeases.Told told = leases.sending(sequence, now);
+    List<News> news = recoveryNews.take(sequence);
+    ReplicaReporter.Batch batch = replicas.take(sequence);
+    return new Heartbeat.Request(
+        self.clusterId(),
+        self.server(),
+        self.incarnation(),
+        sequence,
+        log.term(),
+        self.session(),
+        told.digest(),
+        listDue ? Optional.of(leases.heldInFull()) : Optional.empty(),
+        told.released(),
+        told.revocationsAcknowledged(),
+        select(news, News.Sealed.class, News.Sealed::answer),
+        select(news, News.Started.class, News.Started::started),
+        select(news, News.Failed.class, News.Failed::failed),
+        false,
+        batch.changed(),
+        batch.gone(),
+        disks,
+        replicas.openReplicas(),
+        pausesSeen,
+        log.ordinal(),
+        replicas.epoch(),
+        batch.page(),
+        deadWatermark);
+  }
+
+  private static <N, T> List<T> select(List<News> news, Class<N> kind, Function<N, T> content) {
+    return news.stream().filter(kind::isInstance).map(kind::cast).map(content).toList();
+  }
+
+  /** Acts on a response that {@link HeldLeases} has accepted. */
+  void accepted(
+      HeldLeases leases, Heartbeat.Response response, HeldLeases.Outcome outcome, long now) {
+    log.sawOrdinal(response.appliedOrdinal());
+    replicas.answered(response);
+    recoveryNews.answered(response.answersSequence());
+    if (response.status() == Heartbeat.Status.OK) {
+      listDue &= response.answersSequence() < listSequence;
+    } else if (!listDue) {
+      listLeases();
+    }
+    // The master omits a watermark that this server has already received.
+    if (response.deadWatermark() > deadWatermark) {
+      deadWatermark = response.deadWatermark();
+      actions.accept(new SessionAction.SessionsDead(deadWatermark, response.deadExceptions()));
+    }
+    long leftNanos = leases.endNanos() - now;
+    for (HeldLeases.Granted granted : outcome.granted()) {
+      actions.accept(new SessionAction.Granted(granted.grant(), granted.validity(), leftNanos));
+    }
+    for (LeaseGrant grant : response.grants()) {
+      if (leases.contradicts(grant)) {
+        actions.accept(
+            new SessionAction.Complain(
+                "refused a second, different grant of the same version: " + grant));
+      }
+    }
+    if (response.ttlNanos() > 0 && leases.size() > 0) {
+      actions.accept(new SessionAction.Renewed(leftNanos, leases.size()));
+    }
+    response.commands().forEach(command -> actions.accept(new SessionAction.Obey(command)));
+  }
+}

@@ -1,0 +1,114 @@
+package io.leasefs.chunkserver.session;
+
+import io.leasefs.common.api.Registration;
+import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+
+/** This server as it registers: its cluster, its incarnation, and the attempt in progress. */
+final class Registrant {
+  private static final long MAX_INCARNATION_STEP = 1L << 20;
+
+  private final SessionCore.Identity identity;
+  private Endpoints endpoints = Endpoints.of(new ServerAddress("unknown", 0));
+  private String clusterId;
+  private SessionId session = new SessionId(0);
+  private long incarnation;
+  private long incarnationStep = 1;
+  private Lineage lineage = Lineage.UNKNOWN;
+  private long attempt;
+
+  /** 0 until the raised incarnation is on disk. */
+  private long nonce;
+
+  /** The master has rejected the disk as an old image and has not accepted it since. */
+  private boolean restoring;
+
+  Registrant(SessionCore.Identity identity, String clusterId) {
+    this.identity = identity;
+    this.clusterId = clusterId;
+  }
+
+  void listensAt(Endpoints listening) {
+    endpoints = listening;
+  }
+
+  /** Abandons the current session and incarnation. */
+  SessionAction raiseIncarnation() {
+    nonce = 0;
+    session = new SessionId(0);
+    return new SessionAction.RaiseIncarnation(incarnationStep, restoring && !lineage.restored());
+  }
+
+  void incarnationRaised(SessionEvent.IncarnationRaised raised) {
+    incarnation = raised.incarnation();
+    nonce = raised.nonce();
+    lineage = restoring ? raised.lineage().asRestored() : raised.lineage();
+  }
+
+  /** A replaced disk counts from zero and has to overtake the incarnations of the old one. */
+  void incarnationTooLow() {
+    incarnationStep = Math.min(2 * incarnationStep, MAX_INCARNATION_STEP);
+  }
+
+  /** Continues from an old image of the disk, if the operator has allowed it. */
+  boolean restore() {
+    restoring = identity.acceptsOldImage();
+    return restoring;
+  }
+
+  SessionAction register(ServerAddress master, LogPosition log) {
+    return new SessionAction.Register(
+        ++attempt,
+        master,
+        new Registration.Request(
+            clusterId,
+            identity.server(),
+            endpoints,
+            identity.rack(),
+            incarnation,
+            nonce,
+            lineage,
+            identity.bootId(),
+            identity.disks(),
+            log.term(),
+            log.ordinal()));
+  }
+
+  void accepted(Registration.Response response) {
+    clusterId = response.clusterId();
+    session = response.session();
+    restoring = false;
+    incarnationStep = 1;
+  }
+
+  boolean hasIncarnation() {
+    return nonce != 0;
+  }
+
+  boolean isRegistered() {
+    return session.value() != 0;
+  }
+
+  ServerId server() {
+    return identity.server();
+  }
+
+  long attempt() {
+    return attempt;
+  }
+
+  String clusterId() {
+    return clusterId;
+  }
+
+  SessionId session() {
+    return session;
+  }
+
+  long incarnation() {
+    return incarnation;
+  }
+}

@@ -1,0 +1,241 @@
+package io.leasefs.master.cluster;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.Arrays;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A sorted map from non-negative longs to short byte strings, with no object per entry and no
+ * rehashing pauses. It is a B+ tree whose leaves are byte arrays of (key delta, length, value), so
+ * an entry costs about three bytes plus its value. Not thread-safe.
+ */
+final class PackedLongMap {
+  private static final int LEAVES_PER_NODE = 256;
+  private static final byte[] EMPTY = {};
+
+  /** Leaf {@code i} holds the keys from {@code lowerBounds[i]} up to the next bound. */
+  private static final class Node {
+    long[] lowerBounds = {0};
+    byte[][] leaves = {EMPTY};
+
+    int indexOf(long key) {
+      int found = Arrays.binarySearch(lowerBounds, key);
+      return found >= 0 ? found : -found - 2;
+    }
+
+    void insert(int index, long lowerBound, byte[] leaf) {
+      int count = leaves.length;
+      resize(count + 1);
+      move(index, index + 1, count - index);
+      lowerBounds[index] = lowerBound;
+      leaves[index] = leaf;
+    }
+
+    void delete(int index) {
+      move(index + 1, index, leaves.length - index - 1);
+      resize(leaves.length - 1);
+    }
+
+    Node splitOffUpperHalf() {
+      int half = leaves.length / 2;
+      Node upper = new Node();
+      upper.lowerBounds = Arrays.copyOfRange(lowerBounds, half, leaves.length);
+      upper.leaves = Arrays.copyOfRange(leaves, half, leaves.length);
+      resize(half);
+      return upper;
+    }
+
+    private void move(int from, int to, int count) {
+      System.arraycopy(lowerBounds, from, lowerBounds, to, count);
+      System.arraycopy(leaves, from, leaves, to, count);
+    }
+
+    private void resize(int count) {
+      lowerBounds = Arrays.copyOf(lowerBounds, count);
+      leaves = Arrays.copyOf(leaves, count);
+    }
+  }
+
+  /** A position in a leaf: at an entry, or past the last one. */
+  private static final class Cursor {
+    final byte[] leaf;
+    final VarintBuffer in;
+    long previousKey;
+    long key;
+    int start;
+
+    Cursor(byte[] leaf, long atLeast) {
+      this.leaf = leaf;
+      in = new VarintBuffer(leaf);
+      readKey();
+      while (atEntry() && key < atLeast) {
+        next();
+      }
+    }
+
+    boolean atEntry() {
+      return start < leaf.length;
+    }
+
+    void next() {
+      in.skip((int) in.read());
+      readKey();
+    }
+
+    private void readKey() {
+      previousKey = key;
+      start = in.position();
+      if (atEntry()) {
+        key += in.read();
+      }
+    }
+
+    /** Appends this and all later entries to a leaf whose last key is {@code base}. */
+    void copyRest(VarintBuffer out, long base) {
+      if (atEntry()) {
+        out.write(key - base);
+        out.copy(leaf, in.position(), leaf.length);
+      }
+    }
+  }
+
+  private final int leafBytes;
+  private final TreeMap<Long, Node> nodes = new TreeMap<>(Map.of(0L, new Node()));
+  private final VarintBuffer out = new VarintBuffer(0);
+  private int size;
+
+  /** Leaves are split above {@code leafBytes}. Larger ones save memory and cost time. */
+  PackedLongMap(int leafBytes) {
+    this.leafBytes = leafBytes;
+  }
+
+  int size() {
+    return size;
+  }
+
+  byte @Nullable [] get(long key) {
+    Node node = nodeOf(key);
+    Cursor at = new Cursor(node.leaves[node.indexOf(key)], key);
+    return at.atEntry() && at.key == key ? at.in.readBytes() : null;
+  }
+
+  /** Adds a key with an empty value, for use as a set. */
+  void add(long key) {
+    put(key, EMPTY);
+  }
+
+  void put(long key, byte[] value) {
+    replace(key, value);
+  }
+
+  /** Returns whether the key was present. */
+  boolean remove(long key) {
+    int before = size;
+    replace(key, null);
+    return size < before;
+  }
+
+  /** The lowest keys above {@code after}, ascending. */
+  long[] keysAfter(long after, int limit) {
+    long[] keys = new long[after == Long.MAX_VALUE ? 0 : Math.min(limit, size)];
+    if (keys.length == 0) {
+      return keys;
+    }
+    long from = after + 1;
+    int count = 0;
+    for (Node node : nodes.tailMap(nodeOf(from).lowerBounds[0]).values()) {
+      for (int index = Math.max(0, node.indexOf(from)); index < node.leaves.length; index++) {
+        for (Cursor at = new Cursor(node.leaves[index], from); at.atEntry(); at.next()) {
+          keys[count++] = at.key;
+          if (count == keys.length) {
+            return keys;
+          }
+        }
+      }
+    }
+    return Arrays.copyOf(keys, count);
+  }
+
+  /** The heap that the leaves and their nodes occupy, assuming compressed references. */
+  long heapBytes() {
+    long bytes = 0;
+    for (Node node : nodes.values()) {
+      bytes += 120;
+      for (byte[] leaf : node.leaves) {
+        bytes += Long.BYTES + Integer.BYTES + 16 + (leaf.length + 7L) / 8 * 8;
+      }
+    }
+    return bytes;
+  }
+
+  private Node nodeOf(long key) {
+    return requireNonNull(nodes.floorEntry(key)).getValue();
+  }
+
+  private void replace(long key, byte @Nullable [] value) {
+    Node node = nodeOf(key);
+    int index = node.indexOf(key);
+    Cursor at = new Cursor(node.leaves[index], key);
+    boolean present = at.atEntry() && at.key == key;
+    if (!present && value == null) {
+      return;
+    }
+    out.copy(at.leaf, 0, at.start);
+    long base = at.previousKey;
+    if (value != null) {
+      out.write(key - base);
+      out.writeBytes(value);
+      base = key;
+      size++;
+    }
+    if (present) {
+      at.next();
+      size--;
+    }
+    at.copyRest(out, base);
+    node.leaves[index] = out.take();
+    if (node.leaves[index].length > leafBytes) {
+      split(node, index);
+    } else if (value == null) {
+      mergeWithNext(node, index);
+      mergeWithNext(node, index - 1);
+      if (node.leaves.length == 1 && node.leaves[0].length == 0 && node.lowerBounds[0] != 0) {
+        nodes.remove(node.lowerBounds[0]);
+      }
+    }
+  }
+
+  private void split(Node node, int index) {
+    Cursor at = new Cursor(node.leaves[index], 0);
+    while (at.start < at.leaf.length / 2) {
+      at.next();
+    }
+    if (!at.atEntry()) {
+      return; // the last value is more than half of the leaf
+    }
+    at.copyRest(out, 0);
+    node.leaves[index] = Arrays.copyOf(at.leaf, at.start);
+    node.insert(index + 1, at.key, out.take());
+    if (node.leaves.length > LEAVES_PER_NODE) {
+      Node upper = node.splitOffUpperHalf();
+      nodes.put(upper.lowerBounds[0], upper);
+    }
+  }
+
+  private void mergeWithNext(Node node, int index) {
+    if (index < 0 || index + 1 >= node.leaves.length) {
+      return;
+    }
+    byte[] left = node.leaves[index];
+    byte[] right = node.leaves[index + 1];
+    if (left.length + right.length <= leafBytes * 3 / 4) {
+      out.copy(left, 0, left.length);
+      new Cursor(right, 0).copyRest(out, new Cursor(left, Long.MAX_VALUE).previousKey);
+      node.leaves[index] = out.take();
+      node.delete(index + 1);
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package io.leasefs.master.cluster;
+
+import java.util.Arrays;
+
+/** A cursor over a byte array that reads or writes variable-length integers (LEB128). */
+final class VarintBuffer {
+  private byte[] bytes;
+  private int position;
+
+  /** A buffer for reading. */
+  VarintBuffer(byte[] bytes) {
+    this.bytes = bytes;
+  }
+
+  /** An empty buffer for writing, which grows as needed. */
+  VarintBuffer(int capacity) {
+    this(new byte[capacity]);
+  }
+
+  int position() {
+    return position;
+  }
+
+  boolean hasRemaining() {
+    return position < bytes.length;
+  }
+
+  void skip(int length) {
+    position += length;
+  }
+
+  long read() {
+    long value = 0;
+    for (int shift = 0; ; shift += 7) {
+      byte next = bytes[position++];
+      value |= (long) (next & 0x7f) << shift;
+      if (next >= 0) {
+        return value;
+      }
+    }
+  }
+
+  long readSigned() {
+    long zigzag = read();
+    return (zigzag >>> 1) ^ -(zigzag & 1);
+  }
+
+  /** Reads a length and that many bytes. */
+  byte[] readBytes() {
+    int length = (int) read();
+    position += length;
+    return Arrays.copyOfRange(bytes, position - length, position);
+  }
+
+  void write(long value) {
+    reserve(10);
+    long rest = value;
+    while ((rest & ~0x7fL) != 0) {
+      bytes[position++] = (byte) (rest | 0x80);
+      rest >>>= 7;
+    }
+    bytes[position++] = (byte) rest;
+  }
+
+  void writeSigned(long value) {
+    write((value << 1) ^ (value >> 63));
+  }
+
+  void writeBytes(byte[] value) {
+    write(value.length);
+    copy(value, 0, value.length);
+  }
+
+  void copy(byte[] source, int from, int to) {
+    reserve(to - from);
+    System.arraycopy(source, from, bytes, position, to - from);
+    position += to - from;
+  }
+
+  /** Returns what has been written and empties the buffer. */
+  byte[] take() {
+    byte[] written = Arrays.copyOf(bytes, position);
+    position = 0;
+    return written;
+  }
+
+  private void reserve(int length) {
+    if (position + length > bytes.length) {
+      bytes = Arrays.copyOf(bytes, 2 * (position + length));
+    }
+  }
+}

@@ -1,0 +1,96 @@
+package io.leasefs.master.heartbeat;
+
+import io.leasefs.common.api.Heartbeat.PageRequest;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.api.Heartbeat.ReportPage;
+import io.leasefs.common.api.Heartbeat.Request;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.FullReports;
+import io.leasefs.master.term.LeaderContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Applies the incremental and full replica reports of heartbeats to the replica map. */
+final class ReportProcessor {
+  private final LeaderContext context;
+  private final FullReports fullReports;
+
+  /** {@code respond} sends a response to a server for which there is a new page request. */
+  ReportProcessor(LeaderContext context, Consumer<ServerId> respond) {
+    this.context = context;
+    this.fullReports =
+        new FullReports(
+            context.replicas,
+            context.clock,
+            context.settings.terms().heartbeatNanos(),
+            context::background,
+            respond);
+  }
+
+  /** Returns the reports that were applied. */
+  List<ReplicaReport> apply(Request request) {
+    ServerId server = request.server();
+    request.replicas().forEach(report -> record(server, report));
+    request.replicasGone().forEach(chunk -> context.replicas.remove(server, chunk));
+    List<ReplicaReport> applied = new ArrayList<>(request.replicas());
+    if (isPaged(request)) {
+      // The page is newer than the changes that travel with it.
+      Optional<ReportPage> page = request.page().filter(any -> isOfThisTerm(request));
+      for (ReplicaReport report :
+          fullReports.heartbeat(server, request.session(), request.inventoryEpoch(), page)) {
+        record(server, report);
+        applied.add(report);
+      }
+      context.servers.reportedInFull(server, fullReports.isComplete(server));
+    } else if (request.fullReport() && isOfThisTerm(request)) {
+      fullReports.unpaged(server, request.replicas());
+      context.servers.reportedInFull(server, true);
+    }
+    return applied;
+  }
+
+  Optional<PageRequest> pageRequest(ServerId server) {
+    return fullReports.request(server);
+  }
+
+  /** False for an older server, which sends its full report when told NEED_FULL_REPORT. */
+  static boolean isPaged(Request request) {
+    return request.inventoryEpoch() != 0;
+  }
+
+  /** Changes that followed a report of an earlier term may have gone only to that term's leader. */
+  private boolean isOfThisTerm(Request request) {
+    return request.highestTerm() == context.term()
+        || request.session().value() > context.startOrdinal;
+  }
+
+  private void record(ServerId server, ReplicaReport report) {
+    Optional<ReplicaReport> damagedBefore =
+        context
+            .replicas
+            .put(server, report)
+            .filter(before -> before.state() == ReplicaState.DAMAGED);
+    if (report.state() == ReplicaState.DAMAGED) {
+      if (damagedBefore.isEmpty()) {
+        event(EventKind.REPLICA_DAMAGED, server, report);
+      }
+    } else if (damagedBefore.isPresent()
+        && damagedBefore.get().replica().equals(report.replica())) {
+      event(EventKind.REPLICA_MENDED, server, report);
+    }
+  }
+
+  private void event(EventKind kind, ServerId server, ReplicaReport report) {
+    context.event(
+        kind,
+        Optional.of(server),
+        Optional.of(report.spec().handle()),
+        report.accepted(),
+        Map.of("replica", report.replica().toString()));
+  }
+}

@@ -1,0 +1,39 @@
+package io.leasefs.master.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Random;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class PackedLongMapTest {
+  @Test
+  void behavesLikeATreeMapWhileGrowingAndShrinking() {
+    Random random = new Random(1);
+    PackedLongMap map = new PackedLongMap(48);
+    TreeMap<Long, byte[]> model = new TreeMap<>();
+    for (int step = 0; step < 60_000; step++) {
+      long key =
+          random.nextBoolean()
+              ? random.nextInt(3000)
+              : Long.MAX_VALUE - 999L * random.nextInt(3000);
+      if (random.nextInt(100) < (step / 20_000 == 1 ? 1 : 80)) {
+        byte[] value = new byte[random.nextInt(step % 100 == 0 ? 300 : 12)];
+        random.nextBytes(value);
+        map.put(key, value);
+        model.put(key, value);
+      } else {
+        assertThat(map.get(key)).isEqualTo(model.get(key));
+        assertThat(map.remove(key)).isEqualTo(model.remove(key) != null);
+      }
+      if (step % 500 == 0) {
+        assertThat(map.size()).isEqualTo(model.size());
+        assertThat(map.keysAfter(key, 900))
+            .isEqualTo(
+                model.tailMap(key, false).keySet().stream().limit(900).mapToLong(k -> k).toArray());
+      }
+    }
+    model.keySet().forEach(map::remove);
+    assertThat(map.heapBytes()).isEqualTo(new PackedLongMap(48).heapBytes());
+  }
+}
