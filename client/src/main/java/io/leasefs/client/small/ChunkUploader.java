@@ -129,7 +129,7 @@ final class ChunkUploader {
   }
 
   private void notReserved(LeaseFsException failure) {
-    // Servers that were there before may only be reconnecting to a restarted master.
+    // Servers that were there before may only be restarting.
     boolean reconnecting = failure.code() == ErrorCode.TOO_FEW_SERVERS && range != null;
     if (reconnecting
         || failure.code() == ErrorCode.BUSY

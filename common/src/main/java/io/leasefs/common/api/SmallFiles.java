@@ -92,6 +92,11 @@ public final class SmallFiles {
   public sealed interface Change {
     /** The length of the path that it carries. */
     int pathChars();
+
+    /** The chunk that it commits. */
+    default Optional<Content> content() {
+      return Optional.empty();
+    }
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.leasefs.master.leader;
 
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -82,7 +83,9 @@ final class ClientMutations {
   }
 
   private void propagate(Operation operation, OperationResult.Value value) {
-    if (value instanceof Opened opened) {
+    if (operation instanceof Operation.WriteFiles write) {
+      write.batch().changes().forEach(this::propagate);
+    } else if (value instanceof Opened opened) {
       opened.chunk().ifPresent(changes::sync);
     } else if (value instanceof Added added) {
       changes.sync(added.chunk());
@@ -100,6 +103,20 @@ final class ClientMutations {
           .map(FileEntry::chunks)
           .filter(chunks -> !chunks.isEmpty())
           .ifPresent(chunks -> fileChanged(operation, chunks));
+    }
+  }
+
+  private void propagate(SmallFiles.Change change) {
+    Optional<SmallFiles.Content> content = change.content();
+    if (content.isPresent()) {
+      context.chunkChanged(content.get().chunk());
+    } else if (change instanceof SmallFiles.Close close) {
+      // Another writer may have left an open chunk behind.
+      context
+          .read(view -> view.file(close.file()))
+          .map(FileEntry::chunks)
+          .filter(chunks -> !chunks.isEmpty())
+          .ifPresent(chunks -> closer.closeIfUnused(chunks.getLast()));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -70,6 +71,7 @@ public final class ClientService implements MasterApi {
   private final StateReads state;
   private final LongSupplier wallMillis;
   private final Layouts layouts;
+  private final SmallFileService smallFiles;
 
   /**
    * @param side which of a server's two addresses the clients of this listener are told
@@ -85,6 +87,7 @@ public final class ClientService implements MasterApi {
     this.state = state;
     this.wallMillis = wallMillis;
     this.layouts = new Layouts(side);
+    this.smallFiles = new SmallFileService(loop, settings, layouts);
   }
 
   @Override
@@ -141,6 +144,20 @@ public final class ClientService implements MasterApi {
               leader.context().role().term());
         },
         (leader, value) -> state.read(view -> opened(leader, view, (Opened) value, 0)));
+  }
+
+  @Override
+  public CompletableFuture<SmallFiles.Reservation> reserveChunks(
+      RequestId id, int count, int replication, List<ServerId> avoid) {
+    return isGoal(replication)
+        ? smallFiles.reserve(id, count, replication, avoid)
+        : invalid(notAGoal(replication));
+  }
+
+  @Override
+  public CompletableFuture<SmallFiles.BatchResult> writeFiles(
+      RequestId id, SmallFiles.Batch batch) {
+    return smallFiles.write(id, batch);
   }
 
   @Override

@@ -1,0 +1,143 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SmallFiles.Batch;
+import io.leasefs.common.api.SmallFiles.BatchResult;
+import io.leasefs.common.api.SmallFiles.Change;
+import io.leasefs.common.api.SmallFiles.Close;
+import io.leasefs.common.api.SmallFiles.Create;
+import io.leasefs.common.api.SmallFiles.Failed;
+import io.leasefs.common.api.SmallFiles.Outcome;
+import io.leasefs.common.api.SmallFiles.Put;
+import io.leasefs.common.api.SmallFiles.Reservation;
+import io.leasefs.common.api.SmallFiles.Succeeded;
+import io.leasefs.common.api.SmallFiles.Target;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.log.OperationResult.FilesWritten;
+import io.leasefs.master.log.OperationResult.Rejected;
+import io.leasefs.master.log.OperationResult.Reserved;
+import io.leasefs.master.log.OperationResult.Touched;
+import io.leasefs.master.state.ServerEntry;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaPlacer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Turns the requests of the {@link SmallFiles} protocol into log operations and their results into
+ * replies.
+ */
+final class SmallFileService {
+  private final ControlLoop loop;
+  private final ControlSettings settings;
+  private final Layouts layouts;
+
+  SmallFileService(ControlLoop loop, ControlSettings settings, Layouts layouts) {
+    this.loop = loop;
+    this.settings = settings;
+    this.layouts = layouts;
+  }
+
+  CompletableFuture<Reservation> reserve(
+      RequestId id, int count, int replication, List<ServerId> avoid) {
+    return loop.mutate(
+        id,
+        (leader, call) ->
+            new Operation.ReserveChunks(call, count, place(leader.placer(), replication, avoid)),
+        (leader, value) -> leader.context().read(view -> reply(view, (Reserved) value)));
+  }
+
+  CompletableFuture<BatchResult> write(RequestId id, Batch batch) {
+    return loop.mutate(
+        id,
+        (leader, call) -> {
+          SmallFiles.verify(batch);
+          LeaderContext context = leader.context();
+          List<Change> changes = batch.changes().stream().map(this::withDefaults).toList();
+          return new Operation.WriteFiles(
+              call,
+              new Batch(changes, batch.released(), batch.endSession()),
+              noSpace(context),
+              context.clock.wallMillis(),
+              context.role().term());
+        },
+        (leader, value) -> leader.context().read(view -> reply(view, (FilesWritten) value)));
+  }
+
+  private static List<Placement> place(
+      ReplicaPlacer placer, int replication, List<ServerId> avoid) {
+    Set<ServerId> without = Set.copyOf(avoid);
+    boolean enough = placer.candidates(without).size() >= ControlSettings.minReplicas(replication);
+    return placer.places(replication, SmallFiles.MAX_BATCH_BYTES, enough ? without : Set.of());
+  }
+
+  private Change withDefaults(Change change) {
+    return switch (change) {
+      case Create create -> create.withDefaults(settings.replication(), settings.chunkBytes());
+      case Put put ->
+          new Put(
+              put.file().withDefaults(settings.replication(), settings.chunkBytes()),
+              put.content(),
+              put.replace(),
+              put.modifiedMillis());
+      case Close close -> close;
+    };
+  }
+
+  /** A full heap refuses only the new files of a batch, so the reason goes into the operation. */
+  private static String noSpace(LeaderContext context) {
+    try {
+      context.requireHeapRoom();
+      return "";
+    } catch (LeaseFsException full) {
+      return full.getMessage() + "; " + full.hint();
+    }
+  }
+
+  private Reservation reply(StateView view, Reserved reserved) {
+    List<Target> targets = new ArrayList<>();
+    for (Placement place : reserved.placements()) {
+      ServerEntry server =
+          view.server(place.server())
+              .orElseThrow(
+                  () -> new LeaseFsException(ErrorCode.BUSY, place.server() + " has been removed"));
+      targets.add(new Target(place.server(), place.disk(), layouts.address(server.endpoints())));
+    }
+    return new Reservation(
+        reserved.session(),
+        new ChunkHandle(reserved.firstChunk()),
+        new FileId(reserved.firstFile()),
+        reserved.count(),
+        targets);
+  }
+
+  private static BatchResult reply(StateView view, FilesWritten written) {
+    return new BatchResult(
+        written.session(),
+        written.openNumber(),
+        written.results().stream().map(result -> outcome(view, result)).toList());
+  }
+
+  private static Outcome outcome(StateView view, OperationResult result) {
+    if (result instanceof Rejected rejected) {
+      return new Failed(rejected.code(), rejected.message());
+    }
+    FileId file = ((Touched) result.valueOrThrow()).file();
+    return view.stat(file)
+        .<Outcome>map(Succeeded::new)
+        .orElseGet(() -> new Failed(ErrorCode.NOT_FOUND, "file " + file + ": has been deleted"));
+  }
+}
