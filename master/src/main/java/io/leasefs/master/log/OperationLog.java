@@ -12,7 +12,9 @@ import java.util.concurrent.CompletableFuture;
 public interface OperationLog extends AutoCloseable {
   /**
    * Appends and applies. Fails with NOT_LEADER (surely not appended; the hint names the leader's
-   * server where known) or OUTCOME_UNKNOWN (may yet be applied, or never). A rejection is a result.
+   * server where known) or OUTCOME_UNKNOWN (may yet be applied, or never). Fails with BUSY, not
+   * appended, if too many operations are waiting. A rejection is a result. Concurrent operations
+   * may share a log entry; each has its own ordinal.
    */
   CompletableFuture<Committed> append(Operation operation);
 

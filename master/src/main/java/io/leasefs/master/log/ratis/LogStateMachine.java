@@ -1,24 +1,13 @@
 package io.leasefs.master.log.ratis;
 
+import io.leasefs.master.log.LogEntryCodec;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.replicated.ReplicatedState;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.File;
-import java.io.FileOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientRequest;
@@ -27,15 +16,11 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
-import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
-import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
-import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,10 +45,18 @@ final class LogStateMachine extends BaseStateMachine {
   private final ReplicatedState state;
   private final FatalListener fatal;
   private final Leadership leadership;
-  private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
+  private final CheckpointStore storage = new CheckpointStore();
+  private final Checkpointer checkpointer;
+  private final CompletableFuture<Boolean> stoppedOnRequest = new CompletableFuture<>();
+  private volatile boolean stopRequested;
   private long lastIndex = -1;
 
-  LogStateMachine(ReplicatedState state, FatalListener fatal, Leadership leadership) {
+  /** Stays set if applying fails; such a state must not be checkpointed. */
+  private boolean applying;
+
+  LogStateMachine(
+      ReplicatedState state, long checkpointEvery, FatalListener fatal, Leadership leadership) {
+    this.checkpointer = new Checkpointer(state, storage, checkpointEvery, this::purgeLog);
     this.state = state;
     this.fatal = fatal;
     this.leadership = leadership;
@@ -97,58 +90,44 @@ final class LogStateMachine extends BaseStateMachine {
   }
 
   private void load() throws IOException {
-    SingleFileSnapshotInfo checkpoint = storage.loadLatestSnapshot();
-    if (checkpoint == null) {
-      return;
+    TermIndex position = storage.load(state);
+    if (position != null) {
+      lastIndex = position.getIndex();
+      setLastAppliedTermIndex(position);
+      checkpointer.startInterval();
     }
-    Path file = checkpoint.getFile().getPath();
-    try (InputStream in = new BufferedInputStream(Files.newInputStream(file), 1 << 16)) {
-      state.readCheckpoint(in);
-    }
-    lastIndex = checkpoint.getIndex();
-    setLastAppliedTermIndex(checkpoint.getTermIndex());
-    logger.info("checkpoint loaded index={} bytes={} file={}", lastIndex, Files.size(file), file);
   }
 
-  /** On the updater thread, so between two entries. */
+  private void purgeLog(long index) throws IOException {
+    var _ = getServer().join().getDivision(getGroupId()).getRaftLog().purge(index);
+  }
+
+  /** Ratis closes itself after an internal error. That must end the process. */
+  void failIfStopped() {
+    var _ =
+        stoppedOnRequest.thenAccept(
+            requested -> {
+              if (!requested) {
+                fatal.failed(
+                    "the operation log has stopped",
+                    new IllegalStateException(
+                        "Ratis shut down; see the preceding error in the log"));
+              }
+            });
+  }
+
+  /** Announces an orderly stop, which ends with a checkpoint. */
+  void expectStop() {
+    stopRequested = true;
+  }
+
+  /** Called on the updater thread after its last entry. */
   @Override
-  public long takeSnapshot() throws IOException {
-    TermIndex last = getLastAppliedTermIndex();
-    if (last == null || last.getIndex() < 0) {
-      return -1;
-    }
-    Path file = storage.getSnapshotFile(last.getTerm(), last.getIndex()).toPath();
-    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
-    long started = System.nanoTime();
-    try (FileOutputStream out = new FileOutputStream(temporary.toFile());
-        OutputStream buffered = new BufferedOutputStream(out, 1 << 16)) {
-      state.writeCheckpoint(buffered);
-      buffered.flush();
-      out.getFD().sync();
-    } catch (IOException | RuntimeException e) {
-      Files.deleteIfExists(temporary);
-      throw e;
-    }
-    Files.move(
-        temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    File asFile = file.toFile();
-    MD5Hash digest = MD5FileUtil.computeAndSaveMd5ForFile(asFile);
-    syncFolder(file);
-    storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file, digest), last));
-    logger.info(
-        "checkpoint written index={} bytes={} millis={}",
-        last.getIndex(),
-        Files.size(file),
-        (System.nanoTime() - started) / 1_000_000);
-    return last.getIndex();
-  }
-
-  private static void syncFolder(Path file) throws IOException {
-    Path folder = file.getParent();
-    if (folder != null) {
-      try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
-        channel.force(true);
-      }
+  public void close() {
+    stoppedOnRequest.complete(stopRequested);
+    checkpointer.await();
+    if (stopRequested && !applying && lastIndex >= 0) {
+      checkpointer.writeNow(getLastAppliedTermIndex());
     }
   }
 
@@ -180,13 +159,23 @@ final class LogStateMachine extends BaseStateMachine {
   public CompletableFuture<Message> applyTransaction(TransactionContext context) {
     LogEntryProto entry = context.getLogEntry();
     try {
+      applying = true;
       advance(entry.getIndex(), entry.getTerm());
-      Operation operation =
-          OperationCodec.decode(entry.getStateMachineLogEntry().getLogData().toByteArray());
-      Committed committed = state.apply(entry.getIndex(), entry.getTerm(), operation);
-      if (context.getStateMachineContext() instanceof Submission submission) {
-        submission.answer.complete(committed);
+      Submission local = context.getStateMachineContext() instanceof Submission own ? own : null;
+      if (local != null) {
+        local.batch.committed();
       }
+      // The leader also applies the decoded bytes, so it cannot diverge from a replay.
+      byte[] data = entry.getStateMachineLogEntry().getLogData().toByteArray();
+      List<Operation> operations = LogEntryCodec.decode(data);
+      for (int i = 0; i < operations.size(); i++) {
+        Committed committed = state.apply(entry.getIndex(), entry.getTerm(), operations.get(i));
+        if (local != null) {
+          local.batch.applied(i, committed);
+        }
+      }
+      applying = false;
+      checkpointer.applied(getLastAppliedTermIndex(), data.length);
       return CompletableFuture.completedFuture(Message.EMPTY);
     } catch (RuntimeException e) {
       throw stop(entry.getIndex(), e);

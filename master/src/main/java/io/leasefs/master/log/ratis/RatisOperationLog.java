@@ -5,31 +5,25 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.BarrierBatch;
+import io.leasefs.master.log.GroupCommit;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.replicated.ReplicatedState;
-import java.io.EOFException;
 import java.io.IOException;
-import java.net.BindException;
-import java.nio.channels.OverlappingFileLockException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.ClientId;
@@ -63,9 +57,6 @@ public final class RatisOperationLog implements OperationLog {
       RaftGroupId.valueOf(
           UUID.nameUUIDFromBytes("leasefs-masters".getBytes(StandardCharsets.UTF_8)));
 
-  private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-(\\d+))?");
-  private static final Pattern CHECKPOINT = Pattern.compile("snapshot\\.\\d+_(\\d+)");
-
   private final ReplicatedState state;
   private final RaftPeerId self;
   private final RaftServer raft;
@@ -74,6 +65,8 @@ public final class RatisOperationLog implements OperationLog {
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
   private final BarrierBatch barriers = new BarrierBatch(() -> append(new Operation.Barrier()));
+  private final GroupCommit batches = new GroupCommit(this::send);
+  private final LogStateMachine machine;
   private final Roles roles;
 
   /**
@@ -83,11 +76,11 @@ public final class RatisOperationLog implements OperationLog {
   public static RatisOperationLog open(
       RatisSettings settings, ReplicatedState state, FatalListener fatal) {
     Roles roles = new Roles(settings.self());
-    LogStateMachine machine = new LogStateMachine(state, fatal, roles);
+    LogStateMachine machine = new LogStateMachine(state, settings.checkpointEvery(), fatal, roles);
     RaftServer raft = null;
     try {
       Files.createDirectories(settings.folder());
-      checkComplete(settings);
+      StartupChecks.checkComplete(settings);
       raft =
           RaftServer.newBuilder()
               .setServerId(RaftPeerId.valueOf(settings.self().name()))
@@ -100,12 +93,13 @@ public final class RatisOperationLog implements OperationLog {
                       : RaftStorage.StartupOption.FORMAT)
               .build();
       raft.start();
-      return new RatisOperationLog(settings, state, raft, roles);
+      StartupChecks.checkPeers(settings, raft.getDivision(GROUP).getRaftConf().getCurrentPeers());
+      return new RatisOperationLog(settings, state, raft, machine, roles);
     } catch (IOException | RuntimeException e) {
       if (raft != null) {
         closeQuietly(raft);
       }
-      throw refusal(settings, e);
+      throw StartupChecks.refusal(settings, e);
     }
   }
 
@@ -115,15 +109,19 @@ public final class RatisOperationLog implements OperationLog {
    */
   public static void cutTornTail(RatisSettings settings) throws IOException {
     try {
-      checkComplete(settings);
-    } catch (LeaseFsException e) {
-      throw refusal(settings, e);
+      StartupChecks.checkComplete(settings);
+    } catch (LeaseFsException | IOException | UncheckedIOException e) {
+      throw StartupChecks.refusal(settings, e);
     }
     TornTail.cut(settings.folder());
   }
 
   private RatisOperationLog(
-      RatisSettings settings, ReplicatedState state, RaftServer raft, Roles roles)
+      RatisSettings settings,
+      ReplicatedState state,
+      RaftServer raft,
+      LogStateMachine machine,
+      Roles roles)
       throws IOException {
     this.state = state;
     this.self = RaftPeerId.valueOf(settings.self().name());
@@ -135,6 +133,8 @@ public final class RatisOperationLog implements OperationLog {
     }
     this.requests = direct;
     this.roles = roles;
+    this.machine = machine;
+    machine.failIfStopped();
     roles.start(() -> division.getInfo().getCurrentTerm());
   }
 
@@ -159,15 +159,17 @@ public final class RatisOperationLog implements OperationLog {
     GrpcConfigKeys.Server.setPort(to, here.port());
     RaftServerConfigKeys.setStorageDir(to, List.of(settings.folder().toFile()));
     RaftServerConfigKeys.setStorageFreeSpaceMin(to, SizeInBytes.valueOf("1MB"));
-    RaftServerConfigKeys.Log.setSegmentSizeMax(to, SizeInBytes.valueOf("8MB"));
+    RaftServerConfigKeys.Log.setSegmentSizeMax(to, SizeInBytes.valueOf("4MB"));
+    RaftServerConfigKeys.Log.setSegmentCacheNumMax(to, 1);
+    // Logging the commit index costs a second entry and fsync per commit. A new leader's first
+    // entry establishes it anyway.
+    RaftServerConfigKeys.Log.setLogMetadataEnabled(to, false);
     RaftServerConfigKeys.Log.setPreallocatedSize(to, SizeInBytes.valueOf("1MB"));
-    RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(to, true);
     RaftServerConfigKeys.Log.setPurgeGap(to, 1);
     RaftServerConfigKeys.Log.setCorruptionPolicy(
         to, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
-    RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(to, true);
-    RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(to, settings.checkpointEvery());
-    RaftServerConfigKeys.Snapshot.setRetentionFileNum(to, 2);
+    // Ratis would take snapshots on the thread that applies entries; see Checkpointer.
+    RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(to, false);
     // Repeated requests are recognised by the state itself, for as long as the protocol says.
     RaftServerConfigKeys.RetryCache.setExpiryTime(to, seconds(1));
     // A long pause of this process must not stop it for good: it loses its term, if anything.
@@ -189,95 +191,6 @@ public final class RatisOperationLog implements OperationLog {
     return TimeDuration.valueOf(count, TimeUnit.MILLISECONDS);
   }
 
-  /**
-   * The checkpoint must reach up to where the log begins. Ratis itself would look for the entries
-   * in between for ever. And the log of a master that is alone must reach up to its checkpoint,
-   * which was made of fsynced entries: else its end is lost, with whatever was acknowledged there.
-   * One of several may have its checkpoint from the leader.
-   */
-  private static void checkComplete(RatisSettings settings) throws IOException {
-    long begins = Long.MAX_VALUE;
-    long ends = -1;
-    long covered = -1;
-    try (Stream<Path> files = Files.walk(settings.folder())) {
-      for (Path file : (Iterable<Path>) files::iterator) {
-        String name = String.valueOf(file.getFileName());
-        Matcher segment = SEGMENT.matcher(name);
-        Matcher checkpoint = CHECKPOINT.matcher(name);
-        if (segment.matches()) {
-          begins = Math.min(begins, Long.parseLong(segment.group(1)));
-          ends = Math.max(ends, lastEntry(file, segment));
-        } else if (checkpoint.matches()) {
-          covered = Math.max(covered, Long.parseLong(checkpoint.group(1)));
-        }
-      }
-    }
-    if (begins != Long.MAX_VALUE && begins > covered + 1) {
-      throw new LeaseFsException(
-          ErrorCode.CORRUPT,
-          "it begins at entry " + begins + ", and no checkpoint reaches up to there");
-    }
-    if (settings.isAlone() && begins != Long.MAX_VALUE && ends < covered) {
-      throw new LeaseFsException(
-          ErrorCode.CORRUPT,
-          "it is cut off before entry " + (ends + 1) + ", and its checkpoint is of " + covered);
-    }
-  }
-
-  /** A damaged segment may reach anywhere: it is refused for its damage. */
-  private static long lastEntry(Path segment, Matcher name) throws IOException {
-    if (name.group(2) != null) {
-      return Long.parseLong(name.group(2));
-    }
-    OptionalInt entries = TornTail.entries(Files.readAllBytes(segment));
-    return entries.isEmpty()
-        ? Long.MAX_VALUE
-        : Long.parseLong(name.group(1)) + entries.getAsInt() - 1;
-  }
-
-  /** One clear line for what kept the log from opening. */
-  static LeaseFsException refusal(RatisSettings settings, Exception failure) {
-    Throwable root = failure;
-    while (root.getCause() != null) {
-      if (root instanceof BindException || root instanceof LeaseFsException) {
-        break;
-      }
-      root = root.getCause();
-    }
-    String why =
-        Objects.requireNonNullElse(
-            root.getMessage(),
-            root instanceof EOFException ? "a file of it ends too early" : root.toString());
-    if (root instanceof BindException) {
-      return new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "the log's address " + settings.peers().get(settings.self()) + " cannot be used: " + why,
-          "choose another port",
-          failure);
-    }
-    if (root instanceof OverlappingFileLockException
-        || why.contains("locked")
-        || why.contains("lock ")) {
-      return new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "operation log in " + settings.folder() + ": in use by another process: " + why,
-          "stop that process, or choose another folder",
-          failure);
-    }
-    if (why.contains("NO_SPACE") || why.contains("No space left")) {
-      return new LeaseFsException(
-          ErrorCode.NO_SPACE,
-          "operation log in " + settings.folder() + ": no space left on its disk",
-          "free some space and start again: the log is whole, restore nothing",
-          failure);
-    }
-    return new LeaseFsException(
-        ErrorCode.CORRUPT,
-        "operation log in " + settings.folder() + " cannot be read: " + why,
-        "nothing was changed; restore this folder from a backup",
-        failure);
-  }
-
   private static void closeQuietly(RaftServer raft) {
     try {
       raft.close();
@@ -293,8 +206,12 @@ public final class RatisOperationLog implements OperationLog {
     return submit(OperationCodec.encode(operation));
   }
 
-  CompletableFuture<Committed> submit(byte[] entry) {
-    Submission submission = new Submission(entry);
+  CompletableFuture<Committed> submit(byte[] operation) {
+    return batches.append(operation);
+  }
+
+  private void send(GroupCommit.Batch batch) {
+    Submission submission = new Submission(batch);
     RaftClientRequest request =
         RaftClientRequest.newBuilder()
             .setClientId(client)
@@ -312,7 +229,6 @@ public final class RatisOperationLog implements OperationLog {
     } catch (IOException | RuntimeException e) {
       finish(submission, null, e);
     }
-    return submission.answer;
   }
 
   /** The answer of an applied entry was given by the one who applied it; here come failures. */
@@ -322,10 +238,10 @@ public final class RatisOperationLog implements OperationLog {
     while (cause instanceof CompletionException && cause.getCause() != null) {
       cause = cause.getCause();
     }
-    if (submission.answer.isDone()) {
+    if (submission.batch.isDone()) {
       return;
     }
-    submission.answer.completeExceptionally(explain(submission, cause));
+    submission.batch.fail(explain(submission, cause));
   }
 
   private LeaseFsException explain(Submission submission, @Nullable Throwable cause) {
@@ -389,7 +305,12 @@ public final class RatisOperationLog implements OperationLog {
 
   @Override
   public void close() {
+    machine.expectStop();
     closeQuietly(raft);
+  }
+
+  RaftServer.Division division() {
+    return division;
   }
 
   /** The name of a peer as a server. */

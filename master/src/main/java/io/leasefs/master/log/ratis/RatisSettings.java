@@ -16,11 +16,11 @@ import java.util.TreeMap;
  * @param folder where log and checkpoints lie; made where it is missing
  * @param peers all masters, this one included, and where their logs talk to one another; alone,
  *     port 0 is fine, for nobody else needs to find it
- * @param checkpointEvery entries between two checkpoints
+ * @param checkpointEvery ordinals between two checkpoints of a small state
  */
 public record RatisSettings(
     ServerId self, Path folder, SortedMap<ServerId, ServerAddress> peers, long checkpointEvery) {
-  /** Entries between two checkpoints where nothing else is asked for. */
+  /** The default of {@code checkpointEvery}. */
   public static final long DEFAULT_CHECKPOINT_EVERY = 100_000;
 
   public RatisSettings {

@@ -1,19 +1,19 @@
 package io.leasefs.master.log.ratis;
 
-import io.leasefs.master.log.OperationLog.Committed;
-import java.util.concurrent.CompletableFuture;
+import io.leasefs.master.log.GroupCommit;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
-/** An operation on its way through the local Ratis server, with whoever waits for it. */
+/** A batch of operations submitted to the local Ratis server. */
 final class Submission implements Message {
-  final CompletableFuture<Committed> answer = new CompletableFuture<>();
+  final GroupCommit.Batch batch;
   private final ByteString content;
   private volatile boolean appended;
 
-  Submission(byte[] content) {
-    this.content = UnsafeByteOperations.unsafeWrap(content);
+  Submission(GroupCommit.Batch batch) {
+    this.batch = batch;
+    this.content = UnsafeByteOperations.unsafeWrap(batch.encode());
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
@@ -15,13 +16,17 @@ import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationLog.Role;
 import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.state.StateView;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -78,7 +83,7 @@ class RatisOperationLogTest {
   @Test
   void fullDiskIsToldAsSuchAndNotAsDamage() {
     LeaseFsException refusal =
-        RatisOperationLog.refusal(
+        StartupChecks.refusal(
             RatisSettings.alone(SELF, folder),
             new IOException(
                 new IOException("Failed to load Storage Directory " + folder + ": NO_SPACE")));
@@ -389,11 +394,107 @@ class RatisOperationLogTest {
     }
     log.close();
     Path newest = only("log_inprogress_\\d+");
-    Files.write(newest, Arrays.copyOf(Files.readAllBytes(newest), 300));
+    int insideAnEntry = Files.readString(newest, StandardCharsets.ISO_8859_1).indexOf("/d3") + 1;
+    Files.write(newest, Arrays.copyOf(Files.readAllBytes(newest), insideAnEntry));
     TornTail.cut(folder);
     assertThatThrownBy(() -> openUnready(1_000_000))
         .hasMessageContaining("is cut off before entry")
         .isInstanceOfSatisfying(
             LeaseFsException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.CORRUPT));
+  }
+
+  @Test
+  void batchesReplayWithTheSameOrdinals(@TempDir Path other) throws Exception {
+    RatisOperationLog log = open(1_000_000);
+    // Holding the read lock stalls the log, so that operations must queue.
+    List<CompletableFuture<Committed>> results = new ArrayList<>();
+    var _ =
+        state.read(
+            view -> {
+              for (int i = 0; i < 100; i++) {
+                ClientCall call = new ClientCall(new RequestId(new ClientId(2, i), 1, 1, 0), 60);
+                results.add(
+                    log.append(new Operation.Mkdir(call, new FilePath("/d" + i), false, 0755, 7)));
+              }
+              return results;
+            });
+    get(results.getLast());
+    assertThat(log.division().getRaftLog().getNextIndex()).isLessThanOrEqualTo(4);
+    byte[] before = checkpoint();
+    copyFolder(folder, other.resolve("log"));
+    log.close();
+    folder = other.resolve("log");
+    open(1_000_000).close();
+    assertThat(checkpoint()).isEqualTo(before);
+    assertThat(fatal).isEmpty();
+  }
+
+  @Test
+  void badDigestsAndPartialCheckpointsAreIgnored() throws Exception {
+    RatisOperationLog log = open(1_000_000);
+    get(log.append(mkdir("/a")));
+    log.close();
+    Path file = only("snapshot\\.\\d+_\\d+");
+    Path digest = Files.writeString(Path.of(file + ".md5"), "");
+    Path partial = Files.writeString(file.resolveSibling("snapshot.1_999.tmp"), "LEASE");
+    open(1_000_000).close();
+    open(1_000_000).close();
+    assertThat(state.<Long>read(StateView::folderCount)).isEqualTo(1);
+    assertThat(digest).doesNotExist();
+    assertThat(partial).doesNotExist();
+  }
+
+  @Test
+  void keepsServingAndLosesNothingIfCheckpointsFail() throws Exception {
+    RatisOperationLog log = open(10);
+    Path checkpoints = only("sm");
+    Files.delete(checkpoints);
+    Files.createFile(checkpoints);
+    for (int i = 0; i < 25; i++) {
+      get(log.append(mkdir("/d" + i)));
+    }
+    log.close();
+    assertThat(fatal).isEmpty();
+    Files.delete(checkpoints);
+    open(10);
+    assertThat(state.<Long>read(StateView::folderCount)).isEqualTo(25);
+  }
+
+  @Test
+  void ratisClosingItselfIsFatal() throws Exception {
+    open(1_000_000).division().close();
+    assertThat(fatal).containsExactly("the operation log has stopped");
+  }
+
+  @Test
+  void refusesPeersThatDifferFromTheLoggedGroup() throws Exception {
+    open(1_000_000).close();
+    TreeMap<ServerId, ServerAddress> peers =
+        new TreeMap<>(RatisSettings.alone(SELF, folder).peers());
+    peers.put(new ServerId("m2"), new ServerAddress("127.0.0.1", 0));
+    assertThatThrownBy(
+            () ->
+                RatisOperationLog.open(
+                    new RatisSettings(SELF, folder, peers, 100),
+                    new ReplicatedState(),
+                    (line, cause) -> fatal.add(line)))
+        .isInstanceOfSatisfying(
+            LeaseFsException.class,
+            e -> {
+              assertThat(e.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+              assertThat(e.hint()).contains("without --peers");
+            });
+    assertThat(open(1_000_000).alone()).isTrue();
+    assertThat(fatal).isEmpty();
+  }
+
+  @Test
+  void limitsAndPermissionsAreNotReportedAsCorruption() {
+    assertThat(List.of(new AccessDeniedException("raft-meta"), new OutOfMemoryError("heap")))
+        .extracting(
+            cause ->
+                StartupChecks.refusal(RatisSettings.alone(SELF, folder), new IOException(cause))
+                    .code())
+        .containsExactly(ErrorCode.PERMISSION, ErrorCode.BUSY);
   }
 }

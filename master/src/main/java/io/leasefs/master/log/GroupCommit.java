@@ -1,0 +1,134 @@
+package io.leasefs.master.log;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.master.log.OperationLog.Committed;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Packs operations into log entries, in order. One entry is in flight at a time; operations that
+ * arrive meanwhile share the next entry and its fsync. An idle log adds no delay. Thread-safe, with
+ * no thread of its own.
+ */
+public final class GroupCommit {
+  /** A larger operation gets an entry to itself. */
+  static final int MAX_BATCH_BYTES = 256 << 10;
+
+  /** Below the 4 MiB that Ratis allows an entry. */
+  static final int MAX_OPERATION_BYTES = 4_000_000;
+
+  static final int MAX_QUEUED_BYTES = 32 << 20;
+  static final int MAX_QUEUED_OPERATIONS = 1 << 15;
+
+  private final Consumer<Batch> log;
+  private final Deque<byte[]> queued = new ArrayDeque<>();
+  private final Deque<CompletableFuture<Committed>> queuedResults = new ArrayDeque<>();
+  private long queuedBytes;
+  private @Nullable Batch inFlight;
+
+  /** The log must eventually call {@link Batch#committed} or {@link Batch#fail} on each batch. */
+  public GroupCommit(Consumer<Batch> log) {
+    this.log = log;
+  }
+
+  /** Appends an encoded operation. Fails with BUSY if too many are queued. */
+  public CompletableFuture<Committed> append(byte[] operation) {
+    if (operation.length > MAX_OPERATION_BYTES) {
+      return CompletableFuture.failedFuture(
+          new LeaseFsException(
+              ErrorCode.INVALID_ARGUMENT,
+              "an operation of " + operation.length + " bytes is too large for the master's log"));
+    }
+    CompletableFuture<Committed> result = new CompletableFuture<>();
+    synchronized (this) {
+      if (queued.size() >= MAX_QUEUED_OPERATIONS
+          || queuedBytes + operation.length > MAX_QUEUED_BYTES) {
+        return CompletableFuture.failedFuture(
+            new LeaseFsException(ErrorCode.BUSY, "too many operations are waiting for the log"));
+      }
+      queued.add(operation);
+      queuedResults.add(result);
+      queuedBytes += operation.length;
+    }
+    sendAfter(null);
+    return result;
+  }
+
+  /** Sends the next batch if {@code finished} is the one in flight; null stands for none. */
+  private void sendAfter(@Nullable Batch finished) {
+    Batch next;
+    synchronized (this) {
+      if (inFlight != finished) {
+        return;
+      }
+      next = queued.isEmpty() ? null : take(MAX_BATCH_BYTES);
+      inFlight = next;
+    }
+    if (next != null) {
+      log.accept(next);
+    }
+  }
+
+  private Batch take(long maxBytes) {
+    Batch batch = new Batch();
+    long bytes = 0;
+    while (!queued.isEmpty() && (bytes == 0 || bytes + queued.getFirst().length <= maxBytes)) {
+      bytes += queued.getFirst().length;
+      batch.operations.add(queued.removeFirst());
+      batch.results.add(queuedResults.removeFirst());
+    }
+    queuedBytes -= bytes;
+    return batch;
+  }
+
+  private synchronized List<CompletableFuture<Committed>> dropQueuedAfter(Batch failed) {
+    if (inFlight != failed) {
+      return List.of();
+    }
+    inFlight = null;
+    return take(Long.MAX_VALUE).results;
+  }
+
+  /** The operations of one log entry. */
+  public final class Batch {
+    private final List<byte[]> operations = new ArrayList<>();
+    private final List<CompletableFuture<Committed>> results = new ArrayList<>();
+
+    private Batch() {}
+
+    public byte[] encode() {
+      return LogEntryCodec.encode(operations);
+    }
+
+    /** The entry is durable, so the next one can be written while this one is applied. */
+    public void committed() {
+      sendAfter(this);
+    }
+
+    /** Reports the result of the operation at this position. */
+    public void applied(int position, Committed result) {
+      results.get(position).complete(result);
+    }
+
+    public boolean isDone() {
+      return results.getLast().isDone();
+    }
+
+    /** Fails this batch and the operations queued behind it, which were never appended. */
+    public void fail(LeaseFsException failure) {
+      List<CompletableFuture<Committed>> dropped = dropQueuedAfter(this);
+      results.forEach(result -> result.completeExceptionally(failure));
+      LeaseFsException notAppended =
+          failure.code() == ErrorCode.OUTCOME_UNKNOWN
+              ? new LeaseFsException(ErrorCode.NOT_LEADER, "this master is no longer the leader")
+              : failure;
+      dropped.forEach(result -> result.completeExceptionally(notAppended));
+    }
+  }
+}

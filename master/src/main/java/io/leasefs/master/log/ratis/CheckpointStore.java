@@ -1,0 +1,177 @@
+package io.leasefs.master.log.ratis;
+
+import io.leasefs.master.replicated.ReplicatedState;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.FileInfo;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
+import org.apache.ratis.statemachine.StateMachineStorage;
+import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The checkpoint files of a log. Checkpoints carry their own checksums, so the {@code .md5} files
+ * that Ratis and earlier versions write are never read. Thread-safe, with one writer at a time.
+ */
+final class CheckpointStore implements StateMachineStorage {
+  /** The groups are the term and the index. */
+  static final Pattern NAME = Pattern.compile("snapshot\\.(\\d{1,18})_(\\d{1,18})");
+
+  private static final Logger logger = LoggerFactory.getLogger(CheckpointStore.class);
+  private static final Pattern WITH_SUFFIX = Pattern.compile(NAME + "(?:\\.md5)?(\\.tmp)?");
+  private static final int BUFFER_BYTES = 256 << 10;
+  private static final int SYNC_BYTES = 8 << 20;
+
+  private volatile @Nullable Path directory;
+  private volatile @Nullable SingleFileSnapshotInfo latest;
+
+  @Override
+  public void init(RaftStorage storage) {
+    directory = storage.getStorageDir().getStateMachineDir().toPath();
+  }
+
+  @Override
+  public @Nullable SingleFileSnapshotInfo getLatestSnapshot() {
+    return latest;
+  }
+
+  /** A new directory needs no files. */
+  @Override
+  public void format() {}
+
+  /** {@link #write} deletes old checkpoints. */
+  @Override
+  public void cleanupOldSnapshots(SnapshotRetentionPolicy policy) {}
+
+  /** The log index of the latest checkpoint, or -1. */
+  long latestIndex() {
+    SingleFileSnapshotInfo info = latest;
+    return info == null ? -1 : info.getIndex();
+  }
+
+  long latestBytes() {
+    SingleFileSnapshotInfo info = latest;
+    return info == null ? 0 : info.getFile().getFileSize();
+  }
+
+  /** Replaces the state by the newest checkpoint on disk; returns its position, if there is one. */
+  @Nullable TermIndex load(ReplicatedState state) throws IOException {
+    for (Path file : files()) {
+      Matcher name = NAME.matcher(String.valueOf(file.getFileName()));
+      if (name.matches()) {
+        offer(
+            file, TermIndex.valueOf(Long.parseLong(name.group(1)), Long.parseLong(name.group(2))));
+      }
+    }
+    SingleFileSnapshotInfo newest = latest;
+    if (newest == null) {
+      return null;
+    }
+    long started = System.nanoTime();
+    Path file = newest.getFile().getPath();
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES)) {
+      state.readCheckpoint(in);
+    }
+    logger.info(
+        "checkpoint loaded index={} bytes={} millis={} file={}",
+        newest.getIndex(),
+        latestBytes(),
+        millisSince(started),
+        file);
+    return newest.getTermIndex();
+  }
+
+  /** Writes a checkpoint durably. At most two are on disk at any time, including this one. */
+  void write(ReplicatedState.Snapshot snapshot, TermIndex position) throws IOException {
+    long started = System.nanoTime();
+    deleteObsolete();
+    Path file = directory().resolve("snapshot." + position.getTerm() + "_" + position.getIndex());
+    Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
+    try {
+      try (SyncingOutput out = new SyncingOutput(temporary)) {
+        snapshot.writeTo(new BufferedOutputStream(out, BUFFER_BYTES));
+        out.getFD().sync();
+      }
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(temporary);
+    }
+    try (FileChannel channel = FileChannel.open(directory(), StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+    offer(file, position);
+    logger.info(
+        "checkpoint written index={} bytes={} millis={}",
+        position.getIndex(),
+        latestBytes(),
+        millisSince(started));
+  }
+
+  private synchronized void offer(Path file, TermIndex position) {
+    if (position.getIndex() > latestIndex()) {
+      // Without a digest, Ratis computes one while it sends the file to a follower.
+      latest = new SingleFileSnapshotInfo(new FileInfo(file, null), position);
+    }
+  }
+
+  private void deleteObsolete() throws IOException {
+    for (Path file : files()) {
+      Matcher name = WITH_SUFFIX.matcher(String.valueOf(file.getFileName()));
+      if (name.matches()
+          && (name.group(3) != null || Long.parseLong(name.group(2)) < latestIndex())) {
+        Files.deleteIfExists(file);
+      }
+    }
+  }
+
+  private List<Path> files() throws IOException {
+    // Some backup tools leave out empty directories.
+    try (Stream<Path> files = Files.list(Files.createDirectories(directory()))) {
+      return files.toList();
+    }
+  }
+
+  private Path directory() {
+    return Objects.requireNonNull(directory);
+  }
+
+  private static long millisSince(long startedNanos) {
+    return (System.nanoTime() - startedNanos) / 1_000_000;
+  }
+
+  /** Syncs as it writes, so that the log's fsyncs never queue behind a whole checkpoint. */
+  private static final class SyncingOutput extends FileOutputStream {
+    private long unsynced;
+
+    SyncingOutput(Path file) throws IOException {
+      super(file.toFile());
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      super.write(bytes, offset, length);
+      unsynced += length;
+      if (unsynced >= SYNC_BYTES) {
+        getFD().sync();
+        unsynced = 0;
+      }
+    }
+  }
+}

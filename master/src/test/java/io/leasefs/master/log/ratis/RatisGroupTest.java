@@ -1,0 +1,94 @@
+package io.leasefs.master.log.ratis;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.state.StateView;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three logs on loopback. */
+@Tag("slow")
+@Timeout(120)
+class RatisGroupTest {
+  @TempDir private Path directory;
+
+  private final TreeMap<ServerId, ServerAddress> peers = new TreeMap<>();
+  private final List<RatisOperationLog> logs = new ArrayList<>();
+  private final List<String> fatal = new CopyOnWriteArrayList<>();
+
+  @AfterEach
+  void closeAll() {
+    logs.forEach(RatisOperationLog::close);
+    logs.clear();
+  }
+
+  @Test
+  void lateFollowerCatchesUpFromACheckpoint() throws Exception {
+    for (String name : List.of("a", "b", "c")) {
+      try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        peers.put(new ServerId(name), new ServerAddress("127.0.0.1", free.getLocalPort()));
+      }
+    }
+    open("a");
+    open("b");
+    mkdir(1);
+    closeAll();
+
+    // A new term starts a new segment, so a checkpoint can purge the first one.
+    ReplicatedState first = open("a");
+    open("b");
+    int made = 1;
+    while (logs.stream().anyMatch(log -> log.division().getRaftLog().getStartIndex() == 0)) {
+      mkdir(++made);
+    }
+    ReplicatedState late = open("c");
+    long last = mkdir(++made);
+    while (late.lastApplied() < last || first.lastApplied() < last) {
+      Thread.sleep(20);
+    }
+    assertThat(late.<Long>read(StateView::folderCount)).isEqualTo(made);
+    assertThat(late.<Object>read(StateView::sessions)).isEqualTo(first.read(StateView::sessions));
+    late.invariant();
+    assertThat(fatal).isEmpty();
+  }
+
+  private ReplicatedState open(String name) {
+    ReplicatedState state = new ReplicatedState();
+    RatisSettings settings =
+        new RatisSettings(new ServerId(name), directory.resolve(name), peers, 10);
+    logs.add(RatisOperationLog.open(settings, state, (line, cause) -> fatal.add(line)));
+    return state;
+  }
+
+  /** Tries each log until the leader applies the request; returns its ordinal. */
+  private long mkdir(int number) throws InterruptedException {
+    ClientCall call = new ClientCall(new RequestId(new ClientId(1, number), 1, 1, 0), 60);
+    Operation mkdir = new Operation.Mkdir(call, new FilePath("/d" + number), false, 0755, 7);
+    for (int attempt = 0; ; attempt++) {
+      try {
+        return logs.get(attempt % logs.size()).append(mkdir).get().ordinal();
+      } catch (ExecutionException notLeader) {
+        Thread.sleep(20);
+      }
+    }
+  }
+}
