@@ -24,6 +24,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.MasterApi.Greeting;
+import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.SmallFiles;
@@ -49,6 +50,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * A client of a LeaseFS cluster. It is thread-safe, and one instance is enough for a process.
@@ -587,8 +589,22 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Returns the entries in the trash, newest first. */
   public List<Trashed> trash() {
+    return trashEntries().toList();
+  }
+
+  /** Like {@link #trash}, but fetches one page at a time as the stream is consumed. */
+  public Stream<Trashed> trashEntries() {
+    TrashPage end = new TrashPage(List.of(), 0);
+    return Stream.iterate(
+            trashPage(0),
+            page -> !page.equals(end),
+            page -> page.nextCursor() == 0 ? end : trashPage(page.nextCursor()))
+        .flatMap(page -> page.entries().stream());
+  }
+
+  private TrashPage trashPage(long cursor) {
     beforeRequest();
-    return Waits.join(router.ask("list of the trash", master -> master.trash()));
+    return Waits.join(router.ask("list of the trash", master -> master.listTrash(cursor)));
   }
 
   /** Permanently deletes trash entries older than the given age and returns their number. */

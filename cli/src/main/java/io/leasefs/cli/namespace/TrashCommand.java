@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 
 /** {@code leasefs trash ls|empty}. */
 @Command(
-    description = "What was removed and can come back.",
+    description = "List or empty the trash.",
     subcommands = {TrashCommand.Ls.class, TrashCommand.Empty.class},
     footer = {"", "Examples:", "  leasefs trash ls", "  leasefs trash empty --yes"})
 final class TrashCommand extends CommandGroup {
@@ -24,7 +24,8 @@ final class TrashCommand extends CommandGroup {
     @Override
     protected int run() {
       Listing listing = out().listing("DELETED", ">SIZE", "KIND", "PATH");
-      for (MasterApi.Trashed entry : client().trash()) {
+      for (var entries = client().trashEntries().iterator(); entries.hasNext(); ) {
+        MasterApi.Trashed entry = entries.next();
         listing.add(
             entry.path().text(),
             Json.object(
@@ -45,7 +46,7 @@ final class TrashCommand extends CommandGroup {
 
   @Command(
       name = "empty",
-      description = "Remove what is in the trash for ever.",
+      description = "Permanently delete the entries in the trash.",
       footer = {
         "",
         "Examples:",
@@ -57,10 +58,10 @@ final class TrashCommand extends CommandGroup {
         names = "--older",
         paramLabel = "DURATION",
         defaultValue = "0",
-        description = "Only what was removed longer ago than this.")
+        description = "Only entries deleted longer ago than this.")
     private String older = "0";
 
-    @Option(names = "--dry-run", description = "Only say how many entries there are.")
+    @Option(names = "--dry-run", description = "Count the entries without deleting them.")
     private boolean dryRun;
 
     @Override
@@ -68,7 +69,7 @@ final class TrashCommand extends CommandGroup {
       long millis = Quantities.parseDuration(older) / 1_000_000;
       if (dryRun) {
         long before = System.currentTimeMillis() - millis;
-        long count = client().trash().stream().filter(e -> e.deletedMillis() <= before).count();
+        long count = client().trashEntries().filter(e -> e.deletedMillis() <= before).count();
         out()
             .answer(
                 Json.object("wouldRemove", count),

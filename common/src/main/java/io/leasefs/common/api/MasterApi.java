@@ -192,6 +192,22 @@ public interface MasterApi {
   /** What lies in the trash, newest first. */
   CompletableFuture<List<Trashed>> trash();
 
+  /**
+   * One page of the trash, newest first.
+   *
+   * @param cursor 0 for the first page, then the previous page's {@code nextCursor}
+   */
+  default CompletableFuture<TrashPage> listTrash(long cursor) {
+    return trash().thenApply(entries -> new TrashPage(entries, 0));
+  }
+
+  /** A part of the trash; {@code nextCursor} is 0 on the last page. */
+  record TrashPage(List<Trashed> entries, long nextCursor) {
+    public TrashPage {
+      entries = List.copyOf(entries);
+    }
+  }
+
   record Trashed(FilePath path, FileId id, boolean folder, long deletedMillis, long lengthBytes) {}
 
   /** Drops all trash older than this; answers how many entries. */

@@ -48,6 +48,8 @@ import io.leasefs.proto.v1.LeasesRequest;
 import io.leasefs.proto.v1.LeasesResponse;
 import io.leasefs.proto.v1.ListRequest;
 import io.leasefs.proto.v1.ListResponse;
+import io.leasefs.proto.v1.ListTrashRequest;
+import io.leasefs.proto.v1.ListTrashResponse;
 import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.MkdirRequest;
 import io.leasefs.proto.v1.NodesRequest;
@@ -398,6 +400,19 @@ public final class MasterServer extends RpcService {
                   path(request.getPath()),
                   MasterCodec.toModel(request)),
           ProtoCodec::toProto);
+    }
+
+    @Override
+    public void listTrash(ListTrashRequest request, StreamObserver<ListTrashResponse> reply) {
+      UnaryReply.send(
+          reply,
+          "ListTrash",
+          () -> master.listTrash(request.getCursor()),
+          page ->
+              ListTrashResponse.newBuilder()
+                  .addAllEntries(each(page.entries(), MasterCodec::toProto))
+                  .setNextCursor(page.nextCursor())
+                  .build());
     }
 
     @Override

@@ -43,6 +43,7 @@ import io.leasefs.proto.v1.HeartbeatResponse;
 import io.leasefs.proto.v1.LayoutRequest;
 import io.leasefs.proto.v1.LeasesRequest;
 import io.leasefs.proto.v1.ListRequest;
+import io.leasefs.proto.v1.ListTrashRequest;
 import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.MkdirRequest;
 import io.leasefs.proto.v1.NodesRequest;
@@ -344,6 +345,17 @@ public final class RemoteMaster implements MasterApi, AdminApi, ClusterApi {
         MasterCodec.toProto(attributes).setId(ProtoCodec.toProto(id)).setPath(path.text()).build(),
         0,
         ProtoCodec::toModel);
+  }
+
+  @Override
+  public CompletableFuture<TrashPage> listTrash(long cursor) {
+    return calls.unary(
+        MasterServiceGrpc.getListTrashMethod(),
+        ListTrashRequest.newBuilder().setCursor(cursor).build(),
+        0,
+        response ->
+            new TrashPage(
+                each(response.getEntriesList(), MasterCodec::toModel), response.getNextCursor()));
   }
 
   @Override

@@ -489,6 +489,11 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
+  public CompletableFuture<TrashPage> listTrash(long cursor) {
+    return lookUp(view -> view.trash(cursor));
+  }
+
+  @Override
   public CompletableFuture<Integer> emptyTrash(RequestId id, long olderThanMillis) {
     return loop.mutate(
         id,

@@ -1,12 +1,12 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
-import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -75,6 +75,7 @@ public final class MetadataState implements StateView {
   private final SessionChanges sessionChanges;
   private final FileChanges fileChanges;
   private final SmallFileChanges smallFiles;
+  private final FileReads files;
   private String clusterId = "";
   private int generation;
   private long forgotten;
@@ -95,6 +96,7 @@ public final class MetadataState implements StateView {
     this.chunks = chunks;
     this.sessions = sessions;
     this.history = history;
+    files = new FileReads(namespace, chunks);
     chunkChanges = new ChunkChanges(namespace, chunks, sessions);
     sessionChanges = new SessionChanges(sessions, history, namespace, chunks, chunkChanges);
     fileChanges = new FileChanges(namespace, chunks, chunkChanges, sessionChanges);
@@ -469,68 +471,18 @@ public final class MetadataState implements StateView {
 
   @Override
   public FileStatus stat(FilePath path) {
-    return status(path, namespace.require(path));
+    return files.status(path, namespace.require(path));
   }
 
   @Override
   public Optional<FileStatus> stat(FileId file) {
     return Optional.ofNullable(namespace.find(file))
-        .map(inode -> status(namespace.pathOf(inode), inode));
-  }
-
-  private FileStatus status(FilePath path, Inode inode) {
-    FileId id = new FileId(inode.id);
-    return switch (inode) {
-      case Inode.Folder folder ->
-          new FileStatus(
-              path,
-              id,
-              true,
-              0,
-              0,
-              0,
-              Durability.REPLICATED,
-              inode.modeBits(),
-              inode.modifiedMillis,
-              inode.createdMillis,
-              0,
-              namespace.visibleChildren(folder));
-      case Inode.File file ->
-          new FileStatus(
-              path,
-              id,
-              false,
-              offset(file, file.chunks.length),
-              file.replication(),
-              file.chunkBytes(),
-              file.durability(),
-              inode.modeBits(),
-              inode.modifiedMillis,
-              inode.createdMillis,
-              (int)
-                  namespace.writers().openings(id).stream()
-                      .map(FileEntry.Opening::session)
-                      .distinct()
-                      .count(),
-              file.chunks.length);
-    };
+        .map(inode -> files.status(namespace.pathOf(inode), inode));
   }
 
   @Override
   public Optional<FileEntry> file(FileId id) {
-    if (!(namespace.find(id) instanceof Inode.File file)) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        new FileEntry(
-            id,
-            namespace.placeOf(file),
-            file.replication(),
-            file.chunkBytes(),
-            file.durability(),
-            new HandleList(file.chunks),
-            namespace.writers().openings(id),
-            namespace.writers().fenceFloor(id)));
+    return files.file(id);
   }
 
   @Override
@@ -543,29 +495,12 @@ public final class MetadataState implements StateView {
 
   @Override
   public long fileOffset(FileId file, int index) {
-    return offset(namespace.requireFile(file), index);
-  }
-
-  private long offset(Inode.File file, int index) {
-    long offset = 0;
-    for (int i = 0; i < index; i++) {
-      offset += chunks.usage(new ChunkHandle(file.chunks[i])).lengthBytes();
-    }
-    return offset;
+    return files.offset(namespace.requireFile(file), index);
   }
 
   @Override
   public List<FileStatus> list(FilePath path, String after, int limit) {
-    return switch (namespace.require(path)) {
-      case Inode.File file -> after.isEmpty() ? List.of(status(path, file)) : List.of();
-      case Inode.Folder folder -> {
-        List<FileStatus> found = new ArrayList<>();
-        for (Inode child : namespace.list(folder, after, limit)) {
-          found.add(status(path.child(child.nameText()), child));
-        }
-        yield found;
-      }
-    };
+    return files.list(path, after, limit);
   }
 
   @Override
@@ -590,15 +525,12 @@ public final class MetadataState implements StateView {
 
   @Override
   public List<Trashed> trash() {
-    List<Trashed> found = new ArrayList<>();
-    for (Trash.Entry entry : namespace.trash().before(Long.MAX_VALUE)) {
-      Inode inode = namespace.known(entry.inode());
-      boolean folder = inode instanceof Inode.Folder;
-      long length = inode instanceof Inode.File file ? offset(file, file.chunks.length) : 0;
-      found.add(
-          new Trashed(entry.path(), new FileId(inode.id), folder, entry.deletedMillis(), length));
-    }
-    return found;
+    return files.trash();
+  }
+
+  @Override
+  public TrashPage trash(long cursor) {
+    return files.trash(cursor);
   }
 
   @Override

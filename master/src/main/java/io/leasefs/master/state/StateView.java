@@ -1,5 +1,6 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.ChunkHandle;
@@ -124,8 +125,11 @@ public interface StateView {
 
   long folderCount();
 
-  /** What lies in the trash, newest first. */
+  /** The whole trash, newest first. Throws if it cannot fit in one message. */
   List<Trashed> trash();
+
+  /** One page of the trash, newest first; cursor 0 is the first page. */
+  TrashPage trash(long cursor);
 
   /** The earliest deletion time in the trash; empty if the trash is empty. */
   OptionalLong oldestTrashMillis();

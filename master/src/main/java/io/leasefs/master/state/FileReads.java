@@ -1,0 +1,138 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.api.MasterApi.TrashPage;
+import io.leasefs.common.api.MasterApi.Trashed;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Builds the immutable descriptions of files, directories and the trash that readers receive. */
+final class FileReads {
+  private static final int TRASH_PAGE_BYTES = 64 << 10;
+  private static final int MESSAGE_BYTES = 16 << 20;
+
+  /** The least that a trash entry takes in a message, besides its path. */
+  private static final int TRASH_ENTRY_BYTES = 13;
+
+  private final Namespace namespace;
+  private final ChunkTable chunks;
+
+  FileReads(Namespace namespace, ChunkTable chunks) {
+    this.namespace = namespace;
+    this.chunks = chunks;
+  }
+
+  FileStatus status(FilePath path, Inode inode) {
+    FileId id = new FileId(inode.id);
+    return switch (inode) {
+      case Inode.Folder folder ->
+          new FileStatus(
+              path,
+              id,
+              true,
+              0,
+              0,
+              0,
+              Durability.REPLICATED,
+              inode.modeBits(),
+              inode.modifiedMillis,
+              inode.createdMillis,
+              0,
+              namespace.visibleChildren(folder));
+      case Inode.File file ->
+          new FileStatus(
+              path,
+              id,
+              false,
+              offset(file, file.chunks.length),
+              file.replication(),
+              file.chunkBytes(),
+              file.durability(),
+              inode.modeBits(),
+              inode.modifiedMillis,
+              inode.createdMillis,
+              (int)
+                  namespace.writers().openings(id).stream()
+                      .map(FileEntry.Opening::session)
+                      .distinct()
+                      .count(),
+              file.chunks.length);
+    };
+  }
+
+  long offset(Inode.File file, int index) {
+    long offset = 0;
+    for (int i = 0; i < index; i++) {
+      offset += chunks.usage(new ChunkHandle(file.chunks[i])).lengthBytes();
+    }
+    return offset;
+  }
+
+  Optional<FileEntry> file(FileId id) {
+    if (!(namespace.find(id) instanceof Inode.File file)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new FileEntry(
+            id,
+            namespace.placeOf(file),
+            file.replication(),
+            file.chunkBytes(),
+            file.durability(),
+            new HandleList(file.chunks),
+            namespace.writers().openings(id),
+            namespace.writers().fenceFloor(id)));
+  }
+
+  List<FileStatus> list(FilePath path, String after, int limit) {
+    return switch (namespace.require(path)) {
+      case Inode.File file -> after.isEmpty() ? List.of(status(path, file)) : List.of();
+      case Inode.Folder folder -> {
+        List<FileStatus> found = new ArrayList<>();
+        for (Inode child : namespace.list(folder, after, limit)) {
+          found.add(status(path.child(child.nameText()), child));
+        }
+        yield found;
+      }
+    };
+  }
+
+  List<Trashed> trash() {
+    TrashPage all = trashPage(0, MESSAGE_BYTES);
+    if (all.nextCursor() != 0) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "the trash has " + namespace.trash().size() + " entries, too many for one message",
+          "use a newer client, which lists the trash in pages");
+    }
+    return all.entries();
+  }
+
+  TrashPage trash(long cursor) {
+    return trashPage(cursor, TRASH_PAGE_BYTES);
+  }
+
+  private TrashPage trashPage(long cursor, int maxBytes) {
+    List<Trashed> found = new ArrayList<>();
+    long bytes = 0;
+    for (Trash.Entry entry : namespace.trash().before(cursor == 0 ? Long.MAX_VALUE : cursor)) {
+      bytes += TRASH_ENTRY_BYTES + entry.path().text().length();
+      if (bytes > maxBytes) {
+        return new TrashPage(found, entry.ordinal() + 1);
+      }
+      Inode inode = namespace.known(entry.inode());
+      boolean folder = inode instanceof Inode.Folder;
+      long length = folder ? 0 : namespace.usage(inode).lengthBytes();
+      found.add(
+          new Trashed(entry.path(), new FileId(inode.id), folder, entry.deletedMillis(), length));
+    }
+    return new TrashPage(found, 0);
+  }
+}
