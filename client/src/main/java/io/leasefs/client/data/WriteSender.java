@@ -1,0 +1,294 @@
+package io.leasefs.client.data;
+
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.AppendResult;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.SealedChunk;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.SessionId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Decides what to send next for one file: frames, or a request for the next chunk or a new session.
+ *
+ * <p>The file moves on only when no write is outstanding in the current chunk. Writes that the
+ * chunk definitely lacks move with it, in order and with their sequences. Each frame names the
+ * nearest lower outstanding sequence as {@code after}, so it cannot overtake that write.
+ */
+final class WriteSender<T> {
+
+  private final FileId file;
+  private final WriteLimits limits;
+  private final WriteWindow<T> window;
+  private final ChunkCursor<T> cursor;
+  private final WriteTimers<T> timers;
+  private final List<WriteAction<T>> actions;
+
+  SessionId session;
+
+  /** The largest fencing token among this process's openings of the file. */
+  long token;
+
+  boolean addAsked;
+  boolean sessionLost;
+  boolean reopenAsked;
+
+  WriteSender(
+      FileId file,
+      SessionId session,
+      WriteLimits limits,
+      WriteWindow<T> window,
+      ChunkCursor<T> cursor,
+      WriteTimers<T> timers,
+      List<WriteAction<T>> actions) {
+    this.file = file;
+    this.session = session;
+    this.limits = limits;
+    this.window = window;
+    this.cursor = cursor;
+    this.timers = timers;
+    this.actions = actions;
+  }
+
+  /** Emits every action that is possible now. */
+  void pump(long now) {
+    if (window.firstWaiting() == null || reopenAsked) {
+      return;
+    }
+    if (timers.resumePending) {
+      cursor.askLayout();
+      return;
+    }
+    if (cursor.chunk == null) {
+      withoutChunk(now);
+      return;
+    }
+    if (cursor.seal.isPresent() || sessionLost) {
+      if (window.firstOutstanding() == null) {
+        leave(now);
+      } else {
+        // Resend only outstanding writes, to learn their outcome.
+        sendUnsent(now, true);
+      }
+    } else {
+      fillWindow();
+      sendUnsent(now, false);
+    }
+    cursor.askLayout();
+  }
+
+  private void withoutChunk(long now) {
+    completeSeals(Optional.empty(), now);
+    if (window.firstWaiting() != null) {
+      requestNext(-1, Optional.empty());
+    }
+  }
+
+  private void leave(long now) {
+    if (cursor.seal.isPresent()) {
+      completeSeals(cursor.seal, now);
+      if (window.firstWaiting() == null) {
+        return;
+      }
+    }
+    requestNext(cursor.layout().index(), cursor.seal);
+  }
+
+  /**
+   * One request at a time: an AddChunk answer that arrived after a reopen would move the file out
+   * of a chunk with outstanding writes.
+   */
+  private void requestNext(int after, Optional<ChunkSeal> by) {
+    if (addAsked) {
+      return;
+    }
+    if (sessionLost) {
+      reopenAsked = true;
+      actions.add(new WriteAction.Reopen<>());
+    } else {
+      addAsked = true;
+      actions.add(new WriteAction.AddChunk<>(after, by));
+    }
+  }
+
+  /** Completes leading seal requests when the chunk is already sealed or there is none. */
+  private void completeSeals(Optional<ChunkSeal> by, long now) {
+    PendingWrite<T> first = window.firstWaiting();
+    while (first != null && first.kind == MutationKind.SEAL) {
+      if (!window.queue.remove(first)) {
+        window.remove(first);
+      }
+      timers.progressAt = now;
+      complete(first, Optional.empty(), by);
+      first = window.firstWaiting();
+    }
+  }
+
+  void complete(
+      PendingWrite<T> write, Optional<AppendResult> result, Optional<ChunkSeal> sealedBy) {
+    boolean seals = write.kind == MutationKind.SEAL;
+    actions.add(
+        new WriteAction.Completed<>(
+            write.tag,
+            seals ? Optional.empty() : result,
+            sealedBy.map(by -> new SealedChunk(cursor.layout().handle(), by)),
+            write.sendings <= 1));
+  }
+
+  private void fillWindow() {
+    while (!window.queue.isEmpty() && window.boundary == 0) {
+      PendingWrite<T> next = window.queue.peekFirst();
+      long floor =
+          window.numbered.isEmpty()
+              ? window.nextSequence
+              : window.numbered.keySet().iterator().next();
+      boolean fits =
+          window.nextSequence < floor + Frame.WINDOW
+              && (window.numbered.isEmpty()
+                  || window.inFlightBytes + next.length() <= limits.inFlightBytes());
+      if (!fits) {
+        return;
+      }
+      window.queue.removeFirst();
+      next.sequence = window.nextSequence++;
+      next.toSend = true;
+      window.numbered.put(next.sequence, next);
+      window.inFlightBytes += next.length();
+      cursor.place(next, window.queue.peekFirst());
+    }
+  }
+
+  private void sendUnsent(long now, boolean onlyOutstanding) {
+    ServerAddress to = cursor.target;
+    if (to == null) {
+      cursor.layoutWanted = true;
+      return;
+    }
+    boolean quiet = window.firstOutstanding() == null;
+    long after = 0;
+    for (PendingWrite<T> write : window.numbered.values()) {
+      if (!write.outstanding
+          && (onlyOutstanding || (window.boundary != 0 && write.sequence > window.boundary))) {
+        continue;
+      }
+      if (write.toSend) {
+        if (!write.outstanding && write.cumulative == 0) {
+          cursor.place(write, window.following(write));
+        }
+        send(to, write, after);
+        if (quiet) {
+          timers.heardAt = now;
+          quiet = false;
+        }
+      }
+      after = write.sequence;
+    }
+  }
+
+  private void send(ServerAddress to, PendingWrite<T> write, long after) {
+    ChunkLayout in = cursor.layout();
+    write.toSend = false;
+    write.outstanding = true;
+    write.unknown = true;
+    if (write.underWay == 0) {
+      write.oldestToken = token;
+    }
+    write.underWay++;
+    write.sendings++;
+    long floor = window.numbered.keySet().iterator().next();
+    actions.add(
+        new WriteAction.Send<>(
+            to,
+            new Frame(
+                file,
+                in.handle(),
+                in.configuration().version(),
+                token,
+                session,
+                write.sequence,
+                floor,
+                after,
+                write.kind,
+                0,
+                write.sealsHere,
+                write.checksums,
+                write.payload,
+                cursor.initialGrant)));
+  }
+
+  void wantLayout(long now) {
+    cursor.layoutWanted = true;
+    if (window.firstWaiting() == null) {
+      timers.heardAt = now;
+    }
+  }
+
+  void reportSilent(ChunkLayout silent, boolean connectionReset) {
+    if (limits.writesOn()) {
+      actions.add(
+          new WriteAction.ReportSilent<>(
+              silent.handle(), silent.configuration().version(), connectionReset));
+    }
+  }
+
+  void failExpired(long now) {
+    if (now < timers.progressAt + limits.timeoutNanos()) {
+      return;
+    }
+    List<PendingWrite<T>> late = new ArrayList<>();
+    for (PendingWrite<T> write : window.numbered.values()) {
+      if (now >= write.submittedAt + limits.timeoutNanos()) {
+        late.add(write);
+      }
+    }
+    for (PendingWrite<T> write : window.queue) {
+      if (now >= write.submittedAt + limits.timeoutNanos()) {
+        late.add(write);
+      }
+    }
+    for (PendingWrite<T> write : late) {
+      window.fail(write, timeoutFailure(write));
+    }
+  }
+
+  private LeaseFsException timeoutFailure(PendingWrite<T> write) {
+    String waited =
+        addAsked
+            ? "the master to add a chunk"
+            : cursor.chunk == null
+                ? "a chunk"
+                : cursor.target == null
+                    ? "a primary of chunk " + cursor.chunk.handle()
+                    : "an answer of "
+                        + cursor.target
+                        + " for chunk "
+                        + cursor.chunk.handle()
+                        + " version "
+                        + cursor.chunk.configuration().version();
+    String message =
+        "write to file "
+            + file
+            + ": waited "
+            + limits.timeoutNanos() / 1_000_000
+            + " ms for "
+            + waited;
+    LeaseFsException reason = cursor.resourceFailure;
+    if (reason != null && !write.unknown) {
+      return new LeaseFsException(
+          reason.code(), message + ": " + reason.getMessage(), reason.hint());
+    }
+    return write.unknown
+        ? new LeaseFsException(
+            ErrorCode.OUTCOME_UNKNOWN,
+            message,
+            "it may or may not be in the file: read its end before writing it again")
+        : new LeaseFsException(ErrorCode.TIMED_OUT, message);
+  }
+}
