@@ -4,6 +4,7 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.edge.Scheduler;
@@ -243,12 +244,27 @@ final class FileWrites
         open ->
             mailbox.execute(
                 () -> {
+                  if (!open.status().id().equals(file())) {
+                    reopenedWrongFile(open);
+                    return;
+                  }
                   owner.reopened(this, opened, open);
                   carryOut(
                       core.reopened(
                           open.session(), core.nextSequence(), open.last(), open.birth(), now()));
                 }),
         failure -> mailbox.execute(() -> carryOut(core.reopenFailed(failure, now()))));
+  }
+
+  /** The path now names another file, for example after log rotation. */
+  private void reopenedWrongFile(OpenFile other) {
+    Futures.ignore(
+        owner.close(other.status(), other.openNumber(), Optional.empty(), Optional.empty(), false));
+    carryOut(
+        core.reopenFailed(
+            new LeaseFsException(
+                ErrorCode.NOT_FOUND, "the session expired and the file has been moved or replaced"),
+            now()));
   }
 
   @Override

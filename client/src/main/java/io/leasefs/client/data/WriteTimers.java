@@ -1,6 +1,5 @@
 package io.leasefs.client.data;
 
-
 /**
  * The deadlines of one file's writes: retry back-off, silence of the server, and the overall
  * timeout.

@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -56,6 +57,9 @@ public final class MemoryCluster {
 
   /** Frames that take effect, and whose answers are lost. */
   public volatile Predicate<Frame> unanswered = frame -> false;
+
+  /** The length of each chunk when it was last synced. */
+  public final Map<ChunkHandle, Integer> syncedBytes = new ConcurrentHashMap<>();
 
   public MemoryCluster(int chunkBytes) {
     this.chunkBytes = chunkBytes;
@@ -261,22 +265,26 @@ public final class MemoryCluster {
           });
     }
 
-    private FileLayout layout(MemoryFile file) {
+    private FileLayout layout(MemoryFile file, int fromIndex, int limit) {
       return new FileLayout(
           file.id,
           status(file),
-          file.chunks.stream().map(MemoryCluster.this::layout).toList(),
-          true);
+          file.chunks.stream()
+              .skip(fromIndex)
+              .limit(limit)
+              .map(MemoryCluster.this::layout)
+              .toList(),
+          file.chunks.size() - fromIndex <= limit);
     }
 
     @Override
     public CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit) {
-      return answer(() -> layout(at(path)));
+      return answer(() -> layout(at(path), fromIndex, limit));
     }
 
     @Override
     public CompletableFuture<FileLayout> layout(FileId file, int fromIndex, int limit) {
-      return answer(() -> layout(by(file)));
+      return answer(() -> layout(by(file), fromIndex, limit));
     }
 
     @Override
@@ -383,6 +391,12 @@ public final class MemoryCluster {
           broken.accept("closed");
         }
       };
+    }
+
+    @Override
+    public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+      return answer(() -> chunks.get((int) chunk.value()).length)
+          .thenAccept(length -> syncedBytes.put(chunk, length));
     }
 
     private FrameAnswer handle(Frame frame) {
