@@ -63,9 +63,18 @@ public final class MiniCluster implements AutoCloseable {
    *     those that run are stopped
    */
   public static MiniCluster start(MiniConfig config) throws IOException {
+    return startWith(config, config.chunkServers());
+  }
+
+  /** Starts only the master, for callers that bring their own chunkservers. */
+  public static MiniCluster startMasterOnly(MiniConfig config) throws IOException {
+    return startWith(config, 0);
+  }
+
+  private static MiniCluster startWith(MiniConfig config, int count) throws IOException {
     Files.createDirectories(config.folder().resolve("log"));
     List<ServerChild> chunkServers = new ArrayList<>();
-    for (int i = 1; i <= config.chunkServers(); i++) {
+    for (int i = 1; i <= count; i++) {
       String name = "cs" + i;
       List<String> flags = new ArrayList<>();
       flags.addAll(List.of("--name", name, "--rack", "r" + (i + 1) / 2));
