@@ -44,8 +44,7 @@ public final class HeldLeases {
   private final TreeMap<Long, Long> sentAt = new TreeMap<>();
   private final TreeMap<ChunkHandle, Holding> held = new TreeMap<>();
 
-  /** Per chunk: no grant at or below this version is taken any more. */
-  private final TreeMap<ChunkHandle, Long> never = new TreeMap<>();
+  private final EndedLeases ended = new EndedLeases();
 
   /** What the master has to hear, and the first heartbeat that told it; 0 = none yet. */
   private final LinkedHashMap<LeaseName, Long> released = new LinkedHashMap<>();
@@ -168,6 +167,8 @@ public final class HeldLeases {
   }
 
   private Outcome take(Response response) {
+    ended.sawOrdinal(response.appliedOrdinal());
+    response.grants().forEach(grant -> ended.sawOrdinal(grant.token()));
     forgetTold(released, response.answersSequence());
     forgetTold(revoked, response.answersSequence());
     List<LeaseName> over = new ArrayList<>();
@@ -187,7 +188,7 @@ public final class HeldLeases {
   }
 
   private void revoke(LeaseName name, List<LeaseName> over) {
-    never.merge(name.chunk(), name.version(), Math::max);
+    ended.add(name);
     Holding holding = held.get(name.chunk());
     if (holding != null && holding.grant.version() <= name.version()) {
       over.add(new LeaseName(name.chunk(), holding.grant.version()));
@@ -203,8 +204,9 @@ public final class HeldLeases {
     if (holding != null && holding.grant.version() == grant.version()) {
       return; // it is held: the answer was repeated
     }
-    if (grant.version() <= never.getOrDefault(chunk, 0L)
+    if (grant.version() <= ended.version(chunk)
         || grant.version() < promised.applyAsLong(chunk)
+        || (holding == null && ended.mayHaveForgotten(grant))
         || (holding != null && grant.version() < holding.grant.version())) {
       released.put(name, 0L); // never taken; the master has to hear so
       return;
@@ -245,17 +247,12 @@ public final class HeldLeases {
 
   /** Gives a lease back: nothing is done under it from here on, and it is never taken again. */
   public void release(LeaseName name) {
-    never.merge(name.chunk(), name.version(), Math::max);
+    ended.add(name);
     Holding holding = held.get(name.chunk());
     if (holding != null && holding.grant.version() <= name.version()) {
       drop(holding);
     }
     released.putIfAbsent(name, 0L);
-  }
-
-  /** The chunk is deleted here; its handle never comes back. */
-  public void forget(ChunkHandle chunk) {
-    never.remove(chunk);
   }
 
   /** A new session of the same process: no lease of the old one is valid in it. */
@@ -341,7 +338,7 @@ public final class HeldLeases {
     for (Holding holding : held.values()) {
       sum += digestOf(holding.grant);
       ChunkHandle chunk = holding.grant.handle();
-      if (!holding.live || holding.grant.version() <= never.getOrDefault(chunk, 0L)) {
+      if (!holding.live || holding.grant.version() <= ended.version(chunk)) {
         throw new IllegalStateException("a dead lease is held: " + holding.grant);
       }
     }

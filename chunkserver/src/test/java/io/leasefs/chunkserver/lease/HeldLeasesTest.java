@@ -298,4 +298,15 @@ class HeldLeasesTest {
       }
     }
   }
+
+  @Test
+  void releasedLeaseIsRefusedEvenAfterItsNameWasEvicted() {
+    leases.sending(1, SECOND);
+    answer(1, grant(CHUNK, 1));
+    for (int i = 0; i <= EndedLeases.CAPACITY; i++) {
+      leases.release(new LeaseName(new ChunkHandle(CHUNK.value() + i), 1));
+    }
+    assertThat(answer(1, grant(CHUNK, 1)).granted()).isEmpty();
+    assertThat(answer(1, grant(CHUNK, 2)).granted()).hasSize(1);
+  }
 }

@@ -250,6 +250,9 @@ public final class SyntheticCluster {
     results.accept(
         fields,
         String.format(
-            Locale.ROOT, value instanceof Double ? "%,12.1f %s" : "%,12.0f %s", value.doubleValue(), meaning));
+            Locale.ROOT,
+            value instanceof Double ? "%,12.1f %s" : "%,12.0f %s",
+            value.doubleValue(),
+            meaning));
   }
 }

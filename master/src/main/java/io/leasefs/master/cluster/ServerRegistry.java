@@ -9,6 +9,7 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.ServerEntry;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,6 +48,7 @@ public final class ServerRegistry {
 
     private long creationsSecond;
     private int creationsTotal;
+    private long placements;
 
     private Server(ServerEntry logged, long now) {
       this.logged = logged;
@@ -130,17 +132,19 @@ public final class ServerRegistry {
       return !disks.isEmpty() && totalBytes() == 0;
     }
 
-    /** The disk for the next copy: most free of those that can take one. */
+    /** The disk for the next replica. Disks within a tenth of the most free space take turns. */
     public @Nullable DiskReport roomiestDisk() {
-      DiskReport best = null;
+      List<DiskReport> usable = new ArrayList<>(disks.size());
+      long mostFree = 0;
       for (DiskReport disk : disks) {
-        if (!disk.full()
-            && !disk.stalled()
-            && (best == null || disk.freeBytes() > best.freeBytes())) {
-          best = disk;
+        if (!disk.full() && !disk.stalled() && hasDisk(disk.disk())) {
+          usable.add(disk);
+          mostFree = Math.max(mostFree, disk.freeBytes());
         }
       }
-      return best;
+      long enough = mostFree - mostFree / 10;
+      usable.removeIf(disk -> disk.freeBytes() < enough);
+      return usable.isEmpty() ? null : usable.get(Math.floorMod(placements, usable.size()));
     }
 
     /** Whether it has this disk still. */
@@ -279,6 +283,7 @@ public final class ServerRegistry {
   public void created(ServerId id, long now) {
     Server server = servers.get(id);
     if (server != null) {
+      server.placements++;
       server.creationsTotal = server.recentCreations(now) + 1;
       server.creations[Math.floorMod(server.creationsSecond, RECENT_SECONDS)]++;
     }
