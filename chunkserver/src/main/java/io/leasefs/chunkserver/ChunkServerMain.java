@@ -6,6 +6,7 @@ import io.leasefs.chunkserver.fault.Harm;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.WholeFile;
+import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.config.Config;
 import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.config.DataSize;
@@ -180,8 +181,9 @@ public final class ChunkServerMain {
             DescriptorBudget.openFiles(),
             PARALLEL_FORCES);
     ChunkStore store = whole(folder, () -> ChunkStore.open(surroundings));
-    process.onStop("store", store::stopClean);
     keepSpare(disk);
+    process.onStop("store", store::stopClean);
+    VolumeSet volumes = whole(folder, () -> new VolumeSet(List.of(store), chance));
 
     Channels heartbeatChannels = new Channels("heartbeat", 1);
     process.onStop("heartbeat channels", heartbeatChannels);
@@ -204,7 +206,7 @@ public final class ChunkServerMain {
                         peerChannels, address, PEER_TIMEOUT_NANOS, peer, record.clusterId()),
                 master -> new RemoteMaster(heartbeatChannels, master, MASTER_TIMEOUT_NANOS),
                 PayloadPool::release),
-            store,
+            volumes,
             record,
             events,
             faults);
@@ -224,7 +226,7 @@ public final class ChunkServerMain {
 
     AdminServer admin =
         process.startAdmin(Advertised.hosts(config, LISTEN), () -> health(server, endpoints));
-    meter(process, server, store);
+    meter(process, server, volumes);
     meter(process, heartbeatChannels.traffic());
 
     process.onStop(
@@ -317,7 +319,7 @@ public final class ChunkServerMain {
     return new Health(standing.registered() && !standing.stopping(), state, facts);
   }
 
-  private static void meter(ServerProcess process, ChunkServer server, ChunkStore store) {
+  private static void meter(ServerProcess process, ChunkServer server, VolumeSet volumes) {
     var _ =
         Gauge.builder("leasefs.flight.bytes", server, ChunkServer::flightBytes)
             .description("payload under way")
@@ -331,7 +333,7 @@ public final class ChunkServerMain {
             .description("copies of chunks")
             .register(process.metrics());
     var _ =
-        Gauge.builder("leasefs.disk.stalled.nanos", store, ChunkStore::stalledNanos)
+        Gauge.builder("leasefs.disk.stalled.nanos", volumes, VolumeSet::stalledNanos)
             .description("how long the oldest disk action has been waiting")
             .register(process.metrics());
   }

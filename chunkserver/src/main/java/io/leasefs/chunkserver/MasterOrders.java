@@ -10,7 +10,6 @@ import io.leasefs.chunkserver.session.SessionEvent;
 import io.leasefs.chunkserver.session.SessionListener;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.Certainty;
-import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
@@ -25,7 +24,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +36,6 @@ final class MasterOrders implements SessionListener {
   private static final Logger logger = LoggerFactory.getLogger(MasterOrders.class);
 
   private final ReplicaTable table;
-  private final Supplier<List<ReplicaReport>> unreadable;
   private final Peers peers;
   private final ChunkCopier copier;
   private final BiConsumer<Heartbeat.MendCommand, ReplicaLoop> mender;
@@ -49,13 +46,11 @@ final class MasterOrders implements SessionListener {
   private @Nullable MasterSession session;
 
   /**
-   * @param unreadable the copies on the disk of which nothing is known but that they are there
    * @param mender mends a copy; on the chunk's executor
    * @param forgetNanos how long after their end sessions are forgotten
    */
   MasterOrders(
       ReplicaTable table,
-      Supplier<List<ReplicaReport>> unreadable,
       Peers peers,
       ChunkCopier copier,
       BiConsumer<Heartbeat.MendCommand, ReplicaLoop> mender,
@@ -65,7 +60,6 @@ final class MasterOrders implements SessionListener {
       Consumer<LeaseFsException> whenRefused,
       Consumer<Boolean> whenStopped) {
     this.table = table;
-    this.unreadable = unreadable;
     this.peers = peers;
     this.copier = copier;
     this.mender = mender;
@@ -197,36 +191,8 @@ final class MasterOrders implements SessionListener {
     copier.copy(copy);
   }
 
-  private void delete(Heartbeat.DeleteCommand delete) {
-    table
-        .stripe(delete.chunk())
-        .execute(
-            () -> {
-              ReplicaLoop loop = table.find(delete.chunk());
-              if (loop == null) {
-                if (isUnreadable(delete.chunk())) {
-                  table.delete(delete.chunk());
-                }
-                // What would give birth to it may still be on its way.
-                table.bury(delete.chunk(), delete.replica());
-                tell(new News.Gone(delete.chunk(), delete.replica()));
-              } else if (loop.core().mayDelete(delete)) {
-                table.delete(delete.chunk());
-                tell(new News.Gone(delete.chunk(), delete.replica()));
-              } else {
-                logger.info(
-                    "order to delete does not apply chunk={} replica={} highestVersion={}",
-                    delete.chunk(),
-                    delete.replica(),
-                    delete.highestVersion());
-                // It was given by an older report: with the present one it can be given anew.
-                tell(new News.Changed(loop.core().report()));
-              }
-            });
-  }
-
-  private boolean isUnreadable(ChunkHandle chunk) {
-    return unreadable.get().stream().anyMatch(report -> report.spec().handle().equals(chunk));
+  private void delete(Heartbeat.DeleteCommand command) {
+    table.stripe(command.chunk()).execute(() -> table.delete(command));
   }
 
   @Override

@@ -1,23 +1,27 @@
 package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.pipeline.FlightBudget;
-import io.leasefs.chunkserver.pipeline.Peers;
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
-import io.leasefs.chunkserver.session.MasterSession;
+import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.session.News;
-import io.leasefs.chunkserver.session.SessionEvent;
+import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.ReplicaContent;
+import io.leasefs.chunkserver.store.SealedReplica;
 import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.server.events.EventSink;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -28,8 +32,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One copy of a chunk at work: steps its core on the chunk's serial executor, and carries out what
@@ -37,12 +44,25 @@ import org.jspecify.annotations.Nullable;
  * answers to whoever waits. Everything here runs on that executor, but for {@link #post}.
  */
 final class ReplicaLoop {
+  private static final Logger logger = LoggerFactory.getLogger(ReplicaLoop.class);
+
   /** A frame or a read that waits for the core. */
   @FunctionalInterface
   interface Waiting {
     /** The core has decided; on the loop's executor. */
     void decided(ReplicaAction decision);
   }
+
+  /** What all replicas of a server share. */
+  record Context(
+      ServerId self,
+      BiConsumer<ServerId, PeerMessage> peers,
+      Consumer<News> news,
+      EventSink events,
+      Clock clock,
+      Scheduler scheduler,
+      FlightBudget budget,
+      Consumer<ByteBuffer> payloads) {}
 
   /** Most findings of damage that are recorded of one copy. */
   private static final int MOST_DAMAGES = 64;
@@ -51,17 +71,11 @@ final class ReplicaLoop {
 
   private record AfterDisk(long id, Runnable task) {}
 
-  private final ServerId self;
+  private final Context context;
   private final ChunkHandle chunk;
   private final ReplicaCore core;
   private final Executor executor;
-  private final StoredChunk stored;
-  private final Peers peers;
-  private final MasterSession session;
-  private final EventSink events;
-  private final Clock clock;
-  private final Scheduler scheduler;
-  private final FlightBudget budget;
+  private final ChunkStore volume;
   private final PayloadLedger payloads;
 
   private final Map<Long, Waiting> waiting = new HashMap<>();
@@ -90,34 +104,32 @@ final class ReplicaLoop {
   private boolean closed;
   private volatile ReplicaReport report;
 
-  /** Takes over the chunk's queue: what it tells comes here. */
+  /** A sealed replica stays in the pack store until the core's first disk action. */
+  private volatile ReplicaContent storage;
+
+  /**
+   * When it last wrote, or took part in the protocol in a way that a restored core would not know.
+   */
+  private volatile long activeAt = Long.MIN_VALUE;
+
   ReplicaLoop(
-      ServerId self,
-      ChunkHandle chunk,
+      Context context,
       ReplicaCore core,
-      StoredChunk stored,
-      Executor executor,
-      Peers peers,
-      MasterSession session,
-      EventSink events,
-      Clock clock,
-      Scheduler scheduler,
-      FlightBudget budget,
-      Consumer<ByteBuffer> payloads) {
-    this.self = self;
-    this.chunk = chunk;
+      ChunkStore volume,
+      ReplicaContent storage,
+      Executor executor) {
+    this.context = context;
+    this.chunk = storage.handle();
     this.core = core;
     this.report = core.report();
-    this.stored = stored;
+    this.volume = volume;
+    this.storage = storage;
     this.executor = executor;
-    this.peers = peers;
-    this.session = session;
-    this.events = events;
-    this.clock = clock;
-    this.scheduler = scheduler;
-    this.budget = budget;
-    this.payloads = new PayloadLedger(payloads);
-    stored.queue().tell(this::post);
+    this.payloads = new PayloadLedger(context.payloads());
+    if (storage instanceof StoredChunk stored) {
+      stored.queue().tell(this::post);
+      markActive();
+    }
   }
 
   /** Something happened to this copy. Any thread; returns at once. */
@@ -130,9 +142,74 @@ final class ReplicaLoop {
     executor.execute(task);
   }
 
-  /** The copy's files. */
-  StoredChunk stored() {
-    return stored;
+  ChunkStore volume() {
+    return volume;
+  }
+
+  /** The replica's own files; null while it is in the pack store. Any thread. */
+  @Nullable StoredChunk stored() {
+    return storage instanceof StoredChunk stored ? stored : null;
+  }
+
+  /** The committed bytes, for one reader. */
+  ReplicaContent content() {
+    return volume.follow(storage);
+  }
+
+  /** Returns the replica's own files, creating them if necessary. May block on the disk. */
+  StoredChunk activate() throws IOException {
+    if (storage instanceof SealedReplica sealed) {
+      StoredChunk stored = volume.activate(sealed);
+      stored.queue().tell(this::post);
+      storage = stored;
+    }
+    return (StoredChunk) storage;
+  }
+
+  void activationFailed(IOException cause) {
+    logger.error(
+        "sealed replica cannot be reopened chunk={} reason=\"{}\"", chunk, cause.toString());
+    step(
+        new ReplicaEvent.DiskFailed(
+            String.valueOf(cause.getMessage()), cause instanceof TransientDiskException));
+  }
+
+  /** Restarts the idle time. Any thread. */
+  void markActive() {
+    activeAt = context.clock().nanos();
+  }
+
+  /**
+   * Whether everything is committed and sealed, and nothing has happened for so long. Any thread.
+   */
+  boolean isSealedAndIdle(long idleNanos) {
+    ReplicaReport now = report;
+    return now.state() == Heartbeat.ReplicaState.SEALED
+        && now.seal().isPresent()
+        && now.lastSerial() == now.committedSerial()
+        && activeAt <= context.clock().nanos() - idleNanos;
+  }
+
+  /** Whether a core restored from {@link #committedImage} could take this one's place. */
+  boolean isAtRest(long idleNanos) {
+    return !closed
+        && isSealedAndIdle(idleNanos)
+        && waiting.isEmpty()
+        && lastDiskActionDone >= lastDiskAction
+        && core.wakeAt() == Long.MAX_VALUE
+        && !(storage instanceof StoredChunk stored && stored.queue().isFailed());
+  }
+
+  ReplicaImage committedImage() {
+    return new ReplicaImage(
+        report.spec(),
+        core.self(),
+        report.promised(),
+        false,
+        core.certainty(),
+        core.snapshot(),
+        report.committedSerial(),
+        List.of());
   }
 
   /** The replica as of its last step. Any thread. */
@@ -155,7 +232,9 @@ final class ReplicaLoop {
   }
 
   private boolean hasRoom() {
-    return closed || (core.pendingBytes() <= ReplicaCore.PENDING_BYTES && !stored.queue().isFull());
+    return closed
+        || (core.pendingBytes() <= ReplicaCore.PENDING_BYTES
+            && !(storage instanceof StoredChunk stored && stored.queue().isFull()));
   }
 
   private void takeInHeld() {
@@ -189,7 +268,7 @@ final class ReplicaLoop {
     if (closed) {
       return;
     }
-    long now = clock.nanos();
+    long now = context.clock().nanos();
     if (event instanceof ReplicaEvent.DamageFound found) {
       noteDamage(found);
     }
@@ -211,10 +290,29 @@ final class ReplicaLoop {
     for (ReplicaAction action : actions) {
       carryOut(action, now, toDisk);
     }
-    stored.queue().submit(toDisk);
+    if (!toDisk.isEmpty() || mayStartRole(event)) {
+      activeAt = now;
+    }
+    submit(toDisk);
     rearm(now);
     takeInHeld();
     tellAfterDisk();
+  }
+
+  private static boolean mayStartRole(ReplicaEvent event) {
+    return event instanceof ReplicaEvent.PeerArrived
+        || (event instanceof ReplicaEvent.Commanded(Heartbeat.Command command)
+            && !(command instanceof Heartbeat.SettledCommand));
+  }
+
+  private void submit(List<ReplicaAction.DiskAction> actions) {
+    try {
+      if (!actions.isEmpty()) {
+        activate().queue().submit(actions);
+      }
+    } catch (IOException e) {
+      activationFailed(e);
+    }
   }
 
   /**
@@ -258,7 +356,7 @@ final class ReplicaLoop {
     switch (action) {
       case ReplicaAction.Append append -> {
         ByteBuffer payload = append.mutation().payload();
-        budget.take(payload.remaining());
+        context.budget().take(payload.remaining());
         appends.addLast(new AppendInFlight(append.id(), payload.remaining()));
         payloads.appended(append.mutation().serial(), payload);
       }
@@ -275,7 +373,7 @@ final class ReplicaLoop {
 
   private void releaseAppends(long throughId) {
     while (!appends.isEmpty() && appends.getFirst().id <= throughId) {
-      budget.release(appends.removeFirst().bytes);
+      context.budget().release(appends.removeFirst().bytes);
     }
   }
 
@@ -284,7 +382,7 @@ final class ReplicaLoop {
     if (send.message() instanceof PeerMessage.Forward forward) {
       payloads.sent(forward.mutation().serial());
     }
-    peers.send(send.to(), send.message());
+    context.peers().accept(send.to(), send.message());
   }
 
   private void decided(long ticket, ReplicaAction decision) {
@@ -294,29 +392,33 @@ final class ReplicaLoop {
     }
   }
 
-  void tell(News news) {
-    session.post(new SessionEvent.Told(news));
+  private void tell(News news) {
+    context.news().accept(news);
   }
 
   /** For people, each finding once: which block it is, above all. */
   private void noteDamage(ReplicaEvent.DamageFound found) {
     if (damages.size() < MOST_DAMAGES && damages.add(found.why())) {
-      events.record(
-          EventKind.REPLICA_DAMAGED,
-          Optional.of(self),
-          Optional.of(chunk),
-          core.report().accepted(),
-          Map.of("why", found.why()));
+      context
+          .events()
+          .record(
+              EventKind.REPLICA_DAMAGED,
+              Optional.of(context.self()),
+              Optional.of(chunk),
+              core.report().accepted(),
+              Map.of("why", found.why()));
     }
   }
 
   private void note(ReplicaAction.Note note, long now) {
-    events.record(
-        note.kind(),
-        Optional.of(self),
-        Optional.of(chunk),
-        note.version(),
-        Map.of("agoNanos", String.valueOf(now - note.atNanos())));
+    context
+        .events()
+        .record(
+            note.kind(),
+            Optional.of(context.self()),
+            Optional.of(chunk),
+            note.version(),
+            Map.of("agoNanos", String.valueOf(now - note.atNanos())));
   }
 
   private void rearm(long now) {
@@ -330,7 +432,9 @@ final class ReplicaLoop {
       pending.cancel();
     }
     timer =
-        wanted == Long.MAX_VALUE ? null : scheduler.after(Math.max(0, wanted - now), this::wake);
+        wanted == Long.MAX_VALUE
+            ? null
+            : context.scheduler().after(Math.max(0, wanted - now), this::wake);
   }
 
   private void wake() {

@@ -1,154 +1,268 @@
 package io.leasefs.chunkserver;
 
+import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.ReplicaContent;
+import io.leasefs.chunkserver.store.SealedReplica;
+import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
-import io.leasefs.common.model.Configuration;
-import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The copies that this server has, by chunk, and the rules of a copy's birth (protocol, section 8).
+ * Finds this server's replicas by chunk, and decides when a message may create one.
  *
- * <p>Each chunk belongs to one of a fixed number of serial executors; what concerns a chunk, its
- * birth and end included, happens there, one after another. The methods that begin with {@code for}
- * and {@code find} are for that executor.
+ * <p>Only open, damaged and recently changed replicas have a {@link ReplicaLoop}. For any other,
+ * {@link #find} restores one from the pack store, as a restart would.
+ *
+ * <p>Each chunk belongs to one of a fixed number of serial executors, its {@link #stripe}. Methods
+ * that find, create or delete a replica run there and may block on the disk.
  */
 final class ReplicaTable {
   private static final Logger logger = LoggerFactory.getLogger(ReplicaTable.class);
 
-  /** So many chunks can do something at the same time. */
   private static final int STRIPES = 256;
 
-  /**
-   * Handles that are remembered as sealed unknown, or deleted; past it the oldest are forgotten.
-   */
-  private static final int MOST_BURIED = 65_536;
-
-  /** Makes a copy's files and puts it to work. */
-  interface Opener {
-    /** A copy that is new on the disk. Blocks on the disk. */
-    ReplicaLoop create(ChunkSpec spec, ReplicaId replica, Certainty certainty) throws IOException;
-
-    /** Removes a copy's files. Blocks on the disk. */
-    void delete(ChunkHandle chunk) throws IOException;
-
-    /** True where files of such a copy are there, and nothing can be read of them. */
-    boolean isUnreadable(ChunkHandle chunk);
-  }
-
+  private final ReplicaLoop.Context context;
   private final ServerId self;
-  private final DiskId disk;
-  private final Opener opener;
+  private final VolumeSet volumes;
   private final List<Executor> stripes = new ArrayList<>();
-  private final NavigableMap<ChunkHandle, ReplicaLoop> loops = new ConcurrentSkipListMap<>();
+  private final Tombstones tombstones = new Tombstones();
 
   /**
-   * Guarded by itself: handles that this incarnation must not give birth to any more, with the
-   * newest copy that it has deleted; 0 where it had none.
+   * Changed under this object's lock, so that {@link #reports} misses no replica that is moving.
    */
-  private final Map<ChunkHandle, Long> buried = new LinkedHashMap<>();
+  private final ConcurrentSkipListMap<ChunkHandle, ReplicaLoop> loops =
+      new ConcurrentSkipListMap<>();
 
   /**
-   * The first session of this process; none before it has registered. What is younger was born in
-   * this process's time: no earlier life can have held, and lost, any of it.
+   * The first session of this process. No earlier process can have held a chunk with a higher
+   * handle.
    */
-  private volatile long lifeSince = Long.MAX_VALUE;
+  private volatile long firstSession = Long.MAX_VALUE;
 
-  private volatile boolean nearlyFull;
+  private volatile LeaseTerms terms = LeaseTerms.ofTtl(10_000_000_000L);
 
-  ReplicaTable(ServerId self, DiskId disk, Opener opener, Executor pool) {
-    this.self = self;
-    this.disk = disk;
-    this.opener = opener;
+  ReplicaTable(ReplicaLoop.Context context, VolumeSet volumes, Executor pool) {
+    this.context = context;
+    this.self = context.self();
+    this.volumes = volumes;
     for (int i = 0; i < STRIPES; i++) {
       stripes.add(new SerialExecutor(pool));
     }
   }
 
-  /** Where everything about this chunk happens. */
   Executor stripe(ChunkHandle chunk) {
     long mixed = chunk.value() * 0x9E3779B97F4A7C15L;
     return stripes.get((int) (mixed >>> 56) % STRIPES);
   }
 
-  /** A copy that was on the disk when the server started; nothing is born before these are in. */
-  void put(ReplicaLoop loop) {
-    if (loops.putIfAbsent(loop.handle(), loop) != null) {
-      throw new IllegalStateException("chunk " + loop.handle() + " has a core already");
+  /** Called after each registration. The first call starts the replicas that have a journal. */
+  void registered(SessionId session, LeaseTerms newTerms) {
+    terms = newTerms;
+    if (isServing()) {
+      return;
     }
+    for (ChunkStore volume : volumes.all()) {
+      for (StoredChunk stored : volume.chunks()) {
+        ReplicaCore core =
+            stored.queue().waitsForRoom()
+                ? ReplicaCore.withoutRoom(stored.image(), newTerms)
+                : ReplicaCore.restarted(stored.image(), newTerms);
+        ReplicaLoop loop = new ReplicaLoop(context, core, volume, stored, stripe(stored.handle()));
+        put(loop);
+        volume.health().failure().ifPresent(why -> loop.post(new ReplicaEvent.DiskFailed(why)));
+      }
+    }
+    firstSession = session.value();
   }
 
+  boolean isServing() {
+    return firstSession != Long.MAX_VALUE;
+  }
+
+  /** The cluster's lease terms; defaults until the first registration. */
+  LeaseTerms terms() {
+    return terms;
+  }
+
+  // ---------------------------------------------------------------- lookups
+
+  /** The replicas that are in memory. */
   Collection<ReplicaLoop> all() {
-    return List.copyOf(loops.values());
+    return Collections.unmodifiableCollection(loops.values());
   }
 
-  /** The reports of the lowest handles above the given one. Any thread. */
-  List<ReplicaReport> reports(long afterHandle, int limit) {
-    return loops.tailMap(new ChunkHandle(afterHandle), false).values().stream()
-        .limit(limit)
-        .map(ReplicaLoop::report)
-        .toList();
-  }
-
-  /** Shows all, without a list being made. */
-  void each(Consumer<ReplicaLoop> visitor) {
-    loops.values().forEach(visitor);
-  }
-
-  @Nullable ReplicaLoop find(ChunkHandle chunk) {
+  /** The replica if it is in memory. Any thread. */
+  @Nullable ReplicaLoop loaded(ChunkHandle chunk) {
     return loops.get(chunk);
   }
 
-  /** What whoever asks for a chunk is told where {@link #find} knows none. */
+  /** The replica if it is only in the pack store. Any thread. */
+  @Nullable SealedReplica unloaded(ChunkHandle chunk) {
+    if (isServing() && !loops.containsKey(chunk)) {
+      for (ChunkStore volume : volumes.all()) {
+        SealedReplica sealed = volume.sealed(chunk);
+        if (sealed != null) {
+          return sealed;
+        }
+      }
+    }
+    return null;
+  }
+
+  /** The replica, loaded if necessary. It may be unloaded as soon as the current task ends. */
+  @Nullable ReplicaLoop find(ChunkHandle chunk) {
+    SealedReplica sealed = unloaded(chunk);
+    if (sealed == null) {
+      return loops.get(chunk);
+    }
+    ReplicaLoop loop = start(volumes.get(sealed.report().disk()), sealed, restore(sealed));
+    if (loop.report().state() == Heartbeat.ReplicaState.DAMAGED) {
+      context.news().accept(new News.Changed(loop.report()));
+    }
+    loop.between(
+        () -> {
+          if (loop.stored() == null && loop.isAtRest(terms.ttlNanos())) {
+            unload(loop);
+          }
+        });
+    return loop;
+  }
+
+  /** Builds the core of a sealed replica; a damaged one if its record cannot be read. */
+  ReplicaCore restore(SealedReplica sealed) {
+    try {
+      return ReplicaCore.restarted(sealed.image(), terms);
+    } catch (IOException e) {
+      logger.error(
+          "sealed replica cannot be read chunk={} reason=\"{}\"", sealed.handle(), e.toString());
+      return e instanceof TransientDiskException
+          ? ReplicaCore.withoutRoom(sealed.damagedImage(), terms)
+          : ReplicaCore.restarted(sealed.damagedImage(), terms);
+    }
+  }
+
+  /** The error for a chunk that {@link #find} does not find. */
   LeaseFsException notFound(ChunkHandle chunk) {
-    return opener.isUnreadable(chunk)
+    if (!isServing()) {
+      return new LeaseFsException(ErrorCode.STARTING, self + " has not registered yet");
+    }
+    return isUnreadable(chunk)
         ? new LeaseFsException(
             ErrorCode.CORRUPT, "chunk " + chunk + " is damaged at " + self + ": it cannot be read")
         : new LeaseFsException(ErrorCode.NOT_FOUND, "chunk " + chunk + " is not at " + self);
   }
 
-  /**
-   * The process has registered for the first time: all copies of its disk are in, and what is
-   * younger than this session may be born.
-   */
-  void livesSince(long session) {
-    lifeSince = session;
+  private boolean isUnreadable(ChunkHandle chunk) {
+    return volumes.all().stream().anyMatch(volume -> volume.isUnreadable(chunk));
+  }
+
+  /** Describes a readable replica without loading it. */
+  @Nullable ReplicaReport report(ChunkHandle chunk) {
+    ReplicaLoop loop = loops.get(chunk);
+    if (loop != null) {
+      return loop.report();
+    }
+    SealedReplica sealed = unloaded(chunk);
+    return sealed == null ? null : sealed.report();
   }
 
   /**
-   * A birth names its members as they were when it was logged. In a later life of one of them a
-   * first mutation gives birth to nothing (protocol, section 8): the life before may have
-   * acknowledged it and lost it. And a server that has not registered yet cannot tell, nor does it
-   * know what is on its own disk.
+   * Lists up to {@code limit} replicas of all kinds above a handle, in order, from memory. Any
+   * thread.
+   */
+  synchronized List<ReplicaReport> reports(long afterHandle, int limit) {
+    ChunkHandle after = new ChunkHandle(afterHandle);
+    TreeMap<ChunkHandle, ReplicaReport> merged = new TreeMap<>();
+    for (ChunkStore volume : volumes.all()) {
+      volume
+          .sealedAfter(afterHandle, limit)
+          .forEach(report -> merged.put(report.spec().handle(), report));
+      volume
+          .unreadable()
+          .forEach(lost -> merged.put(lost.handle(), unreadableReport(lost.handle(), volume)));
+    }
+    loops.tailMap(after, false).values().stream()
+        .limit(limit)
+        .forEach(loop -> merged.put(loop.handle(), loop.report()));
+    return merged.tailMap(after, false).values().stream().limit(limit).toList();
+  }
+
+  static ReplicaReport unreadableReport(ChunkHandle chunk, ChunkStore volume) {
+    return new ReplicaReport(
+        new ChunkSpec(chunk, new FileId(0), ChunkSpec.MIN_CAPACITY, Durability.REPLICATED),
+        ReplicaReport.UNKNOWN,
+        volume.diskId(),
+        Heartbeat.ReplicaState.DAMAGED,
+        0,
+        0,
+        0,
+        0,
+        0,
+        Optional.empty(),
+        false,
+        true);
+  }
+
+  /**
+   * Marks the replica as corrupt, unless it has been repaired or replaced meanwhile. Any thread.
+   */
+  void corruptionFound(ReplicaContent content, String why) {
+    logger.error("damage found chunk={} reason=\"{}\"", content.handle(), why);
+    stripe(content.handle())
+        .execute(
+            () -> {
+              ReplicaLoop loop = content.isLeft() ? null : find(content.handle());
+              if (loop != null) {
+                loop.step(new ReplicaEvent.DamageFound(why));
+              }
+            });
+  }
+
+  // ---------------------------------------------------------------- creation
+
+  /**
+   * A first write creates a replica only in the process for which the chunk was allocated: an
+   * earlier process may have acknowledged that write and lost it.
    */
   private boolean isOfThisLife(ChunkHandle chunk) {
-    return chunk.value() > lifeSince;
+    return chunk.value() > firstSession;
+  }
+
+  /** Whether a first write may create this chunk. Any thread. */
+  boolean mayCreate(ChunkHandle chunk) {
+    return isOfThisLife(chunk) && !tombstones.contains(chunk);
   }
 
   /** The first frame of a chunk carries its configuration, and may come before the grant. */
@@ -157,23 +271,23 @@ final class ReplicaTable {
     if (loop != null || frame.birth().isEmpty()) {
       return loop;
     }
-    LeaseGrant birth = frame.birth().get();
-    return birth.handle().equals(frame.chunk()) ? forGrant(birth) : null;
+    LeaseGrant first = frame.birth().get();
+    return first.handle().equals(frame.chunk()) ? forGrant(first) : null;
   }
 
   @Nullable ReplicaLoop forGrant(LeaseGrant grant) {
     ReplicaLoop loop = find(grant.handle());
     return loop == null && grant.version() == 1 && isOfThisLife(grant.handle())
-        ? bear(grant.spec(), grant.configuration().memberAt(self), Certainty.CERTAIN)
+        ? create(grant.spec(), grant.configuration().memberAt(self), Certainty.CERTAIN)
         : loop;
   }
 
-  /** The first mutation of a chunk gives birth to it; a later one must find it. */
+  /** The first mutation of a chunk creates the replica; a later one must find it. */
   @Nullable ReplicaLoop forForward(PeerMessage.Forward forward) {
     ReplicaLoop loop = find(forward.chunk());
     boolean first = forward.mutation().version() == 1 && forward.mutation().serial() == 1;
     return loop == null && first && isOfThisLife(forward.chunk())
-        ? bear(
+        ? create(
             forward.spec(),
             forward.chain().stream().filter(m -> m.server().equals(self)).findFirst(),
             Certainty.CERTAIN)
@@ -181,39 +295,43 @@ final class ReplicaTable {
   }
 
   /**
-   * A member that never got the first frame promises an empty chunk: where it has not restarted
-   * since the birth, it is certain that there was nothing. Otherwise it is not, even of a chunk
-   * whose every acknowledgement was forced: its files may have been deleted meanwhile, or not been
-   * put back.
+   * A member that never received the first frame promises an empty replica. That replica is
+   * uncertain if the server has restarted since the chunk was allocated, because files may have
+   * been lost.
    */
   @Nullable ReplicaLoop forSeal(Heartbeat.SealCommand seal) {
     ReplicaLoop loop = find(seal.chunk());
     if (loop != null) {
       return loop.core().self().replica().equals(seal.member().replica()) ? loop : null;
     }
-    Optional<Configuration> birth = seal.birth();
-    boolean member =
-        birth.isPresent() && birth.get().memberAt(self).equals(Optional.of(seal.member()));
-    if (!member) {
-      bury(seal.chunk(), 0);
+    if (!seal.birth().flatMap(first -> first.memberAt(self)).equals(Optional.of(seal.member()))) {
+      tombstones.add(seal.chunk(), ReplicaReport.UNKNOWN);
       return null;
     }
-    return bear(
+    return create(
         seal.spec(),
         Optional.of(seal.member()),
         isOfThisLife(seal.chunk()) ? Certainty.CERTAIN : Certainty.UNCERTAIN);
   }
 
-  private @Nullable ReplicaLoop bear(ChunkSpec spec, Optional<Member> member, Certainty certainty) {
+  private @Nullable ReplicaLoop create(
+      ChunkSpec spec, Optional<Member> member, Certainty certainty) {
     ChunkHandle chunk = spec.handle();
-    if (member.isEmpty() || !member.get().disk().equals(disk) || isBuried(chunk)) {
-      logger.warn("no birth here chunk={} member={}", chunk, member);
+    if (member.isEmpty()
+        || !volumes.diskIds().contains(member.get().disk())
+        || tombstones.contains(chunk)) {
+      logger.warn(
+          "replica is not created: it was deleted or belongs elsewhere chunk={} member={}",
+          chunk,
+          member);
       return null;
     }
     try {
-      ReplicaLoop loop = opener.create(spec, member.get().replica(), certainty);
-      adopt(loop);
-      loop.tell(new News.Born(loop.report()));
+      volumes.requireAbsent(chunk);
+      ChunkStore volume = volumes.get(member.get().disk());
+      StoredChunk stored = volume.create(spec, member.get().replica(), certainty);
+      ReplicaLoop loop = start(volume, stored, ReplicaCore.born(stored.image(), terms));
+      context.news().accept(new News.Born(loop.report()));
       return loop;
     } catch (IOException | LeaseFsException e) {
       logger.error("chunk cannot be created chunk={} reason=\"{}\"", chunk, e.toString());
@@ -221,66 +339,78 @@ final class ReplicaTable {
     }
   }
 
-  /** The disk has turned nearly full, or is that no more. */
-  void spaceChanged(boolean full) {
-    nearlyFull = full;
-    all().forEach(loop -> loop.post(new ReplicaEvent.SpaceChanged(full)));
+  /** Starts a replica that has just been copied or reopened, and reports it to the master. */
+  void adopt(ChunkStore volume, StoredChunk stored) {
+    ReplicaLoop loop = start(volume, stored, ReplicaCore.restarted(stored.image(), terms));
+    context.news().accept(new News.Changed(loop.report()));
   }
 
-  /** A copy that has just been made. On the chunk's executor. */
-  void adopt(ReplicaLoop loop) {
-    loops.put(loop.handle(), loop);
-    if (nearlyFull) {
+  private ReplicaLoop start(ChunkStore volume, ReplicaContent content, ReplicaCore core) {
+    ReplicaLoop loop = new ReplicaLoop(context, core, volume, content, stripe(content.handle()));
+    put(loop);
+    if (volume.health().isNearlyFull()) {
       loop.step(new ReplicaEvent.SpaceChanged(true));
     }
+    return loop;
   }
 
-  private boolean isBuried(ChunkHandle chunk) {
-    synchronized (buried) {
-      return buried.containsKey(chunk);
+  private synchronized void put(ReplicaLoop loop) {
+    loops.put(loop.handle(), loop);
+  }
+
+  // ---------------------------------------------------------------- removal
+
+  /** Removes a replica from memory; whatever is on the disk stays. */
+  void unload(ReplicaLoop loop) {
+    synchronized (this) {
+      loops.remove(loop.handle(), loop);
     }
+    loop.close();
   }
 
-  /**
-   * True where this copy was here and has been deleted: an order for it is late. Made once more it
-   * would know nothing of what it had promised.
-   */
   boolean hasDeleted(ChunkHandle chunk, ReplicaId replica) {
-    synchronized (buried) {
-      return buried.getOrDefault(chunk, 0L) >= replica.value();
+    return tombstones.covers(chunk, replica);
+  }
+
+  /** Carries out the master's command if it still applies, and reports the outcome. */
+  void delete(Heartbeat.DeleteCommand command) {
+    ChunkHandle chunk = command.chunk();
+    ReplicaReport report = report(chunk);
+    if (report == null || applies(command, report)) {
+      delete(chunk, command.replica());
+      context.news().accept(new News.Gone(chunk, command.replica()));
+    } else {
+      logger.info(
+          "delete command is out of date chunk={} replica={} highestVersion={}",
+          chunk,
+          command.replica(),
+          command.highestVersion());
+      context.news().accept(new News.Changed(report));
     }
   }
 
-  /** This copy is never to be here any more, whether it ever was or not. */
-  void bury(ChunkHandle chunk, ReplicaId replica) {
-    bury(chunk, replica.value());
-  }
-
-  private void bury(ChunkHandle chunk, long replica) {
-    synchronized (buried) {
-      buried.merge(chunk, replica, Math::max);
-      if (buried.size() > MOST_BURIED) {
-        buried.remove(buried.keySet().iterator().next());
-      }
-    }
-  }
-
-  /** Nothing can be read of this copy any more; its files stay. On the chunk's executor. */
-  void forget(ReplicaLoop loop) {
-    loops.remove(loop.handle(), loop);
-  }
-
-  /** The copy is gone, and does not come back but as a newer one, by a copy order. */
-  void delete(ChunkHandle chunk) {
-    ReplicaLoop loop = loops.remove(chunk);
-    bury(chunk, loop == null ? 0 : loop.core().self().replica().value());
+  /** Deletes whatever is here of the chunk. Only a copy with a higher replica id can follow. */
+  void delete(ChunkHandle chunk, ReplicaId replica) {
+    tombstones.add(chunk, replica);
+    ReplicaLoop loop = loops.get(chunk);
     if (loop != null) {
-      loop.close();
+      unload(loop);
     }
+    ChunkStore volume = volumes.holding(chunk);
     try {
-      opener.delete(chunk);
+      if (volume != null) {
+        volume.delete(chunk);
+      }
     } catch (IOException e) {
       logger.error("chunk cannot be deleted chunk={} reason=\"{}\"", chunk, e.toString());
     }
+  }
+
+  private boolean applies(Heartbeat.DeleteCommand command, ReplicaReport report) {
+    ReplicaLoop loop = loops.get(command.chunk());
+    return loop != null
+        ? loop.core().mayDelete(command)
+        : report.replica().equals(command.replica())
+            && report.accepted() <= command.highestVersion();
   }
 }

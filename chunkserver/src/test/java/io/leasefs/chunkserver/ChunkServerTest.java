@@ -7,6 +7,7 @@ import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.Harm;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
@@ -115,7 +116,7 @@ class ChunkServerTest {
                 network.from(id),
                 network.masters(id, master),
                 payload -> {}),
-            store,
+            new VolumeSet(List.of(store), new Random(1)::nextLong),
             ServerRecord.open(Objects.requireNonNull(disks.get(id))),
             new EventLog(id, time::nanos, time::wallMillis, 1_000, events::add),
             Optional.of(new Faults()));

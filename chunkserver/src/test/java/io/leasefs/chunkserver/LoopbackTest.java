@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
@@ -134,7 +135,7 @@ class LoopbackTest {
                 (peer, address) -> new RemoteChunkServer(peers, address, 5_000_000_000L),
                 address -> master,
                 PayloadPool::release),
-            store,
+            new VolumeSet(List.of(store), new Random(1)::nextLong),
             ServerRecord.open(local),
             new EventLog(id, clock::nanos, clock::wallMillis, 1_000, event -> {}),
             Optional.empty());

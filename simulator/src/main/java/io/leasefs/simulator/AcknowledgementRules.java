@@ -1,6 +1,5 @@
 package io.leasefs.simulator;
 
-
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.Frame;
@@ -207,7 +206,7 @@ final class AcknowledgementRules {
         && cluster
             .logged(chunk)
             .filter(ChunkEntry::isSealed)
-            .flatMap(entry -> holder.copy(chunk).filter(copy -> hasSeal(copy, entry)))
+            .flatMap(entry -> ReplicaProbe.find(holder, chunk).filter(copy -> hasSeal(copy, entry)))
             .isPresent();
   }
 

@@ -85,8 +85,7 @@ final class ClusterView {
   boolean hasSealed(ServerId holder, ChunkHandle chunk, long version) {
     ChunkServer server = servers.get(holder);
     return server != null
-        && server
-            .copy(chunk)
+        && ReplicaProbe.find(server, chunk)
             .map(copy -> copy.core().report())
             .filter(report -> report.state() == Heartbeat.ReplicaState.SEALED)
             .filter(report -> report.accepted() >= version)
@@ -100,7 +99,9 @@ final class ClusterView {
 
   @Nullable ReplicaCore core(ServerId id, ChunkHandle chunk) {
     ChunkServer server = servers.get(id);
-    return server == null ? null : server.copy(chunk).map(ChunkServer.Copy::core).orElse(null);
+    return server == null
+        ? null
+        : ReplicaProbe.find(server, chunk).map(ChunkServer.Copy::core).orElse(null);
   }
 
   /** The members of a version that some master has granted, the primary first; empty: none has. */
@@ -115,7 +116,7 @@ final class ClusterView {
     if (server == null) {
       return null;
     }
-    ChunkServer.Copy copy = server.copy(chunk).orElse(null);
+    ChunkServer.Copy copy = ReplicaProbe.find(server, chunk).orElse(null);
     return copy != null && copy.core().self().equals(member) ? copy.core().report() : null;
   }
 
@@ -124,8 +125,7 @@ final class ClusterView {
     if (server == null) {
       return null;
     }
-    return server
-        .copy(chunk)
+    return ReplicaProbe.find(server, chunk)
         .filter(copy -> copy.core().self().replica().equals(member.replica()))
         .orElse(null);
   }

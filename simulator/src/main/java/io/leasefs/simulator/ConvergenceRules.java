@@ -1,6 +1,5 @@
 package io.leasefs.simulator;
 
-
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.common.api.Heartbeat;
@@ -27,7 +26,7 @@ final class ConvergenceRules {
    */
   @Nullable String ownerless() {
     for (Map.Entry<ServerId, ChunkServer> each : cluster.servers.entrySet()) {
-      for (ChunkServer.Copy copy : each.getValue().copies()) {
+      for (ChunkServer.Copy copy : ReplicaProbe.all(each.getValue())) {
         Heartbeat.ReplicaReport report = copy.core().report();
         Optional<ChunkEntry> entry = cluster.logged(report.spec().handle());
         boolean owned =

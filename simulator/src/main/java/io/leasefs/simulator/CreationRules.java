@@ -33,6 +33,7 @@ final class CreationRules {
     Set<String> journals = new HashSet<>(disk.names());
     journals.removeIf(
         name -> !name.endsWith(SeenJournal.JOURNAL) || SeenJournal.read(disk, name).isEmpty());
+    ReplicaProbe.inPacks(disk).forEach(chunk -> journals.add(SeenJournal.nameOf(chunk)));
     kept.put(server, journals);
   }
 

@@ -28,10 +28,11 @@ final class FailedForces {
       return;
     }
     String journal = file.replace(SeenJournal.CONTENT, SeenJournal.JOURNAL);
-    for (ChunkServer.Copy copy : server.copies()) {
-      if (SeenJournal.nameOf(copy.stored().handle()).equals(journal)
+    for (ChunkServer.Copy copy : ReplicaProbe.all(server)) {
+      if (copy.stored() instanceof StoredChunk stored
+          && SeenJournal.nameOf(stored.handle()).equals(journal)
           && copy.core().certainty() != Certainty.DAMAGED) {
-        unheeded.add(new Failure(life, copy.stored(), file));
+        unheeded.add(new Failure(life, stored, file));
       }
     }
   }

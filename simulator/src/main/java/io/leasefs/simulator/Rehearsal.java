@@ -8,6 +8,8 @@ import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.ReplicaContent;
+import io.leasefs.chunkserver.store.SealedReplica;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
@@ -110,10 +112,12 @@ final class Rehearsal {
       return;
     }
     boolean lost = false;
-    for (ChunkServer.Copy copy : server.copies()) {
+    for (ChunkServer.Copy copy : ReplicaProbe.all(server)) {
       ReplicaReport report = copy.core().report();
-      boolean works = report.state() != ReplicaState.DAMAGED && !copy.stored().queue().isFailed();
-      StoredChunk left = store.chunk(report.spec().handle()).orElse(null);
+      boolean works =
+          report.state() != ReplicaState.DAMAGED
+              && !(copy.stored() instanceof StoredChunk open && open.queue().isFailed());
+      StoredChunk left = withJournal(store, report.spec().handle());
       if (works && left != null) {
         marked(host, copy, report, left.image());
         lost |= last(left.image()) < report.lastSerial();
@@ -132,6 +136,22 @@ final class Rehearsal {
     }
   }
 
+  /**
+   * Reopens a replica in the pack store, so that the same checks cover both forms and the
+   * conversion.
+   */
+  private @Nullable StoredChunk withJournal(ChunkStore store, ChunkHandle chunk) {
+    SealedReplica sealed = store.sealed(chunk);
+    try {
+      StoredChunk found = sealed == null ? store.chunk(chunk).orElse(null) : store.activate(sealed);
+      runTasks();
+      return found;
+    } catch (IOException e) {
+      loop.violated("I6", "sealed chunk " + chunk + " could not be reopened after a restart: " + e);
+      return null;
+    }
+  }
+
   /** The power fails right after a restart. */
   private ChunkStore again(
       ServerId id, Host host, SimulatedDisk fork, String boot, ChunkStore found)
@@ -142,7 +162,7 @@ final class Rehearsal {
       if (before.image().certainty() == Certainty.DAMAGED) {
         continue; // that an fsync has failed says nothing of a disk that has lost its cache
       }
-      StoredChunk after = store.chunk(before.handle()).orElse(null);
+      StoredChunk after = withJournal(store, before.handle());
       if (after == null
           || after.image().promised() < before.image().promised()
           || (last(after.image()) < last(before.image())
@@ -339,7 +359,7 @@ final class Rehearsal {
         : after;
   }
 
-  private void sameContent(String what, StoredChunk live, StoredChunk left) {
+  private void sameContent(String what, ReplicaContent live, StoredChunk left) {
     long serial = live.committedSerial();
     if (left.committedSerial() < serial) {
       left.queue()
@@ -360,7 +380,8 @@ final class Rehearsal {
     try {
       List<Long> bad = left.badBlocks(0, Long.MAX_VALUE);
       // a queue with work to do may be about to hear that a force has failed
-      if (!bad.isEmpty() && (!forcesFail || live.queue().isQuiet(0))) {
+      if (!bad.isEmpty()
+          && (!forcesFail || !(live instanceof StoredChunk open) || open.queue().isQuiet(0))) {
         loop.violated("I6", what + " with damaged blocks " + bad);
       }
     } catch (IOException e) {

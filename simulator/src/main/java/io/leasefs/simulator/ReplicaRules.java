@@ -256,7 +256,7 @@ final class ReplicaRules {
   void histories() {
     Map<Version, Long> starts = new LinkedHashMap<>();
     for (Map.Entry<ServerId, ChunkServer> each : cluster.servers.entrySet()) {
-      for (ChunkServer.Copy copy : each.getValue().copies()) {
+      for (ChunkServer.Copy copy : ReplicaProbe.all(each.getValue())) {
         for (VersionStart start : copy.core().snapshot().history()) {
           Version version = new Version(copy.stored().handle(), start.version());
           Long other = starts.putIfAbsent(version, start.firstSerial());

@@ -6,6 +6,7 @@ import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.ChunkServerConfig;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.client.edge.Network;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
@@ -606,7 +607,7 @@ final class SimulatedWorld {
                   (peer, at) -> new FarChunkServer(wires, life, at, checks),
                   at -> new FarMaster(wires, life, at, checks),
                   SimulatedWorld::useAgain),
-              store,
+              new VolumeSet(List.of(store), life),
               ServerRecord.open(node.disk),
               new EventLog(
                   node.id, node.host::monotonicNanos, life::wallMillis, 1_000, this::noted),
@@ -734,6 +735,9 @@ final class SimulatedWorld {
 
     @Override
     public void before(SimulatedDisk.Operation operation, String name) {
+      if (ReplicaProbe.isLooking()) {
+        return;
+      }
       loop.pass(node.host, Point.BEFORE_DISK, operation.name(), name);
       if (node.dieIn >= 0 && node.dieIn-- == 0) {
         throw new ProcessDied(node.id.name());
@@ -745,7 +749,9 @@ final class SimulatedWorld {
 
     @Override
     public void after(SimulatedDisk.Operation operation, String name) {
-      loop.pass(node.host, Point.AFTER_DISK, operation.name(), name);
+      if (!ReplicaProbe.isLooking()) {
+        loop.pass(node.host, Point.AFTER_DISK, operation.name(), name);
+      }
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.leasefs.chunkserver.copy;
 
 import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
-import io.leasefs.chunkserver.store.ChunkInstall;
 import io.leasefs.chunkserver.store.SnapshotCodec;
 import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyPart;
@@ -19,9 +18,6 @@ import io.leasefs.common.model.ChunkSeal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -48,25 +44,24 @@ public final class ChunkCopier {
   /** Pulls of one order before it is given up; the master asks again. */
   private static final int MOST_PULLS = 64;
 
+  /** Small chunks are copied many at a time, so that they share fsyncs. */
+  private static final int PACKED_AT_A_TIME = 64;
+
   private static final long RETRY_NANOS = 200_000_000;
   private static final long MOST_WAITING_BYTES = 4L << 20;
 
   private final PeerConnector peers;
-  private final CopyLanding landing;
+  private final CopyTarget.Factory targets;
   private final Function<ChunkHandle, Executor> executors;
   private final Scheduler scheduler;
   private final Clock clock;
-  private final int mostAtATime;
+
   private final long bytesPerSecond;
 
-  /** Guarded by itself: orders under way, and those that wait, oldest first. */
-  private final Map<ChunkHandle, CopyCommand> underWay = new LinkedHashMap<>();
-
-  /** Guarded by underWay. */
+  // Guarded by this.
+  private final CopyQueue packed = new CopyQueue(PACKED_AT_A_TIME);
+  private final CopyQueue large;
   private final CopyPauses pauses = new CopyPauses(CopyPauses.LONGEST_NANOS);
-
-  /** Guarded by underWay. */
-  private final ArrayDeque<CopyCommand> waiting = new ArrayDeque<>();
 
   /**
    * @param executors a serial executor for a chunk's copy; may wait for the disk
@@ -74,18 +69,18 @@ public final class ChunkCopier {
    */
   public ChunkCopier(
       PeerConnector peers,
-      CopyLanding landing,
+      CopyTarget.Factory targets,
       Function<ChunkHandle, Executor> executors,
       Scheduler scheduler,
       Clock clock,
       int mostAtATime,
       long bytesPerSecond) {
     this.peers = peers;
-    this.landing = landing;
+    this.targets = targets;
     this.executors = executors;
     this.scheduler = scheduler;
     this.clock = clock;
-    this.mostAtATime = mostAtATime;
+    this.large = new CopyQueue(mostAtATime);
     this.bytesPerSecond = bytesPerSecond;
   }
 
@@ -94,37 +89,39 @@ public final class ChunkCopier {
    * ignored for a while, longer each time.
    */
   public void copy(CopyCommand order) {
-    synchronized (underWay) {
-      boolean known =
-          underWay.containsKey(order.chunk())
-              || waiting.stream().anyMatch(w -> w.chunk().equals(order.chunk()));
-      if (known || !pauses.mayBegin(order.chunk(), order.learner().replica(), clock.nanos())) {
+    synchronized (this) {
+      if (packed.contains(order.chunk())
+          || large.contains(order.chunk())
+          || !pauses.mayBegin(order.chunk(), order.learner().replica(), clock.nanos())) {
         return;
       }
-      if (underWay.size() >= mostAtATime) {
-        waiting.addLast(order);
-        return;
-      }
-      underWay.put(order.chunk(), order);
+      queueOf(order).add(order);
     }
-    new Copying(order).begin();
+    startNext(queueOf(order));
+  }
+
+  private CopyQueue queueOf(CopyCommand order) {
+    return CopyTarget.isPacked(order) ? packed : large;
   }
 
   private void done(CopyCommand order) {
-    synchronized (underWay) {
+    synchronized (this) {
       pauses.done(order.chunk());
     }
     over(order);
   }
 
   private void over(CopyCommand order) {
+    synchronized (this) {
+      queueOf(order).finished(order.chunk());
+    }
+    startNext(queueOf(order));
+  }
+
+  private void startNext(CopyQueue queue) {
     CopyCommand next;
-    synchronized (underWay) {
-      underWay.remove(order.chunk());
-      next = waiting.pollFirst();
-      if (next != null) {
-        underWay.put(next.chunk(), next);
-      }
+    synchronized (this) {
+      next = queue.start();
     }
     if (next != null) {
       new Copying(next).begin();
@@ -135,7 +132,7 @@ public final class ChunkCopier {
   private final class Copying {
     private final CopyCommand order;
     private final Executor executor;
-    private @Nullable ChunkInstall install;
+    private @Nullable CopyTarget install;
     private long serial;
     private int pulls;
 
@@ -148,7 +145,7 @@ public final class ChunkCopier {
       executor.execute(
           () -> {
             try {
-              install = landing.begin(order);
+              install = targets.begin(order);
               pull();
             } catch (IOException | LeaseFsException e) {
               giveUp(e);
@@ -170,7 +167,7 @@ public final class ChunkCopier {
     }
 
     private void pulled(Landing sink, @Nullable CopyEnd end, @Nullable Throwable failure) {
-      ChunkInstall target = install;
+      CopyTarget target = install;
       if (target == null) {
         return;
       }
@@ -191,9 +188,7 @@ public final class ChunkCopier {
         if (order.seal().isPresent()) {
           finishSealed(target, state, order.seal().get());
         } else if (sink.bytes() <= NEAR_BYTES) {
-          landing.landed(order, target.finish(order.version(), state, true), state);
-          logger.info("learner is near chunk={} serial={} pulls={}", order.chunk(), serial, pulls);
-          done(order);
+          finish(target, state);
         } else if (pulls >= MOST_PULLS) {
           throw new LeaseFsException(
               ErrorCode.BUSY, "chunk " + order.chunk() + " grows faster than it can be copied");
@@ -205,7 +200,7 @@ public final class ChunkCopier {
       }
     }
 
-    private void finishSealed(ChunkInstall target, Snapshot state, ChunkSeal seal)
+    private void finishSealed(CopyTarget target, Snapshot state, ChunkSeal seal)
         throws IOException {
       if (target.length() != seal.lengthBytes()
           || target.checksum() != seal.checksum()
@@ -214,9 +209,28 @@ public final class ChunkCopier {
             ErrorCode.CORRUPT,
             "the copy of chunk " + order.chunk() + " does not match its seal " + seal);
       }
-      landing.landed(order, target.finish(order.version(), state, false), state);
-      logger.info("copy done chunk={} bytes={}", order.chunk(), seal.lengthBytes());
-      done(order);
+      finish(target, state);
+    }
+
+    private void finish(CopyTarget target, Snapshot state) throws IOException {
+      var _ =
+          target
+              .finish(state)
+              .whenComplete(
+                  (_, failure) -> {
+                    if (failure != null) {
+                      executor.execute(() -> giveUp(failure));
+                      return;
+                    }
+                    logger
+                        .atLevel(CopyTarget.isPacked(order) ? Level.DEBUG : Level.INFO)
+                        .log(
+                            "copy done chunk={} bytes={} pulls={}",
+                            order.chunk(),
+                            state.lengthBytes(),
+                            pulls);
+                    done(order);
+                  });
     }
 
     /** Overwritten meanwhile: once more from the start. Anything else: the master asks again. */
@@ -233,7 +247,7 @@ public final class ChunkCopier {
         giveUp(cause);
         return;
       }
-      ChunkInstall target = install;
+      CopyTarget target = install;
       if (target != null) {
         target.abandon();
       }
@@ -245,7 +259,7 @@ public final class ChunkCopier {
                   executor.execute(
                       () -> {
                         try {
-                          install = landing.begin(order);
+                          install = targets.begin(order);
                           pull();
                         } catch (IOException | LeaseFsException e) {
                           giveUp(e);
@@ -257,7 +271,7 @@ public final class ChunkCopier {
       boolean done =
           why instanceof LeaseFsException told && told.code() == ErrorCode.ALREADY_EXISTS;
       long pause;
-      synchronized (underWay) {
+      synchronized (ChunkCopier.this) {
         pause = pauses.failed(order.chunk(), order.learner().replica(), clock.nanos());
       }
       logger
@@ -268,7 +282,7 @@ public final class ChunkCopier {
               order.source().server(),
               pause / 1_000_000,
               String.valueOf(why));
-      ChunkInstall target = install;
+      CopyTarget target = install;
       install = null;
       if (target != null) {
         try {
@@ -281,7 +295,7 @@ public final class ChunkCopier {
     }
 
     private void write(long offset, Checksums checksums, ByteBuffer payload) throws IOException {
-      ChunkInstall target = install;
+      CopyTarget target = install;
       if (target != null) {
         target.write(offset, checksums, payload);
       }

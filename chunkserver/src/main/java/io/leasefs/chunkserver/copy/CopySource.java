@@ -5,8 +5,8 @@ import io.leasefs.chunkserver.read.Pump;
 import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.store.ReplicaContent;
 import io.leasefs.chunkserver.store.SnapshotCodec;
-import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyPart;
 import io.leasefs.common.api.ChunkApi.CopyRequest;
@@ -69,7 +69,7 @@ public final class CopySource {
    */
   public void copy(
       CopyRequest request,
-      StoredChunk stored,
+      ReplicaContent stored,
       Snapshot snapshot,
       long epoch,
       Consumer<String> damage,
@@ -115,7 +115,7 @@ public final class CopySource {
   private final class Source implements Pump.Source<CopyPart, CopyEnd> {
     private final CopyRequest request;
     private final Copier copier;
-    private final StoredChunk stored;
+    private final ReplicaContent stored;
     private final Snapshot snapshot;
     private final long epoch;
     private final Consumer<String> damage;
@@ -126,7 +126,7 @@ public final class CopySource {
     Source(
         CopyRequest request,
         Copier copier,
-        StoredChunk stored,
+        ReplicaContent stored,
         Snapshot snapshot,
         long epoch,
         Consumer<String> damage,

@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,7 +108,16 @@ public final class FaultyClients {
    */
   public CompletableFuture<ReadEnd> read(
       Sink<ReadPart> parts, Function<Sink<ReadPart>, CompletableFuture<ReadEnd>> serve) {
-    CompletableFuture<ReadEnd> told = new CompletableFuture<>();
+    return over(line -> serve.apply(new Parts(parts, line)));
+  }
+
+  /** A client's call with a single answer, through the faults. */
+  public <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> serve) {
+    return over(line -> serve.get());
+  }
+
+  private <T> CompletableFuture<T> over(Function<Line, CompletableFuture<T>> serve) {
+    CompletableFuture<T> told = new CompletableFuture<>();
     Line line =
         network.line(
             () -> Faults.CLIENTS,
@@ -117,22 +127,18 @@ public final class FaultyClients {
         () -> {
           var _ =
               serve
-                  .apply(new Parts(parts, line))
+                  .apply(line)
                   .whenComplete(
                       (end, failure) -> line.send(0, () -> end(line, told, end, failure)));
         });
     return told;
   }
 
-  private static void end(
-      Line line,
-      CompletableFuture<ReadEnd> told,
-      @Nullable ReadEnd end,
-      @Nullable Throwable failure) {
+  private static <T> void end(
+      Line line, CompletableFuture<T> told, @Nullable T end, @Nullable Throwable failure) {
     boolean _ = line.end();
-    if (end == null) {
-      told.completeExceptionally(
-          failure == null ? new IllegalStateException("a read ended with nothing") : failure);
+    if (failure != null) {
+      told.completeExceptionally(failure);
     } else {
       told.complete(end);
     }

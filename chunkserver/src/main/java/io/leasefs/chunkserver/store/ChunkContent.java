@@ -272,7 +272,7 @@ final class ChunkContent {
       ByteBuffer bytes = buffers.apply(count).clear().limit(count);
       try {
         compose(start, bytes.duplicate(), view.overlays());
-        return verified(view, bytes, start, offset, end);
+        return verified(data, view.crcs(), bytes, offset, end);
       } catch (IOException e) {
         if (epoch() == view.epoch() || tries == MAX_TRIES) {
           throw e;
@@ -291,9 +291,14 @@ final class ChunkContent {
     return new View(table.length(), epoch, crcs, overlays);
   }
 
-  /** One pass over the bytes, cut at blocks and at the pieces that are sent. */
-  private ReadPart verified(View view, ByteBuffer bytes, long start, long offset, long end)
-      throws IOException {
+  /**
+   * Verifies the whole blocks around a range and checksums the range for sending, in one pass.
+   *
+   * @param data names the source in errors
+   */
+  static ReadPart verified(Object data, int[] crcs, ByteBuffer bytes, long offset, long end)
+      throws CorruptBlockException {
+    long start = offset / BLOCK * BLOCK;
     int skip = (int) (offset - start);
     int sent = (int) (end - offset);
     int[] pieces = new int[(sent + BLOCK - 1) / BLOCK];
@@ -315,7 +320,7 @@ final class ChunkContent {
         pieces[piece] = first ? crc : Crc32c.combine(pieces[piece], crc, next - at);
       }
       if (next % BLOCK == 0 || next == count) {
-        if (blockCrc != view.crcs()[block]) {
+        if (blockCrc != crcs[block]) {
           throw new CorruptBlockException(
               data + ": block " + (start / BLOCK + block) + " does not match");
         }

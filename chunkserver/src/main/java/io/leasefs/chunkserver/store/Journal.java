@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.store;
 
 import io.leasefs.chunkserver.store.JournalCodec.Watermark;
 import io.leasefs.common.edge.DiskFile;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -79,7 +80,8 @@ final class Journal {
     while (bytes.hasRemaining()) {
       int count = file.read(bytes, at);
       if (count < 0) {
-        throw new IOException(file + ": ends at " + at + ", " + bytes.remaining() + " bytes short");
+        throw new EOFException(
+            file + ": ends at " + at + ", " + bytes.remaining() + " bytes short");
       }
       at += count;
     }

@@ -2,16 +2,16 @@ package io.leasefs.chunkserver.store;
 
 import static io.leasefs.chunkserver.store.BlockTable.BLOCK;
 
+import io.leasefs.chunkserver.pack.PackRecord;
 import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ReplicaId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -20,7 +20,7 @@ import java.util.function.IntFunction;
  * One chunk on this disk, opened: what its core goes on from, the queue of its disk actions, and
  * its committed bytes. Any thread; reads block on the disk.
  */
-public final class StoredChunk {
+public final class StoredChunk implements ReplicaContent {
   private final ReplicaImage image;
   private final ChunkFile file;
   private final ActionQueue queue;
@@ -31,6 +31,7 @@ public final class StoredChunk {
     this.queue = queue;
   }
 
+  @Override
   public ChunkHandle handle() {
     return image.spec().handle();
   }
@@ -44,36 +45,22 @@ public final class StoredChunk {
     return queue;
   }
 
-  /** Bytes that have been published by commits. */
+  @Override
   public long committedLength() {
     return file.content().length();
   }
 
-  /** The serial up to which commits have been published. */
+  @Override
   public long committedSerial() {
     return file.content().serial();
   }
 
-  /**
-   * Changes whenever published bytes are overwritten or cut, not with appends: a copy that was made
-   * while it stood still is one state.
-   */
+  @Override
   public long overwriteEpoch() {
     return file.content().epoch();
   }
 
-  /**
-   * Reads committed bytes, verified block by block. Fewer come where the chunk or the limit ends;
-   * none at or past it.
-   *
-   * @param offset bytes from the chunk's start
-   * @param maxBytes most bytes wanted
-   * @param limit no byte at or above it: the length that the core has granted
-   * @param buffers gives an empty buffer of at least this capacity (up to 128 KiB more than
-   *     wanted); the part's payload is a view of it
-   * @throws LeaseFsException CORRUPT where a block does not match: this copy is damaged
-   * @throws IOException where the disk fails
-   */
+  @Override
   public ReadPart read(long offset, int maxBytes, long limit, IntFunction<ByteBuffer> buffers)
       throws IOException {
     try {
@@ -82,34 +69,6 @@ public final class StoredChunk {
       throw new LeaseFsException(
           ErrorCode.CORRUPT, "chunk " + handle() + " is damaged here: " + e.getMessage(), null, e);
     }
-  }
-
-  /**
-   * Numbers of the committed 64 KiB blocks in this range that do not match; empty where all is
-   * well.
-   */
-  public List<Long> badBlocks(long firstBlock, long blocks) throws IOException {
-    List<Long> bad = new ArrayList<>();
-    ByteBuffer[] buffer = {ByteBuffer.allocate(0)};
-    IntFunction<ByteBuffer> reused =
-        size -> {
-          if (buffer[0].capacity() < size) {
-            buffer[0] = ByteBuffer.allocate(size);
-          }
-          return buffer[0];
-        };
-    for (long block = firstBlock; block < firstBlock + blocks; block++) {
-      try {
-        int count =
-            file.content().read(block * BLOCK, BLOCK, Long.MAX_VALUE, reused).payload().remaining();
-        if (count < BLOCK) {
-          break;
-        }
-      } catch (CorruptBlockException e) {
-        bad.add(block);
-      }
-    }
-    return bad;
   }
 
   /**
@@ -138,14 +97,36 @@ public final class StoredChunk {
     queue.renew(snapshot, told);
   }
 
-  /** True once it was reopened or deleted: whoever still reads has to begin anew. */
+  @Override
   public boolean isLeft() {
     return queue.isStopped();
   }
 
-  /** CRC32C of the committed content, from its blocks' checksums; nothing is read. */
+  @Override
   public int checksum() {
     return file.content().tableCopy().contentChecksum();
+  }
+
+  @Override
+  public ReplicaId replica() {
+    return image.self().replica();
+  }
+
+  /** Encodes this sealed replica for the pack store, with its verified content if that is small. */
+  PackRecord toRecord(ReplicaImage current) throws IOException {
+    long length = current.snapshot().lengthBytes();
+    ByteBuffer content =
+        length <= ChunkStore.MAX_PACKED_BYTES
+            ? read(0, (int) length, length, ByteBuffer::allocate).payload()
+            : null;
+    return SealedReplica.toRecord(current, file.content().tableCopy().toArray(), content);
+  }
+
+  /** Drops all queued actions and closes the files. */
+  void close() {
+    queue.stop();
+    OpenFiles.closeQuietly(file.data());
+    OpenFiles.closeQuietly(file.journal().file());
   }
 
   ChunkFile file() {

@@ -7,6 +7,7 @@ import io.leasefs.chunkserver.replica.ReplicaAction.Append;
 import io.leasefs.chunkserver.replica.ReplicaAction.Commit;
 import io.leasefs.chunkserver.replica.ReplicaAction.DiskAction;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.MutationKind;
@@ -68,29 +69,34 @@ class ChunkStoreTest {
     return model;
   }
 
+  private final Random marks = new Random(1);
+
+  private VolumeSet start(ChunkStore store) throws IOException {
+    return new VolumeSet(List.of(store), marks::nextLong);
+  }
+
   @Test
   void aDiskKeepsItsIdAndRaisesItsIncarnation() throws IOException {
     ChunkStore store = fixture.open();
     DiskId id = store.diskId();
     assertThat(id.text()).hasSize(32);
-    assertThat(store.incarnation()).isEqualTo(1);
-    assertThat(store.raiseIncarnation(1)).isEqualTo(2);
+    assertThat(start(store).raiseIncarnation(1)).isEqualTo(2);
     fixture.cutPower();
     ChunkStore again = fixture.open();
-    assertThat(again.diskId()).isEqualTo(id);
-    assertThat(again.incarnation()).isEqualTo(3);
+    assertThat(start(again).diskIds()).containsExactly(id);
+    assertThat(again.incarnation().number()).isEqualTo(3);
   }
 
   @Test
   void aDiskKeepsItsMarkUntilARegistrationIsConfirmed() throws IOException {
-    Lineage first = fixture.open().lineage();
+    Lineage first = start(fixture.open()).lineage();
     fixture.cutPower();
-    ChunkStore again = fixture.open();
+    VolumeSet again = start(fixture.open());
     assertThat(again.lineage()).isEqualTo(first);
 
     again.confirmIncarnation();
     fixture.cutPower();
-    Lineage next = fixture.open().lineage();
+    Lineage next = start(fixture.open()).lineage();
     assertThat(next.confirmed()).isEqualTo(2);
     assertThat(next.mark()).isNotIn(0L, first.mark());
   }
@@ -136,7 +142,7 @@ class ChunkStoreTest {
     fixture.disk.killProcess();
     assertThat(fixture.disk.exists("chunks/ff")).isTrue();
     assertThat(fixture.disk.exists("disk")).isFalse();
-    assertThat(fixture.open().incarnation()).isEqualTo(1);
+    assertThat(start(fixture.open()).raiseIncarnation(1)).isEqualTo(2);
   }
 
   @Test
@@ -157,7 +163,7 @@ class ChunkStoreTest {
         .isInstanceOfSatisfying(
             LeaseFsException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ALREADY_EXISTS));
     store.delete(new ChunkHandle(0x51c));
-    assertThat(store.hasDeleted(new ChunkHandle(0x51c))).isTrue();
+    assertThat(store.contains(new ChunkHandle(0x51c))).isFalse();
     assertThat(store.chunk(new ChunkHandle(0x51c))).isEmpty();
     assertThat(fixture.disk.names()).containsExactly("disk");
     fixture.disk.killProcess();
@@ -291,7 +297,7 @@ class ChunkStoreTest {
     assertThat(certainty(store, FIRST)).isEqualTo(Certainty.DAMAGED);
     assertThat(certainty(store, SECOND)).isEqualTo(Certainty.UNCERTAIN);
     assertThat(store.outOfSpace()).containsExactly(store.chunk(FIRST).orElseThrow());
-    assertThat(store.incarnation()).isEqualTo(2);
+    assertThat(start(store).raiseIncarnation(1)).isEqualTo(2);
 
     refuseNothing();
     StoredChunk again = store.reopen(store.chunk(FIRST).orElseThrow());
@@ -443,7 +449,7 @@ class ChunkStoreTest {
     fixture.disk.setTotalBytes(fixture.disk.totalBytes() - fixture.disk.freeBytes());
 
     ChunkStore again = fixture.open();
-    assertThat(again.incarnation()).isEqualTo(2);
+    assertThat(start(again).raiseIncarnation(1)).isEqualTo(2);
     assertThat(certainty(again, FIRST)).isEqualTo(Certainty.CERTAIN);
     assertThat(fixture.disk.exists("spare")).isFalse();
     WholeFile.keepSpare(fixture.disk);
@@ -527,7 +533,8 @@ class ChunkStoreTest {
     ByteBuffer good = chunk.read(140_000, 100, Long.MAX_VALUE, ByteBuffer::allocate).payload();
     assertThat(good).isEqualTo(ByteBuffer.wrap(model.contentAt(model.committed), 140_000, 100));
     List<Scrubber.Finding> findings = new ArrayList<>();
-    Scrubber scrubber = new Scrubber(store, 1 << 20, 3_600_000_000_000L, findings::add);
+    Scrubber scrubber =
+        new Scrubber(store, 1 << 20, 3_600_000_000_000L, (_, found) -> findings.add(found));
     assertThat(scrubber.step(0)).isEqualTo(3_600_000_000_000L); // nobody is quiet yet
     assertThat(findings).isEmpty();
     fixture.pass(11_000_000_000L);

@@ -26,7 +26,7 @@ class DataFolderTest {
     Path path = temporary.resolve("a/b");
     try (DataFolder folder = open(path, "cs1", Optional.empty())) {
       assertThat(folder.cluster()).isEmpty();
-      assertThat(path.resolve("VERSION")).content().startsWith("format: 2\nrole: chunkserver\n");
+      assertThat(path.resolve("VERSION")).content().startsWith("format: 3\nrole: chunkserver\n");
       assertThat(path.resolve("VERSION.new")).doesNotExist();
     }
   }

@@ -68,8 +68,8 @@ class FolderIdentityTest {
 
   @Test
   void chunkserversFolderOfTheMastersFormatIsNewer() {
-    byte[] newer = new FolderIdentity(3, "chunkserver", "cs1", Optional.empty()).toBytes();
+    byte[] newer = new FolderIdentity(4, "chunkserver", "cs1", Optional.empty()).toBytes();
     assertThatThrownBy(() -> FolderIdentity.fromBytes(newer, FILE))
-        .hasMessageContaining("format 3, this program knows formats up to 2");
+        .hasMessageContaining("format 4, this program knows formats up to 3");
   }
 }

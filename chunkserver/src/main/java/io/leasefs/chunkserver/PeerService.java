@@ -19,15 +19,15 @@ import org.slf4j.LoggerFactory;
  * Takes in what peers say, checks its payload, and hands it to the chunk concerned; says so where
  * there is no such chunk. Any thread; the work is done on the chunk's executor.
  */
-final class PeerDesk implements PeerInbox {
-  private static final Logger logger = LoggerFactory.getLogger(PeerDesk.class);
+final class PeerService implements PeerInbox {
+  private static final Logger logger = LoggerFactory.getLogger(PeerService.class);
 
   private final ServerId self;
   private final ReplicaTable table;
   private final FlightBudget budget;
   private @Nullable Peers peers;
 
-  PeerDesk(ServerId self, ReplicaTable table, FlightBudget budget) {
+  PeerService(ServerId self, ReplicaTable table, FlightBudget budget) {
     this.self = self;
     this.table = table;
     this.budget = budget;

@@ -6,10 +6,14 @@ import io.leasefs.chunkserver.read.Pump;
 import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.store.ReplicaContent;
+import io.leasefs.chunkserver.store.SealedReplica;
+import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
@@ -20,13 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves reads: the chunk's core decides whether and how far, a {@link Pump} moves the bytes. A
- * block that does not match is never sent: all before it is, then the read fails with CORRUPT, and
- * the copy counts as damaged from then on, which the master answers by having it made anew. Any
- * thread.
+ * Serves reads. The replica's core decides whether and how far, and a {@link Pump} moves the bytes.
+ * A read that names the seal of a replica in the pack store needs no core. A corrupt block is never
+ * sent: the read fails there with CORRUPT and the replica is reported for repair. Any thread.
  */
-final class ReadDesk {
-  private static final Logger logger = LoggerFactory.getLogger(ReadDesk.class);
+final class ReadService {
+  private static final Logger logger = LoggerFactory.getLogger(ReadService.class);
 
   /** Most bytes in a part. */
   static final int PART_BYTES = 512 << 10;
@@ -37,13 +40,20 @@ final class ReadDesk {
   private static final int BLOCK = 64 << 10;
 
   private final ReplicaTable table;
+  private final VolumeSet volumes;
   private final BoundedExecutor executor;
   private final BufferPool buffers;
   private final int mostOpen;
   private final AtomicInteger open = new AtomicInteger();
 
-  ReadDesk(ReplicaTable table, BoundedExecutor executor, BufferPool buffers, int mostOpen) {
+  ReadService(
+      ReplicaTable table,
+      VolumeSet volumes,
+      BoundedExecutor executor,
+      BufferPool buffers,
+      int mostOpen) {
     this.table = table;
+    this.volumes = volumes;
     this.executor = executor;
     this.buffers = buffers;
     this.mostOpen = mostOpen;
@@ -64,7 +74,18 @@ final class ReadDesk {
     CompletableFuture<ReadEnd> future = new CompletableFuture<>();
     CompletableFuture<ReadEnd> counted =
         future.whenComplete((end, failure) -> open.decrementAndGet());
-    table.stripe(request.chunk()).execute(() -> arrived(request, parts, future));
+    SealedReplica sealed = table.unloaded(request.chunk());
+    ReplicaReport report = sealed == null ? null : sealed.report();
+    if (sealed != null && report != null && report.seal().equals(request.seal())) {
+      serve(
+          volumes.get(report.disk()).follow(sealed),
+          request,
+          new ReadEnd(report.lengthBytes(), report.accepted(), true),
+          parts,
+          future);
+    } else {
+      table.stripe(request.chunk()).execute(() -> arrived(request, parts, future));
+    }
     return counted;
   }
 
@@ -80,7 +101,16 @@ final class ReadDesk {
             decision -> {
               switch (decision) {
                 case ReplicaAction.ServeRead serve ->
-                    whenPublished(loop, serve, () -> serve(loop, request, serve, parts, future));
+                    whenPublished(
+                        loop,
+                        serve,
+                        () ->
+                            serve(
+                                loop.content(),
+                                request,
+                                new ReadEnd(serve.lengthBytes(), serve.version(), serve.sealed()),
+                                parts,
+                                future));
                 case ReplicaAction.RefuseRead refuse ->
                     future.completeExceptionally(
                         new LeaseFsException(refuse.code(), refuse.message()));
@@ -95,7 +125,7 @@ final class ReadDesk {
   /** The core is ahead of the disk: what it says is committed may be published a moment later. */
   private static void whenPublished(
       ReplicaLoop loop, ReplicaAction.ServeRead serve, Runnable task) {
-    if (loop.stored().committedSerial() >= serve.serial()) {
+    if (loop.content().committedSerial() >= serve.serial()) {
       task.run();
     } else {
       loop.afterDisk(task);
@@ -103,15 +133,15 @@ final class ReadDesk {
   }
 
   private void serve(
-      ReplicaLoop loop,
+      ReplicaContent content,
       ReadRequest request,
-      ReplicaAction.ServeRead serve,
+      ReadEnd extent,
       Sink<ReadPart> parts,
       CompletableFuture<ReadEnd> future) {
-    long wanted = Math.min(request.lengthBytes(), serve.lengthBytes() - request.offset());
+    long wanted = Math.min(request.lengthBytes(), extent.committedLength() - request.offset());
     new Pump<>(
             executor,
-            new Source(loop, serve, request.offset(), request.offset() + Math.max(0, wanted)),
+            new Source(content, extent, request.offset(), request.offset() + Math.max(0, wanted)),
             parts,
             future)
         .start();
@@ -119,17 +149,17 @@ final class ReadDesk {
 
   /** Committed bytes of one chunk, from an offset on. */
   private final class Source implements Pump.Source<ReadPart, ReadEnd> {
-    private final ReplicaLoop loop;
-    private final ReplicaAction.ServeRead serve;
+    private final ReplicaContent content;
+    private final ReadEnd extent;
     private final long end;
     private long offset;
 
     /** Bytes of a part; one block from the first bad one on, so that all before it is sent. */
     private int step = PART_BYTES;
 
-    Source(ReplicaLoop loop, ReplicaAction.ServeRead serve, long offset, long end) {
-      this.loop = loop;
-      this.serve = serve;
+    Source(ReplicaContent content, ReadEnd extent, long offset, long end) {
+      this.content = content;
+      this.extent = extent;
       this.offset = offset;
       this.end = end;
     }
@@ -146,8 +176,7 @@ final class ReadDesk {
         ReadPart part;
         try {
           part =
-              loop.stored()
-                  .read(offset, (int) (partEnd - offset), serve.lengthBytes(), n -> buffer);
+              content.read(offset, (int) (partEnd - offset), extent.committedLength(), n -> buffer);
         } catch (LeaseFsException e) {
           if (e.code() != ErrorCode.CORRUPT || step == BLOCK) {
             throw e;
@@ -170,29 +199,28 @@ final class ReadDesk {
 
     @Override
     public ReadEnd end() {
-      return new ReadEnd(serve.lengthBytes(), serve.version(), serve.sealed());
+      return extent;
     }
 
     @Override
     public Throwable failed(Exception failure) {
       if (failure instanceof LeaseFsException told) {
         if (told.code() == ErrorCode.CORRUPT) {
-          logger.error("damage found chunk={} reason=\"{}\"", loop.handle(), told.getMessage());
-          loop.post(new ReplicaEvent.DamageFound(String.valueOf(told.getMessage())));
+          table.corruptionFound(content, String.valueOf(told.getMessage()));
         }
         return told;
       }
-      if (loop.stored().isLeft()) {
+      if (content.isLeft()) {
         return new LeaseFsException(
             ErrorCode.UNREACHABLE,
-            "chunk " + loop.handle() + " was reopened or deleted while it was read");
+            "chunk " + content.handle() + " was reopened or deleted while it was read");
       }
       logger.error(
           "read failed chunk={} offset={} reason=\"{}\"",
-          loop.handle(),
+          content.handle(),
           offset,
           failure.toString());
-      return ReadFailure.of(loop.handle(), failure);
+      return ReadFailure.of(content.handle(), failure);
     }
   }
 }

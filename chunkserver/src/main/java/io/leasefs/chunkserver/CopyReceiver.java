@@ -1,0 +1,160 @@
+package io.leasefs.chunkserver;
+
+import io.leasefs.chunkserver.copy.CopyTarget;
+import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.store.ChunkInstall;
+import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.WholeChunk;
+import io.leasefs.chunkserver.volume.VolumeSet;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.Heartbeat.CopyCommand;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ReplicaId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** Turns incoming copies into replicas. On the chunk's executor. */
+final class CopyReceiver implements CopyTarget.Factory {
+  private final ReplicaTable table;
+  private final VolumeSet volumes;
+  private final Consumer<News> news;
+
+  CopyReceiver(ReplicaTable table, VolumeSet volumes, Consumer<News> news) {
+    this.table = table;
+    this.volumes = volumes;
+    this.news = news;
+  }
+
+  @Override
+  public CopyTarget begin(CopyCommand order) throws IOException {
+    ChunkHandle chunk = order.chunk();
+    ReplicaId replica = order.learner().replica();
+    ChunkStore volume = volumes.get(order.learner().disk());
+    if (table.hasDeleted(chunk, replica)) {
+      throw new LeaseFsException(
+          ErrorCode.ALREADY_EXISTS,
+          "replica " + replica + " of chunk " + chunk + " was deleted here");
+    }
+    ReplicaReport report = table.report(chunk);
+    if (report != null) {
+      // Later commands name higher replica ids.
+      boolean late = report.replica().value() >= replica.value();
+      if (late || report.accepted() >= order.version()) {
+        news.accept(new News.Changed(report));
+        throw new LeaseFsException(
+            ErrorCode.ALREADY_EXISTS,
+            "replica " + report.replica() + " of chunk " + chunk + " is here");
+      }
+    }
+    table.delete(chunk, report == null ? ReplicaReport.UNKNOWN : report.replica());
+    volumes.requireAbsent(chunk);
+    return CopyTarget.isPacked(order) ? new IntoPack(order, volume) : new IntoFiles(order, volume);
+  }
+
+  private final class IntoFiles implements CopyTarget {
+    private final CopyCommand order;
+    private final ChunkStore volume;
+    private final ChunkInstall install;
+
+    IntoFiles(CopyCommand order, ChunkStore volume) throws IOException {
+      this.order = order;
+      this.volume = volume;
+      this.install = volume.install(order.spec(), order.learner().replica());
+    }
+
+    @Override
+    public void write(long offset, Checksums checksums, ByteBuffer payload) throws IOException {
+      install.write(offset, checksums, payload);
+    }
+
+    @Override
+    public long length() {
+      return install.length();
+    }
+
+    @Override
+    public int checksum() {
+      return install.checksum();
+    }
+
+    @Override
+    public CompletableFuture<?> finish(Snapshot state) throws IOException {
+      table.adopt(volume, install.finish(order.version(), state, order.seal().isEmpty()));
+      return CompletableFuture.completedFuture(state);
+    }
+
+    @Override
+    public void abandon() throws IOException {
+      install.abandon();
+    }
+  }
+
+  private final class IntoPack implements CopyTarget {
+    private final CopyCommand order;
+    private final ChunkStore volume;
+    private final ByteBuffer content;
+
+    IntoPack(CopyCommand order, ChunkStore volume) {
+      this.order = order;
+      this.volume = volume;
+      this.content = ByteBuffer.allocate((int) order.seal().orElseThrow().lengthBytes());
+    }
+
+    @Override
+    public void write(long offset, Checksums checksums, ByteBuffer payload) {
+      if (offset != length()
+          || payload.remaining() > content.remaining()
+          || !checksums.match(payload, Frame.PIECE)) {
+        throw new LeaseFsException(
+            ErrorCode.CORRUPT,
+            "the copy of chunk " + order.chunk() + " is corrupt at offset " + offset);
+      }
+      content.put(payload.duplicate());
+    }
+
+    @Override
+    public long length() {
+      return content.position();
+    }
+
+    @Override
+    public int checksum() {
+      return Crc32c.of(content.duplicate().flip());
+    }
+
+    @Override
+    public CompletableFuture<?> finish(Snapshot state) throws IOException {
+      WholeChunk whole =
+          new WholeChunk(
+              order.spec(),
+              order.learner().replica(),
+              order.version(),
+              state,
+              content.duplicate().flip());
+      // Reported on the chunk's executor, so that the report cannot overtake a later change.
+      return volume
+          .storeWhole(List.of(whole), true)
+          .thenRunAsync(
+              () ->
+                  Optional.ofNullable(table.report(order.chunk()))
+                      .map(News.Changed::new)
+                      .ifPresent(news),
+              table.stripe(order.chunk()));
+    }
+
+    @Override
+    public void abandon() {
+      content.clear();
+    }
+  }
+}

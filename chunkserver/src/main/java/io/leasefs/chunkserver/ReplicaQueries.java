@@ -1,0 +1,185 @@
+package io.leasefs.chunkserver;
+
+import io.leasefs.chunkserver.copy.CopySource;
+import io.leasefs.chunkserver.read.ReadFailure;
+import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.store.ReplicaContent;
+import io.leasefs.chunkserver.store.SealedReplica;
+import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.common.api.ChunkApi.CopyEnd;
+import io.leasefs.common.api.ChunkApi.CopyPart;
+import io.leasefs.common.api.ChunkApi.CopyRequest;
+import io.leasefs.common.api.ChunkApi.ReplicaStatus;
+import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+
+/** Answers the requests for a replica as a whole: copy, sync and inspect. Any thread. */
+final class ReplicaQueries {
+  private final ReplicaTable table;
+  private final CopySource copies;
+  private final Executor disk;
+  private final Clock clock;
+  private final LongSupplier leaseEndNanos;
+
+  ReplicaQueries(
+      ReplicaTable table,
+      CopySource copies,
+      Executor disk,
+      Clock clock,
+      LongSupplier leaseEndNanos) {
+    this.table = table;
+    this.copies = copies;
+    this.disk = disk;
+    this.clock = clock;
+    this.leaseEndNanos = leaseEndNanos;
+  }
+
+  CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts) {
+    return withReplica(request.chunk(), (loop, answer) -> startCopy(loop, request, parts, answer));
+  }
+
+  CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return withReplica(
+        chunk,
+        (loop, answer) -> {
+          StoredChunk stored = loop.stored();
+          SealedReplica sealed = loop.volume().sealed(chunk);
+          boolean current = loop.core().holdsAcknowledged(version, seal);
+          if (current && stored != null) {
+            loop.markActive();
+            loop.afterDisk(() -> stored.queue().sync(answer));
+          } else if (current && sealed != null) {
+            disk.execute(() -> force(sealed, answer));
+          } else {
+            answer.completeExceptionally(
+                new LeaseFsException(
+                    ErrorCode.STALE_VERSION,
+                    "the replica of chunk "
+                        + chunk
+                        + " on "
+                        + loop.core().self().server()
+                        + " is not up to date"));
+          }
+        });
+  }
+
+  private static void force(SealedReplica sealed, CompletableFuture<Void> answer) {
+    try {
+      sealed.force();
+      answer.complete(null);
+    } catch (IOException e) {
+      answer.completeExceptionally(
+          new LeaseFsException(
+              ErrorCode.UNREACHABLE,
+              "cannot fsync chunk " + sealed.handle() + ": " + e.getMessage()));
+    }
+  }
+
+  CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
+    return withReplica(
+        chunk,
+        (loop, answer) -> {
+          long now = clock.nanos();
+          boolean primary = loop.core().leads(now);
+          long leaseLeft = primary ? leaseEndNanos.getAsLong() - now : 0;
+          ReplicaReport report = loop.report();
+          ReplicaContent content = loop.content();
+          loop.afterDisk(
+              () ->
+                  disk.execute(
+                      () -> {
+                        try {
+                          List<Long> bad = verify ? verify(content) : List.of();
+                          answer.complete(
+                              new ReplicaStatus(
+                                  report,
+                                  primary,
+                                  leaseLeft,
+                                  verify ? content.checksum() : 0,
+                                  bad));
+                        } catch (IOException e) {
+                          answer.completeExceptionally(ReadFailure.of(chunk, e));
+                        }
+                      }));
+        });
+  }
+
+  private List<Long> verify(ReplicaContent content) throws IOException {
+    List<Long> bad = content.badBlocks(0, Long.MAX_VALUE);
+    if (!bad.isEmpty()) {
+      table.corruptionFound(content, "blocks " + bad + " do not match");
+    }
+    return bad;
+  }
+
+  private <T> CompletableFuture<T> withReplica(
+      ChunkHandle chunk, BiConsumer<ReplicaLoop, CompletableFuture<T>> task) {
+    CompletableFuture<T> answer = new CompletableFuture<>();
+    table
+        .stripe(chunk)
+        .execute(
+            () -> {
+              ReplicaLoop loop = table.find(chunk);
+              if (loop == null) {
+                answer.completeExceptionally(table.notFound(chunk));
+              } else {
+                task.accept(loop, answer);
+              }
+            });
+    return answer;
+  }
+
+  private void startCopy(
+      ReplicaLoop loop,
+      CopyRequest request,
+      Sink<CopyPart> parts,
+      CompletableFuture<CopyEnd> answer) {
+    ChunkHandle chunk = request.chunk();
+    if (loop.report().state() == Heartbeat.ReplicaState.DAMAGED) {
+      answer.completeExceptionally(
+          new LeaseFsException(ErrorCode.CORRUPT, "chunk " + chunk + " is damaged at this server"));
+      return;
+    }
+    // The request names the active version, so everything up to its start is committed even if
+    // this replica has not been told yet. A copy without it would be older than the other replicas.
+    OptionalLong start = loop.core().startOf(request.version());
+    if (start.isPresent()) {
+      loop.step(
+          new ReplicaEvent.Commanded(
+              new Heartbeat.SettledCommand(chunk, request.version(), start.getAsLong())));
+    }
+    Snapshot snapshot = loop.core().snapshot();
+    if (!CopySource.isComplete(snapshot)) {
+      answer.completeExceptionally(
+          new LeaseFsException(ErrorCode.BUSY, "chunk " + chunk + " is being sealed, ask again"));
+      return;
+    }
+    ReplicaContent content = loop.content();
+    long epoch = content.overwriteEpoch();
+    loop.afterDisk(
+        () ->
+            copies.copy(
+                request,
+                content,
+                snapshot,
+                epoch,
+                why -> table.corruptionFound(content, why),
+                parts,
+                answer));
+  }
+}

@@ -1,0 +1,106 @@
+package io.leasefs.chunkserver;
+
+import io.leasefs.chunkserver.copy.BlockMender;
+import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.edge.TransientDiskException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.EventKind;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Returns damaged replicas to service: after their corrupt blocks are replaced, or after a
+ * transient error.
+ */
+final class ReplicaRepair {
+  private static final Logger logger = LoggerFactory.getLogger(ReplicaRepair.class);
+
+  private final ReplicaLoop.Context context;
+  private final ReplicaTable table;
+  private final BlockMender blocks;
+
+  ReplicaRepair(ReplicaLoop.Context context, ReplicaTable table, BlockMender blocks) {
+    this.context = context;
+    this.table = table;
+    this.blocks = blocks;
+  }
+
+  /** Fetches a replica's corrupt blocks from other replicas. On the chunk's executor. */
+  void repairBlocks(Heartbeat.MendCommand command, ReplicaLoop loop) {
+    if (!loop.core().isMendable() || !loop.core().self().equals(command.member())) {
+      return;
+    }
+    try {
+      StoredChunk stored = loop.activate();
+      loop.afterDisk(
+          () ->
+              blocks.mend(
+                  command,
+                  stored,
+                  (_, repaired, done) ->
+                      loop.between(() -> blocksRepaired(loop, stored, repaired, done))));
+    } catch (TransientDiskException e) {
+      logger.warn("block repair is postponed chunk={} reason=\"{}\"", loop.handle(), e.toString());
+    } catch (IOException e) {
+      loop.activationFailed(e);
+    }
+  }
+
+  private void blocksRepaired(
+      ReplicaLoop loop, StoredChunk stored, List<Long> repaired, Consumer<Boolean> done) {
+    if (loop.isClosed() || !loop.core().isMendable()) {
+      done.accept(false);
+      return;
+    }
+    stored.renew(
+        loop.core().snapshot(),
+        renewed -> {
+          done.accept(renewed);
+          if (renewed) {
+            context
+                .events()
+                .record(
+                    EventKind.REPLICA_MENDED,
+                    Optional.of(context.self()),
+                    Optional.of(stored.handle()),
+                    0,
+                    Map.of("blocks", repaired.toString()));
+            resume(stored, "blocks " + repaired + " are repaired");
+          }
+        });
+  }
+
+  /** Restarts a stopped replica from its files. Any thread. */
+  void resume(StoredChunk stopped, String why) {
+    table.stripe(stopped.handle()).execute(() -> reopen(stopped, why));
+  }
+
+  private void reopen(StoredChunk stopped, String why) {
+    ChunkHandle chunk = stopped.handle();
+    ReplicaLoop loop = table.loaded(chunk);
+    if (loop == null || loop.stored() != stopped) {
+      return;
+    }
+    try {
+      StoredChunk reopened = loop.volume().reopen(stopped);
+      loop.close();
+      table.adopt(loop.volume(), reopened);
+      logger.info("replica resumed chunk={} why=\"{}\"", chunk, why);
+    } catch (IOException e) {
+      logger.warn("replica cannot resume chunk={} reason=\"{}\"", chunk, e.toString());
+      if (loop.volume().isUnreadable(chunk)) {
+        table.unload(loop);
+        context
+            .news()
+            .accept(new News.Changed(ReplicaTable.unreadableReport(chunk, loop.volume())));
+      }
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package io.leasefs.chunkserver;
+
+import io.leasefs.chunkserver.pack.PackEntry;
+import io.leasefs.chunkserver.replica.ReplicaImage;
+import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Moves sealed replicas into the pack store, and out of memory, once they have been idle for one
+ * lease period. This also migrates data directories that were written before there were packs.
+ * Thread-safe.
+ */
+final class ReplicaRetirer {
+  private static final Logger logger = LoggerFactory.getLogger(ReplicaRetirer.class);
+
+  /** So many replicas share an fsync, and hold their content in memory meanwhile. */
+  private static final int MAX_RUNNING = 32;
+
+  private final ReplicaTable table;
+  private final Executor disk;
+  private final Consumer<News> news;
+
+  // Guarded by this.
+  private final Set<ReplicaLoop> waiting = new LinkedHashSet<>();
+  private final Set<ReplicaLoop> running = new HashSet<>();
+
+  ReplicaRetirer(ReplicaTable table, Executor disk, Consumer<News> news) {
+    this.table = table;
+    this.disk = disk;
+    this.news = news;
+  }
+
+  /** Looks for candidates among the replicas in memory. To be called about every second. */
+  synchronized void tick() {
+    if (waiting.isEmpty()) {
+      for (ReplicaLoop loop : table.all()) {
+        if (!running.contains(loop) && (isUnavailable(loop) || loop.isSealedAndIdle(idleNanos()))) {
+          waiting.add(loop);
+        }
+      }
+    }
+    startWaiting();
+  }
+
+  synchronized void stop() {
+    waiting.clear();
+  }
+
+  private long idleNanos() {
+    return table.terms().ttlNanos();
+  }
+
+  /** A transient error kept it from being loaded or activated; its pack record is intact. */
+  private static boolean isUnavailable(ReplicaLoop loop) {
+    ReplicaReport report = loop.report();
+    return loop.stored() == null
+        && report.state() == Heartbeat.ReplicaState.DAMAGED
+        && !report.mendable()
+        && !report.condemned();
+  }
+
+  private synchronized void startWaiting() {
+    while (running.size() < MAX_RUNNING && !waiting.isEmpty()) {
+      ReplicaLoop loop = waiting.iterator().next();
+      waiting.remove(loop);
+      running.add(loop);
+      loop.between(() -> begin(loop));
+    }
+  }
+
+  private synchronized void done(ReplicaLoop loop) {
+    running.remove(loop);
+    startWaiting();
+  }
+
+  private void begin(ReplicaLoop loop) {
+    StoredChunk stored = loop.stored();
+    boolean atRest = loop.isAtRest(idleNanos());
+    if (atRest && stored != null && !loop.volume().health().isNearlyFull()) {
+      ReplicaImage image = loop.committedImage();
+      disk.execute(() -> write(loop, stored, image));
+      return;
+    }
+    if (atRest && stored == null) {
+      table.unload(loop);
+    } else if (!loop.isClosed() && isUnavailable(loop)) {
+      table.unload(loop);
+      Optional.ofNullable(table.report(loop.handle())).map(News.Changed::new).ifPresent(news);
+    }
+    done(loop);
+  }
+
+  private void write(ReplicaLoop loop, StoredChunk stored, ReplicaImage image) {
+    try {
+      var _ =
+          loop.volume()
+              .pack(stored, image)
+              .whenComplete(
+                  (entry, failure) -> {
+                    if (failure == null) {
+                      loop.between(() -> finish(loop, stored, image, entry));
+                    } else {
+                      postpone(loop, failure);
+                    }
+                  });
+    } catch (IOException | RuntimeException e) {
+      if (e instanceof LeaseFsException known && known.code() == ErrorCode.CORRUPT) {
+        table.corruptionFound(stored, String.valueOf(e.getMessage()));
+      }
+      postpone(loop, e);
+    }
+  }
+
+  private void finish(ReplicaLoop loop, StoredChunk stored, ReplicaImage image, PackEntry entry) {
+    if (loop.isAtRest(idleNanos()) && loop.committedImage().equals(image)) {
+      loop.volume().retire(stored, entry);
+      table.unload(loop);
+    } else {
+      loop.volume().discard(entry);
+    }
+    done(loop);
+  }
+
+  private void postpone(ReplicaLoop loop, Throwable why) {
+    logger.warn("packing is postponed chunk={} reason=\"{}\"", loop.handle(), why.toString());
+    loop.markActive();
+    done(loop);
+  }
+}

@@ -1,0 +1,100 @@
+package io.leasefs.chunkserver;
+
+import io.leasefs.chunkserver.pipeline.FlightBudget;
+import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.WholeChunk;
+import io.leasefs.chunkserver.volume.VolumeSet;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.edge.DiskFullException;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Durability;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+
+/** Stores batches of small chunks that clients send whole. Any thread; does not block. */
+final class SmallChunkReceiver {
+  /** What a chunk in flight occupies beside its content. */
+  private static final int OVERHEAD_BYTES = 1024;
+
+  private final ReplicaTable table;
+  private final VolumeSet volumes;
+  private final FlightBudget budget;
+  private final Consumer<News> news;
+
+  SmallChunkReceiver(
+      ReplicaTable table, VolumeSet volumes, FlightBudget budget, Consumer<News> news) {
+    this.table = table;
+    this.volumes = volumes;
+    this.budget = budget;
+    this.news = news;
+  }
+
+  CompletableFuture<Void> store(DiskId disk, List<SmallFiles.Chunk> chunks) {
+    if (!budget.isOpen()) {
+      return CompletableFuture.failedFuture(
+          new LeaseFsException(ErrorCode.BUSY, "too many writes are in progress"));
+    }
+    long bytes =
+        chunks.stream().mapToLong(chunk -> chunk.content().remaining() + OVERHEAD_BYTES).sum();
+    budget.take(bytes);
+    CompletableFuture<Void> answer = new CompletableFuture<>();
+    var _ =
+        write(disk, chunks)
+            .whenComplete(
+                (reports, failure) -> {
+                  budget.release(bytes);
+                  if (failure == null) {
+                    reports.forEach(report -> news.accept(new News.Born(report)));
+                    answer.complete(null);
+                  } else {
+                    answer.completeExceptionally(forClient(failure));
+                  }
+                });
+    return answer;
+  }
+
+  private CompletableFuture<List<ReplicaReport>> write(DiskId disk, List<SmallFiles.Chunk> chunks) {
+    try {
+      SmallFiles.verify(chunks);
+      ChunkStore volume = volumes.get(disk);
+      if (volume.health().isNearlyFull() && volume.health().failure().isEmpty()) {
+        throw new DiskFullException("disk " + disk + " is nearly full");
+      }
+      boolean force =
+          chunks.stream().anyMatch(chunk -> chunk.spec().durability() == Durability.SYNCED);
+      return volume.storeWhole(chunks.stream().map(this::admit).toList(), force);
+    } catch (IOException | LeaseFsException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private WholeChunk admit(SmallFiles.Chunk chunk) {
+    ChunkHandle handle = chunk.spec().handle();
+    if (!table.mayCreate(handle)) {
+      throw new LeaseFsException(
+          ErrorCode.STALE_VERSION,
+          "chunk " + handle + " was deleted, or was reserved before this server started");
+    }
+    volumes.requireAbsent(handle);
+    return WholeChunk.created(chunk.spec(), chunk.summary().seal(), chunk.content());
+  }
+
+  private static Throwable forClient(Throwable failure) {
+    if (failure instanceof CompletionException && failure.getCause() != null) {
+      return forClient(failure.getCause());
+    }
+    ErrorCode code =
+        failure instanceof DiskFullException ? ErrorCode.NO_SPACE : ErrorCode.UNREACHABLE;
+    return failure instanceof IOException
+        ? new LeaseFsException(code, "chunks cannot be stored: " + failure.getMessage())
+        : failure;
+  }
+}

@@ -1,0 +1,301 @@
+package io.leasefs.chunkserver.pack;
+
+import static io.leasefs.chunkserver.pack.PackCodec.ENTRY_BYTES;
+
+import io.leasefs.chunkserver.pack.PackCodec.Slot;
+import io.leasefs.common.edge.Disk;
+import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.edge.TransientDiskException;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One pack file and its index file.
+ *
+ * <p>A record enters the index file only after the pack has been forced, so start-up trusts indexed
+ * records and verifies all others. A deletion overwrites the record's index entry. Nothing is
+ * appended to a pack after a restart or an error, so a torn record can only be near its end.
+ *
+ * <p>{@link #read} may be called by any thread; everything else needs the {@link PackSet}'s lock.
+ */
+final class Pack {
+  private static final Logger LOG = LoggerFactory.getLogger(Pack.class);
+
+  static final String DIRECTORY = "packs";
+  static final String DATA = ".pack";
+  static final String INDEX = ".index";
+
+  /** Index entries that are read or written at once. */
+  private static final int RUN_SLOTS = 2048;
+
+  final int number;
+  private final Disk disk;
+  private final DiskFile data;
+  private final DiskFile index;
+
+  // Entries that the index file lacks, by slot.
+  private final NavigableMap<Integer, Slot> additions = new TreeMap<>();
+  private final NavigableMap<Integer, Slot> deletions = new TreeMap<>();
+
+  private int slots;
+  private long size;
+  private long liveBytes;
+  private boolean dataDirty;
+  private boolean indexDirty;
+  private boolean namesDurable;
+  private boolean failed;
+
+  /** Creates whichever of the two files is missing. */
+  Pack(Disk disk, Function<String, DiskFile> files, int number) throws IOException {
+    this.disk = disk;
+    this.number = number;
+    disk.open(name(number, INDEX), true).close();
+    disk.open(name(number, DATA), true).close();
+    this.data = files.apply(name(number, DATA));
+    this.index = files.apply(name(number, INDEX));
+  }
+
+  static String name(int number, String suffix) {
+    return DIRECTORY + "/" + HexFormat.of().toHexDigits(number) + suffix;
+  }
+
+  long size() {
+    return size;
+  }
+
+  int slots() {
+    return slots;
+  }
+
+  long liveBytes() {
+    return liveBytes;
+  }
+
+  /** Whether an fsync has failed, so that the records must be written again elsewhere. */
+  boolean isFailed() {
+    return failed;
+  }
+
+  /** Returns the records that a restart finds. */
+  List<PackEntry> load() throws IOException {
+    size = data.size();
+    List<PackEntry> entries = scan(entry -> additions.put(entry.slot(), new Slot(entry, false)));
+    for (PackEntry entry : entries) {
+      liveBytes += entry.recordBytes();
+    }
+    dataDirty = !additions.isEmpty();
+    return entries;
+  }
+
+  /**
+   * Returns the records that are not marked as deleted. Where the index file has no valid entry,
+   * the record itself is read, verified and also passed to {@code unindexed}.
+   */
+  List<PackEntry> scan(Consumer<PackEntry> unindexed) throws IOException {
+    List<PackEntry> entries = new ArrayList<>();
+    long indexed = index.size() / ENTRY_BYTES;
+    ByteBuffer run = ByteBuffer.allocate((int) Math.min(indexed, RUN_SLOTS) * ENTRY_BYTES);
+    long offset = 0;
+    for (int slot = 0; slot < indexed || offset < size; slot++) {
+      Slot found = null;
+      if (slot < indexed) {
+        if (slot % RUN_SLOTS == 0) {
+          run.clear().limit((int) Math.min(indexed - slot, RUN_SLOTS) * ENTRY_BYTES);
+          readFully(index, run, (long) slot * ENTRY_BYTES);
+        }
+        found =
+            PackCodec.decode(run.slice(slot % RUN_SLOTS * ENTRY_BYTES, ENTRY_BYTES), number, slot);
+      }
+      if (found == null) {
+        found = verifyRecord(slot, offset);
+        if (found != null && !found.deleted()) {
+          unindexed.accept(found.entry());
+        }
+      }
+      if (found != null && !found.deleted()) {
+        entries.add(found.entry());
+      }
+      // Without a length, only a later index entry can tell where the next record starts.
+      offset = found == null ? size : (long) found.entry().offset() + found.entry().recordBytes();
+    }
+    return entries;
+  }
+
+  /** Returns null if no record starts at the offset. A torn record counts as deleted. */
+  private @Nullable Slot verifyRecord(int slot, long offset) throws IOException {
+    Slot header =
+        offset + ENTRY_BYTES > size
+            ? null
+            : PackCodec.decode(read(offset, ENTRY_BYTES), number, slot);
+    if (header == null) {
+      return null;
+    }
+    PackEntry entry = header.entry();
+    boolean intact = offset + entry.recordBytes() <= size && readRecord(entry).isIntact();
+    if (!intact) {
+      LOG.warn("incomplete record is ignored chunk={} file={}", entry.handle(), data);
+    }
+    return new Slot(entry, !intact);
+  }
+
+  /** Appends records with one write. After a failure nothing more may be appended. */
+  List<PackEntry> append(List<PackRecord> records, ByteBuffer buffer) throws IOException {
+    List<PackEntry> entries = new ArrayList<>(records.size());
+    for (PackRecord record : records) {
+      PackEntry entry =
+          new PackEntry(
+              record.summary,
+              number,
+              slots++,
+              Math.toIntExact(size + buffer.position()),
+              record.state.remaining());
+      Slot slot = new Slot(entry, false);
+      buffer
+          .put(PackCodec.encode(slot))
+          .put(record.state.duplicate())
+          .put(record.content.duplicate());
+      entries.add(entry);
+    }
+    int bytes = buffer.flip().remaining();
+    dataDirty = true;
+    try {
+      data.write(buffer, size);
+    } catch (IOException e) {
+      removePartialWrite(e);
+      throw e;
+    }
+    size += bytes;
+    liveBytes += bytes;
+    entries.forEach(entry -> additions.put(entry.slot(), new Slot(entry, false)));
+    return entries;
+  }
+
+  private void removePartialWrite(IOException cause) {
+    try {
+      data.truncate(size);
+    } catch (IOException e) {
+      cause.addSuppressed(e);
+    }
+  }
+
+  /** Marks a record as deleted in memory; {@link #writeDeletions} stores the mark. */
+  void delete(PackEntry entry) {
+    liveBytes -= entry.recordBytes();
+    additions.remove(entry.slot());
+    deletions.put(entry.slot(), new Slot(entry, true));
+  }
+
+  void writeDeletions() throws IOException {
+    writeSlots(deletions);
+  }
+
+  /** Makes the appended records durable. */
+  void forceRecords() throws IOException {
+    if (failed) {
+      throw new IOException(data + ": an earlier fsync failed");
+    }
+    if (dataDirty) {
+      force(data);
+      dataDirty = false;
+    }
+  }
+
+  /** Makes records and deletions durable and brings the index file up to date. */
+  void flush() throws IOException {
+    if (!failed) {
+      forceRecords();
+      writeSlots(additions);
+    }
+    writeDeletions();
+    if (indexDirty) {
+      indexDirty = false;
+      force(index);
+    }
+  }
+
+  /** Notes that the kernel may have dropped whatever has not been forced yet. */
+  void writeBackFailed() {
+    failed |= dataDirty || indexDirty;
+  }
+
+  private void force(DiskFile file) throws IOException {
+    try {
+      file.force();
+      if (!namesDurable) {
+        disk.forceFolder(DIRECTORY);
+        disk.forceFolder("");
+        namesDurable = true;
+      }
+    } catch (IOException e) {
+      failed |= !(e instanceof TransientDiskException);
+      throw e;
+    }
+  }
+
+  /** Writes adjacent slots together and removes what has been written from the map. */
+  private void writeSlots(NavigableMap<Integer, Slot> pending) throws IOException {
+    while (!pending.isEmpty()) {
+      int first = pending.firstKey();
+      int count = 1;
+      while (count < RUN_SLOTS && pending.containsKey(first + count)) {
+        count++;
+      }
+      Map<Integer, Slot> run = pending.headMap(first + count);
+      ByteBuffer bytes = ByteBuffer.allocate(count * ENTRY_BYTES);
+      run.values().forEach(slot -> bytes.put(PackCodec.encode(slot)));
+      indexDirty = true;
+      index.write(bytes.flip(), (long) first * ENTRY_BYTES);
+      run.clear();
+    }
+  }
+
+  PackRecord readRecord(PackEntry entry) throws IOException {
+    return PackRecord.stored(entry, read(entry.stateOffset(), entry.bodyBytes()));
+  }
+
+  ByteBuffer read(long position, int length) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(length);
+    read(bytes, position);
+    return bytes.flip();
+  }
+
+  void read(ByteBuffer target, long position) throws IOException {
+    readFully(data, target, position);
+  }
+
+  private static void readFully(DiskFile file, ByteBuffer target, long position)
+      throws IOException {
+    for (long at = position; target.hasRemaining(); ) {
+      int count = file.read(target, at);
+      if (count < 0) {
+        throw new EOFException(file + " ends before byte " + at);
+      }
+      at += count;
+    }
+  }
+
+  void close() throws IOException {
+    data.close();
+    index.close();
+  }
+
+  /** The index file goes last: a pack without it would bring its deleted records back. */
+  void deleteFiles() throws IOException {
+    close();
+    disk.delete(name(number, DATA));
+    disk.forceFolder(DIRECTORY);
+    disk.delete(name(number, INDEX));
+  }
+}

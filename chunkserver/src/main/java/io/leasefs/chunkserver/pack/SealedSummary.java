@@ -1,0 +1,50 @@
+package io.leasefs.chunkserver.pack;
+
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.ReplicaId;
+import java.util.Optional;
+
+/**
+ * What a server knows about a sealed replica without reading the disk.
+ *
+ * @param promised the highest version promised
+ * @param accepted the version of the last version start
+ * @param serial the last mutation, which is committed; version starts may follow the seal
+ * @param uncertain whether a power cut may have cost the replica later mutations
+ * @param packed true if the content is in the pack, false if it is in the chunk's own data file
+ */
+public record SealedSummary(
+    ChunkSpec spec,
+    ReplicaId replica,
+    long promised,
+    long accepted,
+    long serial,
+    ChunkSeal seal,
+    boolean uncertain,
+    boolean packed) {
+
+  /** The replica as it is reported to the master. */
+  public ReplicaReport report(DiskId disk) {
+    return new ReplicaReport(
+        spec,
+        replica,
+        disk,
+        Heartbeat.ReplicaState.SEALED,
+        promised,
+        accepted,
+        serial,
+        serial,
+        seal.lengthBytes(),
+        Optional.of(seal),
+        false,
+        false);
+  }
+
+  int packedBytes() {
+    return packed ? Math.toIntExact(seal.lengthBytes()) : 0;
+  }
+}

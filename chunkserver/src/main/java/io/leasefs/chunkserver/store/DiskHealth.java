@@ -1,0 +1,88 @@
+package io.leasefs.chunkserver.store;
+
+import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.edge.Disk;
+import io.leasefs.common.edge.TransientDiskException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.server.disk.Errno;
+import java.io.IOException;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides when a data directory has failed as a whole; it then stays failed. Thread-safe. */
+public final class DiskHealth {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskHealth.class);
+
+  private final Disk disk;
+  private final DiskId id;
+  private volatile @Nullable String failure;
+  private volatile boolean nearlyFull;
+
+  DiskHealth(Disk disk, DiskId id) {
+    this.disk = disk;
+    this.id = id;
+  }
+
+  /** Why the directory has failed; empty while it works. */
+  public Optional<String> failure() {
+    return Optional.ofNullable(failure);
+  }
+
+  /** As of the last report. */
+  public boolean isNearlyFull() {
+    return nearlyFull;
+  }
+
+  /** Takes the directory out of service. */
+  public synchronized void fail(String why) {
+    if (failure == null) {
+      failure = why;
+    }
+  }
+
+  /** Examines the disk, which may block. */
+  DiskReport report(boolean stalled) {
+    requireDirectory(ChunkNames.folder(255));
+    DiskReport report = new DiskReport(id, 0, 0, true, true);
+    try {
+      if (failure == null) {
+        long free = disk.freeBytes();
+        report =
+            new DiskReport(id, free, disk.totalBytes(), free < ChunkStore.RESERVE_BYTES, stalled);
+      }
+    } catch (IOException e) {
+      LOG.error("free space cannot be determined disk={} error={}", id, e.getMessage());
+    }
+    nearlyFull = report.full();
+    return report;
+  }
+
+  /** Tells a broken disk from a lack of resources after a replica could not be created. */
+  void creationFailed(IOException cause, ChunkHandle handle) {
+    if (Errno.EIO.caused(cause) || Errno.EROFS.caused(cause)) {
+      fail(String.valueOf(cause.getMessage()));
+    }
+    requireDirectory(new ChunkNames(handle).folder());
+  }
+
+  private void requireDirectory(String name) {
+    try {
+      if (failure == null && !disk.exists(name)) {
+        fail("the directory '" + name + "' is gone");
+      }
+    } catch (TransientDiskException e) {
+      LOG.warn("data directory cannot be checked error={}", e.getMessage());
+    } catch (IOException e) {
+      fail(String.valueOf(e.getMessage()));
+    }
+  }
+
+  void throwIfFailed() throws IOException {
+    if (failure != null) {
+      throw new IOException("disk " + id + " has failed: " + failure);
+    }
+  }
+}

@@ -1,0 +1,189 @@
+package io.leasefs.chunkserver.store;
+
+import io.leasefs.chunkserver.replica.ReplicaImage;
+import io.leasefs.chunkserver.store.JournalRecord.Checkpoint;
+import io.leasefs.chunkserver.store.JournalRecord.Promised;
+import io.leasefs.chunkserver.store.JournalRecord.Standing;
+import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.edge.Disk;
+import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.server.disk.ForceQueue;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates, opens and deletes the data file and journal of a replica. Thread-safe; blocks on the
+ * disk.
+ */
+final class ReplicaFiles {
+  private final ChunkStore.Surroundings with;
+  private final Disk disk;
+  private final OpenFiles openFiles;
+  private final DiskRecord record;
+  private final ForceQueue forces;
+  private final ScratchPool scratchPool = new ScratchPool(64);
+
+  ReplicaFiles(ChunkStore.Surroundings with, OpenFiles openFiles, DiskRecord record) {
+    this.with = with;
+    this.disk = with.disk();
+    this.openFiles = openFiles;
+    this.record = record;
+    this.forces = new ForceQueue(with.executor(), with.clock(), with.parallelForces());
+  }
+
+  long stalledNanos() {
+    return forces.stalledNanos();
+  }
+
+  /** Creates an empty replica. Its names are durable with the first forced action or flush. */
+  StoredChunk create(ReplicaImage image) throws IOException {
+    ChunkNames names = new ChunkNames(image.spec().handle());
+    DiskFile data = openFiles.create(names.data());
+    try {
+      ChunkFile file = file(image, data, firstJournal(names, image), new BlockTable());
+      file.namesNotForced();
+      return stored(image, file, false);
+    } catch (IOException e) {
+      OpenFiles.closeQuietly(data);
+      throw e;
+    }
+  }
+
+  /**
+   * An empty journal means "certain", so any other gets its name only after its mark is durable.
+   */
+  private Journal firstJournal(ChunkNames names, ReplicaImage image) throws IOException {
+    if (image.certainty() == Certainty.CERTAIN) {
+      return Journal.create(openFiles.create(names.journal()), header(image));
+    }
+    DiskFile file = openNewJournal(names);
+    try (var _ = openFiles.closeUnlessRenamed(file)) {
+      Journal journal = Journal.create(file, header(image));
+      var _ = journal.append(standing(image));
+      file.force();
+      disk.rename(names.journal() + ChunkNames.NEW, names.journal());
+      openFiles.renamed(file);
+      return journal;
+    }
+  }
+
+  /** Creates an empty data file for a copy. */
+  DiskFile createData(ChunkHandle handle) throws IOException {
+    String name = new ChunkNames(handle).data();
+    disk.delete(name);
+    return openFiles.create(name);
+  }
+
+  /** Durably adds a journal with this image, which has no tail, to a data file that is forced. */
+  StoredChunk attachJournal(ReplicaImage image, BlockTable table) throws IOException {
+    ChunkNames names = new ChunkNames(image.spec().handle());
+    DiskFile file = openNewJournal(names);
+    try (var _ = openFiles.closeUnlessRenamed(file)) {
+      Journal journal = Journal.create(file, header(image));
+      var _ = journal.append(new Checkpoint(image.snapshot(), table.toArray()));
+      var _ = journal.append(new Promised(image.promised()));
+      var _ = journal.append(standing(image));
+      journal.writeWatermark(journal.end(), image.snapshot().serial());
+      file.force();
+      disk.rename(names.journal() + ChunkNames.NEW, names.journal());
+      disk.forceFolder(names.folder());
+      openFiles.renamed(file);
+      return stored(image, file(image, openFiles.lazy(names.data()), journal, table), false);
+    }
+  }
+
+  /**
+   * Durably gives a sealed replica its own files again. Corrupt blocks are kept, to be repaired.
+   */
+  StoredChunk unpack(SealedReplica sealed) throws IOException {
+    ChunkHandle handle = sealed.handle();
+    ReplicaImage image = sealed.image();
+    try {
+      delete(handle, sealed.isPacked());
+      if (sealed.isPacked()) {
+        // A power cut must not pair the replica's previous journal with a half-written data file.
+        disk.forceFolder(new ChunkNames(handle).folder());
+        ByteBuffer content = ByteBuffer.allocate((int) sealed.committedLength());
+        sealed.readUnverified(content, 0);
+        try (DiskFile data = createData(handle)) {
+          data.write(content, 0);
+          data.force();
+        }
+      }
+      return attachJournal(
+          image, new BlockTable(sealed.committedLength(), sealed.checkpoint().blockCrcs().clone()));
+    } catch (IOException e) {
+      delete(handle, sealed.isPacked());
+      throw e;
+    }
+  }
+
+  /**
+   * Opens a replica from its journal.
+   *
+   * @param failure why it is opened as damaged, without writing anything; normally null
+   */
+  StoredChunk recover(ChunkHandle handle, boolean afterPowerCut, @Nullable String failure)
+      throws IOException {
+    String why =
+        failure == null && record.listsAsFailed(handle)
+            ? "an earlier write or fsync failed"
+            : failure;
+    Recovery.Recovered found = new Recovery(disk, openFiles, handle, afterPowerCut, why).open();
+    return stored(found.image(), found.file(), found.damaged());
+  }
+
+  /** Deletes the journal first: start-up removes a data file that nothing refers to. */
+  void delete(ChunkHandle handle, boolean withData) throws IOException {
+    ChunkNames names = new ChunkNames(handle);
+    disk.delete(names.journal());
+    if (withData) {
+      disk.delete(names.data());
+    }
+    disk.delete(names.failed());
+    disk.delete(names.journal() + ChunkNames.NEW);
+  }
+
+  private DiskFile openNewJournal(ChunkNames names) throws IOException {
+    disk.delete(names.journal() + ChunkNames.NEW);
+    return openFiles.open(names.journal() + ChunkNames.NEW, names.journal(), true);
+  }
+
+  private ChunkFile file(ReplicaImage image, DiskFile data, Journal journal, BlockTable table) {
+    ChunkContent content = new ChunkContent(data, table, image.snapshot().serial());
+    return new ChunkFile(
+        disk,
+        openFiles,
+        header(image),
+        data,
+        journal,
+        content,
+        standing(image),
+        image.promised(),
+        image.snapshot());
+  }
+
+  private StoredChunk stored(ReplicaImage image, ChunkFile file, boolean damaged) {
+    ActionQueue queue =
+        new ActionQueue(
+            file,
+            with.executor(),
+            forces,
+            with.scheduler(),
+            with.clock(),
+            scratchPool,
+            damaged,
+            () -> record.distrustNow(image.spec().handle()));
+    return new StoredChunk(image, file, queue);
+  }
+
+  private static JournalHeader header(ReplicaImage image) {
+    return new JournalHeader(image.spec(), image.self());
+  }
+
+  private static Standing standing(ReplicaImage image) {
+    return new Standing(image.certainty(), image.learner());
+  }
+}

@@ -1,0 +1,275 @@
+package io.leasefs.chunkserver.store;
+
+import io.leasefs.chunkserver.pack.PackEntry;
+import io.leasefs.chunkserver.pack.PackStore;
+import io.leasefs.common.edge.Disk;
+import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.edge.DiskFullException;
+import io.leasefs.common.edge.TransientDiskException;
+import io.leasefs.common.model.ChunkHandle;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recovers the replicas that have a journal and removes what interrupted operations left behind.
+ * Replicas in the pack store have no journal and are not opened.
+ *
+ * <p>A replica whose recovery meets a transient error is unavailable until that can be retried. Any
+ * other error marks it as failed, because a second fsync could succeed without writing anything.
+ */
+final class StartupScan {
+  private static final Logger LOG = LoggerFactory.getLogger(StartupScan.class);
+
+  private static final int DIRECTORIES = 256;
+  private static final int PAGE = 4096;
+
+  final Map<ChunkHandle, StoredChunk> recovered = new ConcurrentSkipListMap<>();
+  final Map<ChunkHandle, String> unreadable = new ConcurrentSkipListMap<>();
+
+  private final Disk disk;
+  private final OpenFiles openFiles;
+  private final ReplicaFiles files;
+  private final DiskRecord record;
+  private final PackStore packs;
+
+  StartupScan(
+      Disk disk, OpenFiles openFiles, ReplicaFiles files, DiskRecord record, PackStore packs) {
+    this.disk = disk;
+    this.openFiles = openFiles;
+    this.files = files;
+    this.record = record;
+    this.packs = packs;
+  }
+
+  /** Scans all directories, using a runner that returns when the given tasks are done. */
+  void run(Consumer<List<Runnable>> runner) throws IOException {
+    createDirectories();
+    List<Exception> failures = Collections.synchronizedList(new ArrayList<>());
+    List<Runnable> tasks = new ArrayList<>();
+    for (int fan = 0; fan < DIRECTORIES; fan++) {
+      String directory = ChunkNames.folder(fan);
+      tasks.add(
+          () -> {
+            try {
+              scan(directory);
+            } catch (IOException | RuntimeException e) {
+              failures.add(e);
+            }
+          });
+    }
+    runner.accept(tasks);
+    if (!failures.isEmpty()) {
+      if (failures.getFirst() instanceof IOException e) {
+        throw e;
+      }
+      throw (RuntimeException) failures.getFirst();
+    }
+    findMissingDataFiles();
+    record.dropMarks(handle -> !recovered.containsKey(handle) && !unreadable.containsKey(handle));
+  }
+
+  private void createDirectories() throws IOException {
+    if (disk.exists(ChunkNames.folder(DIRECTORIES - 1))) {
+      return;
+    }
+    for (int fan = 0; fan < DIRECTORIES; fan++) {
+      disk.createFolder(ChunkNames.folder(fan));
+    }
+    disk.forceFolder(ChunkNames.ROOT);
+    disk.forceFolder("");
+  }
+
+  private void scan(String directory) throws IOException {
+    Set<String> names = new TreeSet<>(disk.list(directory));
+    for (String name : names) {
+      String stem = name.substring(0, Math.max(0, name.indexOf('.')));
+      Optional<ChunkHandle> handle = ChunkNames.ofJournal(stem + ChunkNames.JOURNAL);
+      boolean hasJournal = names.contains(stem + ChunkNames.JOURNAL);
+      if (name.endsWith(ChunkNames.NEW)) {
+        remove(directory, name);
+      } else if (name.endsWith(ChunkNames.DATA) && !hasJournal) {
+        if (handle.map(packs::find).filter(entry -> !entry.summary().packed()).isEmpty()) {
+          remove(directory, name);
+        }
+      } else if (name.endsWith(ChunkNames.FAILED) && !hasJournal) {
+        // The marker must not apply to the next replica of this chunk.
+        remove(directory, name);
+        var _ = force(directory);
+      } else if (name.equals(stem + ChunkNames.JOURNAL)
+          && handle.isPresent()
+          && keepJournal(handle.get())) {
+        if (names.contains(stem + ChunkNames.FAILED) || record.listsAsFailed(handle.get())) {
+          readmit(handle.get());
+        }
+        recover(handle.get());
+      }
+    }
+  }
+
+  /**
+   * Chooses between a journal and a pack record of the same chunk, and deletes the other. A replica
+   * changes only through its journal, so complete files are never older than its record.
+   */
+  private boolean keepJournal(ChunkHandle handle) throws IOException {
+    PackEntry entry = packs.find(handle);
+    if (entry == null) {
+      return true;
+    }
+    ChunkNames names = new ChunkNames(handle);
+    if (!disk.exists(names.data()) || replicaInJournal(names) < entry.summary().replica().value()) {
+      files.delete(handle, entry.summary().packed());
+      return false;
+    }
+    if (force(names.folder())) {
+      var _ = packs.remove(handle);
+    }
+    return true;
+  }
+
+  /** Returns the replica id in a journal's header; 0 if the header is incomplete or corrupt. */
+  private long replicaInJournal(ChunkNames names) throws IOException {
+    try (DiskFile journal = openFiles.lazy(names.journal())) {
+      return JournalCodec.readHeader(Journal.read(journal, 0, JournalCodec.SECTOR), names.journal())
+          .self()
+          .replica()
+          .value();
+    } catch (UnreadableJournalException | EOFException e) {
+      return 0;
+    }
+  }
+
+  private void findMissingDataFiles() throws IOException {
+    for (List<PackEntry> page = packs.after(-1, PAGE);
+        !page.isEmpty();
+        page = packs.after(page.getLast().handle().value(), PAGE)) {
+      for (PackEntry entry : page) {
+        if (!entry.summary().packed() && !disk.exists(new ChunkNames(entry.handle()).data())) {
+          unreadable.put(entry.handle(), "its data file is missing");
+        }
+      }
+    }
+  }
+
+  private void remove(String directory, String name) {
+    try {
+      disk.delete(directory + "/" + name);
+    } catch (IOException e) {
+      LOG.warn("cannot be removed file={}/{} error={}", directory, name, e.getMessage());
+    }
+  }
+
+  private boolean force(String directory) {
+    try {
+      disk.forceFolder(directory);
+      return true;
+    } catch (IOException e) {
+      LOG.warn("fsync failed directory={} error={}", directory, e.getMessage());
+      return false;
+    }
+  }
+
+  private void readmit(ChunkHandle handle) {
+    try {
+      if (Readmission.attempt(disk, openFiles, handle, record.state().legacyMarks())) {
+        LOG.info("replica marked as failed was verified and readmitted chunk={}", handle);
+        record.dropMarks(handle::equals);
+      }
+    } catch (IOException e) {
+      LOG.warn(
+          "replica marked as failed cannot be verified chunk={} error={}", handle, e.getMessage());
+      if (e instanceof TransientDiskException) {
+        record.keepLegacyMarks();
+      }
+    }
+  }
+
+  private void recover(ChunkHandle handle) throws TransientDiskException {
+    try {
+      recovered.put(handle, recoverOrDistrust(handle));
+    } catch (UnreadableJournalException e) {
+      if (!removeIfIncomplete(handle)) {
+        LOG.error("journal cannot be read chunk={} error={}", handle, e.getMessage());
+        unreadable.put(handle, String.valueOf(e.getMessage()));
+      }
+    }
+  }
+
+  private StoredChunk recoverOrDistrust(ChunkHandle handle)
+      throws UnreadableJournalException, TransientDiskException {
+    try {
+      return files.recover(handle, record.powerCut(), null);
+    } catch (UnreadableJournalException e) {
+      throw e;
+    } catch (TransientDiskException e) {
+      LOG.error(
+          "replica is unavailable until its recovery can be retried chunk={} error={}",
+          handle,
+          e.getMessage());
+      record.recoveryPostponed(handle);
+      StoredChunk waiting = openAsDamaged(handle, e);
+      waiting.queue().awaitRoom();
+      return waiting;
+    } catch (IOException e) {
+      LOG.error("chunk cannot be opened chunk={} error={}", handle, e.getMessage());
+      record.distrust(handle);
+      return openAsDamaged(handle, e);
+    }
+  }
+
+  private StoredChunk openAsDamaged(ChunkHandle handle, IOException why)
+      throws UnreadableJournalException, TransientDiskException {
+    try {
+      return files.recover(handle, record.powerCut(), String.valueOf(why.getMessage()));
+    } catch (IOException e) {
+      if (e instanceof TransientDiskException refused && !(e instanceof DiskFullException)) {
+        // Stops the start: an intact replica that is reported as unreadable would be deleted.
+        throw refused;
+      }
+      throw new UnreadableJournalException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private boolean removeIfIncomplete(ChunkHandle handle) {
+    try {
+      if (record.listsAsFailed(handle) || !creationWasInterrupted(new ChunkNames(handle))) {
+        return false;
+      }
+      LOG.warn("incompletely created replica is removed chunk={}", handle);
+      files.delete(handle, true);
+      return true;
+    } catch (IOException e) {
+      LOG.warn("replica cannot be examined or removed chunk={} error={}", handle, e.getMessage());
+      return false;
+    }
+  }
+
+  /**
+   * Whether the process ended before the first byte of data, or the power failed before the
+   * journal's first fsync. Such a replica has promised nothing. A corrupt header, in contrast, is
+   * not blank.
+   */
+  private boolean creationWasInterrupted(ChunkNames names) throws IOException {
+    try (DiskFile journal = openFiles.lazy(names.journal());
+        DiskFile data = openFiles.lazy(names.data())) {
+      boolean interrupted =
+          journal.size() < JournalCodec.RECORDS_AT
+              ? record.powerCut() || !disk.exists(names.data()) || data.size() == 0
+              : record.powerCut()
+                  && Journal.read(journal, 0, JournalCodec.SECTOR)
+                      .equals(ByteBuffer.allocate(JournalCodec.SECTOR));
+      return interrupted && !disk.exists(names.failed());
+    }
+  }
+}

@@ -1,0 +1,203 @@
+package io.leasefs.chunkserver.volume;
+
+import io.leasefs.chunkserver.session.IncarnationStore;
+import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.Incarnation;
+import io.leasefs.chunkserver.store.SealedReplica;
+import io.leasefs.common.edge.RandomSource;
+import io.leasefs.common.edge.TransientDiskException;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Lineage;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The data directories (volumes) of a server. They hold at most one replica of a chunk between
+ * them, and each stores the server's incarnation, so that any of them can be lost. Thread-safe.
+ */
+public final class VolumeSet implements IncarnationStore {
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeSet.class);
+
+  private interface Change {
+    void apply(ChunkStore volume) throws IOException;
+  }
+
+  private final List<ChunkStore> volumes;
+  private final RandomSource random;
+  private volatile Incarnation incarnation;
+
+  /**
+   * Joins volumes that have just been opened. A volume that missed a registration was either absent
+   * or restored from an older image, so its open replicas are given up.
+   */
+  public VolumeSet(List<ChunkStore> volumes, RandomSource random) throws IOException {
+    this.volumes = List.copyOf(volumes);
+    this.random = random;
+    if (Set.copyOf(diskIds()).size() < volumes.size()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "one data directory is a copy of another: their disk ids are " + diskIds(),
+          "remove the copy from the settings");
+    }
+    this.incarnation =
+        volumes.stream()
+            .map(ChunkStore::incarnation)
+            .max(
+                Comparator.comparingLong((Incarnation one) -> one.lineage().confirmed())
+                    .thenComparingLong(Incarnation::number))
+            .orElseThrow();
+    onEachWorking(
+        volume -> {
+          if (volume.incarnation().number() < incarnation.lineage().confirmed()) {
+            volume.giveUpOpenCopies();
+          }
+        });
+    if (volumes.size() > 1) {
+      onEachWorking(this::removeDuplicates);
+    }
+    store(incarnation.raised(1, random));
+  }
+
+  /** A chunk may have been copied to another volume while this one was out of service. */
+  private void removeDuplicates(ChunkStore volume) throws IOException {
+    for (ChunkStore.Unreadable lost : volume.unreadable()) {
+      removeIfSuperseded(volume, lost.handle());
+    }
+    for (Optional<ChunkHandle> next = volume.handleAfter(new ChunkHandle(0));
+        next.isPresent();
+        next = volume.handleAfter(next.get())) {
+      removeIfSuperseded(volume, next.get());
+    }
+  }
+
+  private void removeIfSuperseded(ChunkStore volume, ChunkHandle chunk) throws IOException {
+    for (ChunkStore other : volumes) {
+      if (other != volume
+          && other.contains(chunk)
+          && replicaId(other, chunk) >= replicaId(volume, chunk)) {
+        volume.delete(chunk);
+        return;
+      }
+    }
+  }
+
+  /** Later replicas have higher ids; an unreadable one has 0. */
+  private static long replicaId(ChunkStore volume, ChunkHandle chunk) {
+    SealedReplica sealed = volume.sealed(chunk);
+    return sealed != null
+        ? sealed.replica().value()
+        : volume.chunk(chunk).map(open -> open.replica().value()).orElse(0L);
+  }
+
+  public List<ChunkStore> all() {
+    return volumes;
+  }
+
+  public List<DiskId> diskIds() {
+    return volumes.stream().map(ChunkStore::diskId).toList();
+  }
+
+  /** The volume that has, or is creating, a replica of the chunk. */
+  public @Nullable ChunkStore holding(ChunkHandle chunk) {
+    for (ChunkStore volume : volumes) {
+      if (volume.contains(chunk)) {
+        return volume;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the volume with this id, or throws NOT_FOUND. */
+  public ChunkStore get(DiskId disk) {
+    for (ChunkStore volume : volumes) {
+      if (volume.diskId().equals(disk)) {
+        return volume;
+      }
+    }
+    throw new LeaseFsException(ErrorCode.NOT_FOUND, "disk " + disk + " is not here any more");
+  }
+
+  /** Throws ALREADY_EXISTS if any volume holds the chunk. */
+  public void requireAbsent(ChunkHandle chunk) {
+    if (holding(chunk) != null) {
+      throw new LeaseFsException(
+          ErrorCode.ALREADY_EXISTS, "a replica of chunk " + chunk + " is here already");
+    }
+  }
+
+  public long replicaCount() {
+    return volumes.stream().mapToLong(ChunkStore::count).sum();
+  }
+
+  /** How long the oldest operation on any volume has been waiting. */
+  public long stalledNanos() {
+    return volumes.stream().mapToLong(ChunkStore::stalledNanos).max().orElse(0);
+  }
+
+  @Override
+  public long raiseIncarnation(long by) throws IOException {
+    store(incarnation.raised(by, random));
+    return incarnation.number();
+  }
+
+  @Override
+  public void confirmIncarnation() throws IOException {
+    store(incarnation.confirmed());
+  }
+
+  @Override
+  public Lineage lineage() {
+    return incarnation.lineage();
+  }
+
+  @Override
+  public void giveUpOpenCopies() throws IOException {
+    onEachWorking(ChunkStore::giveUpOpenCopies);
+  }
+
+  private void store(Incarnation next) throws IOException {
+    onEachWorking(volume -> volume.storeIncarnation(next));
+    incarnation = next;
+  }
+
+  /**
+   * Applies a change to all volumes in service. One that fails permanently while another succeeds
+   * is taken out of service; any other error is thrown, and the caller may try again.
+   */
+  private void onEachWorking(Change change) throws IOException {
+    List<ChunkStore> working =
+        volumes.stream().filter(volume -> volume.health().failure().isEmpty()).toList();
+    Map<ChunkStore, IOException> failures = new LinkedHashMap<>();
+    for (ChunkStore volume : working) {
+      try {
+        change.apply(volume);
+      } catch (TransientDiskException e) {
+        throw e;
+      } catch (IOException e) {
+        failures.put(volume, e);
+      }
+    }
+    if (failures.size() == working.size()) {
+      throw failures.values().stream()
+          .findFirst()
+          .orElseGet(() -> new IOException("every data directory has failed"));
+    }
+    failures.forEach(
+        (volume, e) -> {
+          LOG.error(
+              "data directory cannot be written disk={} error={}", volume.diskId(), e.getMessage());
+          volume.health().fail(String.valueOf(e.getMessage()));
+        });
+  }
+}
