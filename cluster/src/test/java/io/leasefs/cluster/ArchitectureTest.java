@@ -135,9 +135,10 @@ class ArchitectureTest {
               "..master.state..",
               "..master.lease..",
               "..master.placement..",
-              "..master.repair..",
               "..chunkserver.replica..",
               "..chunkserver.lease..")
+          .or()
+          .haveNameMatching(".*\\.master\\..*\\.(ReplicationPlanner|Quarantine)")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(

@@ -92,7 +92,7 @@ public final class Master {
 
   /** What operators of one listener ask. */
   public AdminApi operators(Function<Endpoints, ServerAddress> side) {
-    return new AdminService(loop, settings, new Layouts(side), events, scheduler, clock::nanos);
+    return new AdminService(loop, new Layouts(side), events, scheduler, clock::nanos);
   }
 
   /** What chunkservers ask. */

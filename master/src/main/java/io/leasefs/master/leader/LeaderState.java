@@ -1,11 +1,17 @@
 package io.leasefs.master.leader;
 
 import io.leasefs.common.model.EventKind;
+import io.leasefs.master.gc.ClientCollector;
+import io.leasefs.master.gc.OrphanCollector;
+import io.leasefs.master.gc.ReplicaDeleter;
+import io.leasefs.master.gc.ReplicaFacts;
+import io.leasefs.master.gc.TrashCollector;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ChunkOpener;
 import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.replication.Decommissioner;
 import io.leasefs.master.replication.ReplicationMonitor;
 import io.leasefs.master.state.SessionEntry;
 import io.leasefs.master.state.StateView;
@@ -30,6 +36,10 @@ public final class LeaderState {
   private final HeartbeatService heartbeats;
   private final ReplicationMonitor replication;
   private final ChunkCloser closer;
+  private final Decommissioner decommissioner;
+  private final OrphanCollector orphans;
+  private final TrashCollector trash;
+  private final ClientCollector endedClients;
   private final SessionMonitor sessions;
   private final ClientMutations mutations;
   private final ServerRegistrar registrar;
@@ -52,7 +62,13 @@ public final class LeaderState {
     rollbackGuard = new RollbackGuard(context, onServingChanged);
     registrar = new ServerRegistrar(context, changes, sessions, rollbackGuard::detect);
     heartbeats = new HeartbeatService(context, streams, changes, rollbackGuard::detect);
-    replication = new ReplicationMonitor(context, changes, closer, placer);
+    ReplicaFacts facts = new ReplicaFacts(context);
+    ReplicaDeleter deleter = new ReplicaDeleter(context, facts);
+    orphans = new OrphanCollector(context, changes, facts, deleter);
+    trash = new TrashCollector(context, changes, closer, orphans, deleter);
+    endedClients = new ClientCollector(context);
+    decommissioner = new Decommissioner(context, changes);
+    replication = new ReplicationMonitor(context, changes, placer, orphans, deleter);
   }
 
   /** Begins to serve; the first entry of the term has been applied. */
@@ -83,6 +99,7 @@ public final class LeaderState {
     if (context.serving()) {
       context.syncServers();
       changes.syncAll();
+      replication.recheckAll();
     }
   }
 
@@ -108,6 +125,9 @@ public final class LeaderState {
   private void maintain() {
     context.after(MAINTENANCE_NANOS, this::maintain);
     closer.closeChunks();
+    trash.tick();
+    decommissioner.handOverLeases();
+    endedClients.tick(context.clock.nanos());
     replication.tick(context.clock.nanos());
   }
 
@@ -133,6 +153,14 @@ public final class LeaderState {
 
   public ReplicationMonitor replication() {
     return replication;
+  }
+
+  public OrphanCollector orphans() {
+    return orphans;
+  }
+
+  public Decommissioner decommissioner() {
+    return decommissioner;
   }
 
   SessionMonitor sessions() {

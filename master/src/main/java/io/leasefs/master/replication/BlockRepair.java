@@ -1,5 +1,7 @@
 package io.leasefs.master.replication;
 
+import com.google.common.collect.HashBasedTable;
+import com.google.common.collect.Table;
 import io.leasefs.common.api.Heartbeat.MendCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.Target;
@@ -11,68 +13,64 @@ import io.leasefs.master.state.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 
 /**
- * Damaged members are told who else has the chunk, so that they can fetch the blocks that have
- * rotten: it may be that each copy has bad blocks, and none of them the same. One more copy is made
- * only where that takes long. Tasks of the control loop only.
+ * Tells members with corrupt blocks where to fetch good ones. This works even if every replica is
+ * damaged, as long as the damage is in different blocks.
  */
 final class BlockRepair {
-  /** The members of a birth have one replica id together: only with the server it names a copy. */
-  private record Copy(ChunkHandle chunk, Member member) {}
+  /** A whole new replica is made if block repair takes longer than this many lease TTLs. */
+  private static final int PATIENCE_TTLS = 3;
 
-  /** As long as a server that is away: so many T. */
-  private static final int AWAITED = 3;
+  private static final long RESEND_NANOS = 1_000_000_000;
 
+  private record Attempt(long sinceNanos, long nextSendNanos) {}
+
+  private final Table<ChunkHandle, Member, Attempt> attempts = HashBasedTable.create();
   private final LeaderContext context;
-
-  /** Since when a member is damaged, as this leader saw it. */
-  private final Map<Copy, Long> since = new HashMap<>();
 
   BlockRepair(LeaderContext context) {
     this.context = context;
   }
 
-  /** Orders what can be mended of this chunk; once for each call, for it may be done by then. */
-  void look(ChunkEntry entry, long now) {
+  void check(ChunkEntry entry, long now) {
+    ChunkHandle chunk = entry.handle();
     for (Member member : entry.active().members()) {
-      Copy copy = new Copy(entry.handle(), member);
-      if (!isMendable(entry, member)) {
-        since.remove(copy);
+      if (!isRepairable(entry, member)) {
+        attempts.remove(chunk, member);
         continue;
       }
-      since.putIfAbsent(copy, now);
+      Attempt attempt =
+          Objects.requireNonNullElse(attempts.get(chunk, member), new Attempt(now, now));
       List<Target> sources = sources(entry, member);
-      if (!sources.isEmpty()) {
+      if (!sources.isEmpty() && now >= attempt.nextSendNanos()) {
         context.outbox.put(
-            member.server(), Outbox.Slot.MEND, new MendCommand(entry.handle(), member, sources), 1);
+            member.server(), Outbox.Slot.MEND, new MendCommand(chunk, member, sources), 1);
+        attempt = new Attempt(attempt.sinceNanos(), now + RESEND_NANOS);
       }
+      attempts.put(chunk, member, attempt);
     }
   }
 
-  /**
-   * True where it is to be expected that a member which is damaged, but mendable, is whole soon.
-   */
-  boolean isAwaited(ChunkEntry entry, Member member, long now) {
-    Long begun = since.get(new Copy(entry.handle(), member));
-    return begun != null
-        && now - begun < AWAITED * context.settings.terms().ttlNanos()
+  /** Whether the member can be expected to be intact soon. */
+  boolean isInProgress(ChunkEntry entry, Member member, long now) {
+    Attempt attempt = attempts.get(entry.handle(), member);
+    return attempt != null
+        && now - attempt.sinceNanos() < PATIENCE_TTLS * context.settings.terms().ttlNanos()
         && !sources(entry, member).isEmpty();
   }
 
-  /** Chunks of which there is no record any more. */
-  void forgetGone() {
-    since.keySet().removeIf(copy -> context.read(view -> view.chunk(copy.chunk())).isEmpty());
+  void forget(ChunkHandle chunk) {
+    attempts.rowMap().remove(chunk);
   }
 
-  /** It says so itself, and its disk works. */
-  boolean isMendable(ChunkEntry entry, Member member) {
+  /** Whether the member reports only corrupt blocks, on a working disk. */
+  boolean isRepairable(ChunkEntry entry, Member member) {
     Server server = context.servers.find(member.server());
     return server != null
-        && !server.disksFailed()
+        && server.diskUsable(member.disk())
         && !context.suspect(member.server())
         && isThere(entry, member)
         && context
@@ -82,7 +80,7 @@ final class BlockRepair {
             .isPresent();
   }
 
-  /** All others that can be asked, damaged or not. */
+  /** All other reachable members, damaged or not. */
   private List<Target> sources(ChunkEntry entry, Member damaged) {
     List<Target> sources = new ArrayList<>();
     for (Member member : entry.active().members()) {

@@ -70,10 +70,14 @@ public final class ChunkSet {
     return next == null ? null : lowest(next.getKey(), next.getValue());
   }
 
-  /** Removes and returns the lowest handle; the set must not be empty. */
-  public ChunkHandle removeFirst() {
+  /** The lowest handle; the set must not be empty. */
+  public ChunkHandle first() {
     Map.Entry<Long, Long> first = words.firstEntry();
-    ChunkHandle chunk = lowest(first.getKey(), first.getValue());
+    return lowest(first.getKey(), first.getValue());
+  }
+
+  public ChunkHandle removeFirst() {
+    ChunkHandle chunk = first();
     remove(chunk);
     return chunk;
   }

@@ -209,6 +209,18 @@ public final class LeaderContext implements Reconfiguration.Servers {
         });
   }
 
+  /** Continues a request in the background, unless it was cancelled; fails it if the term ends. */
+  public void background(CompletableFuture<?> reply, Runnable task) {
+    queue.background(
+        () -> {
+          if (!serving) {
+            reply.completeExceptionally(notServing());
+          } else if (!reply.isDone()) {
+            task.run();
+          }
+        });
+  }
+
   /** Runs a background task after a delay, if the term lasts. */
   public void after(long delayNanos, Runnable task) {
     var _ = environment.scheduler().after(delayNanos, () -> background(task));

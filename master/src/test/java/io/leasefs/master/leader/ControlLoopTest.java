@@ -410,8 +410,8 @@ class ControlLoopTest {
         .satisfies(
             wait ->
                 assertThat(wait.what())
-                    .startsWith("a copy waits: 2 of 3 are good")
-                    .contains("no other server that takes copies has room"));
+                    .startsWith("under-replicated (2 of 3, not counting draining servers)")
+                    .contains("no other chunkserver can take a replica"));
   }
 
   @Test
@@ -425,7 +425,7 @@ class ControlLoopTest {
     List<AdminApi.Wait> waits = world.get(world.operator.why(chunk));
 
     assertThat(waits).hasSize(1);
-    assertThat(waits.get(0).what()).contains(away.id + " is away");
+    assertThat(waits.get(0).what()).contains(away.id + " is down");
     assertThat(waits.get(0).holder()).contains(away.id);
     assertThat(waits.get(0).untilNanos()).isBetween(SECOND, 30 * SECOND);
     world.pass(waits.get(0).untilNanos() + 10 * SECOND);
@@ -442,7 +442,7 @@ class ControlLoopTest {
     world.pass(5 * SECOND);
     assertThat(world.get(world.operator.why(chunk)))
         .extracting(AdminApi.Wait::what)
-        .contains("reads fail: every copy is damaged (" + members(world, chunk) + ")");
+        .contains("reads fail: every replica is damaged (" + members(world, chunk) + ")");
   }
 
   @Test
@@ -463,8 +463,8 @@ class ControlLoopTest {
         .extracting(AdminApi.Wait::what)
         .anyMatch(
             what ->
-                what.startsWith("reads wait: no good copy can be reached: it is damaged at ")
-                    && what.endsWith("; not to be reached at " + away.id));
+                what.startsWith("reads are blocked: the replicas are damaged on ")
+                    && what.endsWith("; unreachable on " + away.id));
   }
 
   private static String members(World world, ChunkHandle chunk) {
@@ -1365,11 +1365,13 @@ class ControlLoopTest {
     assertThat(world.chunk(chunk).active().members()).hasSize(2);
     assertThat(old.copy(chunk).accepted).isEqualTo(2);
     old.startsUnheard = false;
+    old.makesCopies = false;
     lost.kill();
     primary.kill();
     primary.start();
     world.pass(2 * SECOND);
     assertThat(world.chunk(chunk).pending()).isPresent();
+    old.makesCopies = true;
 
     world.pass(10 * SECOND);
 

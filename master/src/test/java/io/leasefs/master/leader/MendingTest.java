@@ -42,7 +42,7 @@ class MendingTest {
         .extracting(Target::member)
         .containsExactly(members.get(0), members.get(2));
     assertThat(world.get(world.operator.why(chunk)))
-        .anyMatch(wait -> wait.what().contains("bad blocks of the one at " + rotten.id));
+        .anyMatch(wait -> wait.what().contains("repairing corrupt blocks on " + rotten.id));
 
     rotten.copy(chunk).state = ReplicaState.SEALED;
     world.pass(60 * SECOND);

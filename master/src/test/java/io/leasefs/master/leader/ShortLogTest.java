@@ -247,6 +247,6 @@ class ShortLogTest {
             () ->
                 world.get(
                     world.operator.deleteQuarantined(new CopyName(member.id, chunk), replica)))
-        .hasMessageContaining("no such copy in quarantine");
+        .hasMessageContaining("no such replica in quarantine");
   }
 }

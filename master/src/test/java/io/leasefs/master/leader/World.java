@@ -2,6 +2,7 @@ package io.leasefs.master.leader;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.common.collect.Lists;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
 import io.leasefs.common.api.Heartbeat;
@@ -25,6 +26,7 @@ import io.leasefs.common.api.Heartbeat.VersionStarted;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.Registration;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
@@ -43,7 +45,6 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
-import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
@@ -68,11 +69,13 @@ import io.leasefs.master.term.StateReads;
 import io.leasefs.server.events.EventLog;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -97,6 +100,11 @@ final class World {
   final ClientId clientId = new ClientId(7, 7);
   long now = 1000 * SECOND;
   boolean heapNearlyFull;
+
+  /** The check walks the whole state, so tests with many files turn it off. */
+  boolean checksInvariant = true;
+
+  long stateReads;
   private long sequence;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final PriorityQueue<Timer> timers = new PriorityQueue<>();
@@ -139,6 +147,7 @@ final class World {
         new StateReads() {
           @Override
           public <T> T read(Function<StateView, T> function) {
+            stateReads++;
             return function.apply(state);
           }
         };
@@ -158,8 +167,7 @@ final class World {
                 () -> heapNearlyFull),
             tasks::add);
     operator =
-        new AdminService(
-            loop, settings, new Layouts(Endpoints::internal), eventLog, this::after, () -> now);
+        new AdminService(loop, new Layouts(Endpoints::internal), eventLog, this::after, () -> now);
     client = new ClientService(loop, settings, reads, clock::wallMillis, Endpoints::external);
   }
 
@@ -196,7 +204,9 @@ final class World {
                 + log.appended.subList(Math.max(0, log.appended.size() - 8), log.appended.size()));
       }
     }
-    state.invariant();
+    if (checksInvariant) {
+      state.invariant();
+    }
   }
 
   /** Lets time pass, in the order of what is due. */
@@ -270,6 +280,35 @@ final class World {
     return open.last().orElseThrow().handle();
   }
 
+  /**
+   * Writes one-byte files with three replicas each; the servers report them with their next beat.
+   */
+  void writeSmallFiles(List<String> paths) {
+    for (List<String> batch : Lists.partition(paths, 50)) {
+      SmallFiles.Reservation reserved =
+          get(client.reserveChunks(request(), batch.size(), 3, List.of()));
+      List<SmallFiles.Change> puts = new ArrayList<>();
+      for (String path : batch) {
+        var content =
+            new SmallFiles.Content(
+                new ChunkHandle(reserved.firstChunk().value() + puts.size()), 1, 5);
+        var file =
+            new SmallFiles.Create(FilePath.parse(path), true, 3, 0, Durability.REPLICATED, 0644);
+        puts.add(new SmallFiles.Put(file, Optional.of(content), false, Optional.empty()));
+      }
+      get(
+          client.writeFiles(
+              request(), new SmallFiles.Batch(puts, List.of(reserved.firstChunk()), false)));
+      for (SmallFiles.Change put : puts) {
+        ChunkEntry entry = chunk(put.content().orElseThrow().chunk());
+        entry
+            .active()
+            .members()
+            .forEach(member -> server(member.server().name()).storeSealed(entry, member));
+      }
+    }
+  }
+
   ChunkEntry chunk(ChunkHandle chunk) {
     return state.chunk(chunk).orElseThrow();
   }
@@ -307,7 +346,7 @@ final class World {
       CompletableFuture<Committed> done = new CompletableFuture<>();
       Runnable commit =
           () -> {
-            long ordinal = Ordinal.of(state.generation(), ++index);
+            long ordinal = state.nextOrdinal(++index);
             done.complete(new Committed(ordinal, term, state.apply(ordinal, term, operation)));
           };
       if (quorum) {
@@ -340,7 +379,7 @@ final class World {
 
     /** An entry of another leader, while this master follows. */
     OperationResult follow(Operation operation) {
-      return state.apply(Ordinal.of(state.generation(), ++index), term, operation);
+      return state.apply(state.nextOrdinal(++index), term, operation);
     }
 
     @Override
@@ -497,7 +536,7 @@ final class World {
     final List<LeaseName> released = new ArrayList<>();
     private final List<LeaseName> acknowledged = new ArrayList<>();
     private final List<ChunkHandle> gone = new ArrayList<>();
-    private final List<ChunkHandle> copied = new ArrayList<>();
+    private final Set<ChunkHandle> copied = new HashSet<>();
     private boolean sendFull;
     boolean acknowledges = true;
 
@@ -897,6 +936,19 @@ final class World {
       }
       send();
       settle();
+    }
+
+    private void storeSealed(ChunkEntry entry, Member member) {
+      Copy copy = new Copy(entry.spec());
+      copy.replica = member.replica();
+      copy.lastSerial = entry.committedSerial();
+      copy.committedSerial = entry.committedSerial();
+      copy.length = entry.seal().orElseThrow().lengthBytes();
+      copy.seal = entry.seal();
+      copy.sealed = true;
+      copy.state = Heartbeat.ReplicaState.SEALED;
+      copies.put(entry.handle(), copy);
+      copied.add(entry.handle());
     }
 
     Copy copy(ChunkHandle chunk) {

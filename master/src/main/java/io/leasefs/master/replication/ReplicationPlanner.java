@@ -1,60 +1,54 @@
-package io.leasefs.master.repair;
+package io.leasefs.master.replication;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Which copies to make and which to give up, chunk by chunk. Pure: facts in, steps out; somebody
- * else carries them out, within limits, and checks each against the log as it is applied.
- *
- * <p>A copy that can be read is worth more than any rule: nothing is given up that would leave
- * fewer good ones than the goal, and never the last one.
+ * Decides which replicas of a chunk to add or remove. Pure. It never removes a good replica that
+ * the replication goal needs.
  */
 public final class ReplicationPlanner {
-  /** Longer than a server leaves a copy alone that has failed, so each source is tried. */
+  /** Longer than a chunkserver's back-off after a failed copy, so that every source is tried. */
   private static final long SOURCE_TURN_NANOS = 15_000_000_000L;
 
-  /** What a copy is worth now. */
+  /** The condition of one replica. */
   public enum Health {
     GOOD,
-    /** Good, on a server that is to be emptied. */
+    /** Good, but on a draining server. */
     DRAINING,
-    /** Its server is away, but may yet come back. */
+    /** Its server is down and may return. */
     AWAY,
-    /** Its server is away for too long. */
+    /** Its server has been down for too long. */
     LOST,
-    /** Blocks of it do not match, and are being fetched from the others. */
-    MENDING,
+    /** Has corrupt blocks, which are being fetched from other replicas. */
+    REPAIRING,
     /**
-     * The same, for long: others may lack them, too. It may have the only good one of another
-     * block, so it goes only when a whole copy has taken its place.
+     * Block repair is overdue. It may hold the only good copy of other blocks, so it is removed
+     * only after it has been replaced.
      */
-    ROTTEN,
-    /** It cannot be trusted, or its server has it no more. */
+    CORRUPT,
+    /** Missing or untrustworthy. */
     DAMAGED,
-    /** It has not told that it has all that it had stored; what it has may be sound. */
+    /** Has not confirmed data that it should have; the rest may be intact. */
     BEHIND
   }
 
-  /** A copy and its worth. */
+  /** A replica and its condition. */
   public record Copy(Member member, Health health) {}
 
   /**
-   * A chunk as it is.
+   * The state of a chunk.
    *
-   * @param goal copies wanted
-   * @param least fewest copies with which it can be written
-   * @param sealed its copies never change any more
-   * @param moving a change is under way
-   * @param takers servers that could take a copy of it now; its members' own ones once theirs is
-   *     gone
+   * @param goal replicas wanted
+   * @param least fewest replicas that allow writes
+   * @param moving whether a configuration change is pending
+   * @param takers servers that could store a new replica, including those of current members
    */
   public record Facts(
       ChunkHandle chunk,
@@ -66,27 +60,23 @@ public final class ReplicationPlanner {
       List<Copy> learners,
       Set<ServerId> takers) {}
 
-  /** One thing to do. */
+  /** One action. */
   public sealed interface Step {
     ChunkHandle chunk();
   }
 
   /**
-   * Make one more copy.
+   * Add a replica.
    *
-   * @param good copies that there are: fewest first
-   * @param without servers that have one, or had one that is not yet given up
+   * @param good the number of good replicas; fewer is more urgent
+   * @param without servers that already have a member or learner
    */
   public record AddCopy(ChunkHandle chunk, int good, Set<ServerId> without) implements Step {}
 
-  /** Take a copy out of the log; it is deleted where it lies. */
+  /** Remove a replica from the log; it is then deleted as an orphan. */
   public record DropCopy(ChunkHandle chunk, Member member, String why) implements Step {}
 
-  /**
-   * Go on without a member of an open chunk: only a version without it takes it out of the log.
-   * Until then nothing can be acknowledged, and where no other server is left nothing could take
-   * its place.
-   */
+  /** Start a new version of an open chunk without this member. */
   public record LeaveOut(ChunkHandle chunk, Member member) implements Step {}
 
   /** Steps for one chunk, at most one of each kind. */
@@ -94,10 +84,10 @@ public final class ReplicationPlanner {
     List<Step> steps = new ArrayList<>();
     int staying = count(facts.members(), Health.GOOD);
     int draining = count(facts.members(), Health.DRAINING);
-    int away = count(facts.members(), Health.AWAY) + count(facts.members(), Health.MENDING);
+    int away = count(facts.members(), Health.AWAY) + count(facts.members(), Health.REPAIRING);
     int coming = count(facts.learners(), Health.GOOD);
     int good = staying + draining;
-    // who is only away for a moment is waited for, unless writing already stands still
+    // Wait for briefly absent replicas, unless writes are already blocked.
     int expected = staying + coming + (good + coming >= facts.least() ? away : 0);
     if (good > 0 && expected < facts.goal()) {
       steps.add(new AddCopy(facts.chunk(), good, servers(facts)));
@@ -122,7 +112,7 @@ public final class ReplicationPlanner {
     return steps;
   }
 
-  /** Whose turn it is to be the source of a copy that was ordered so long ago. */
+  /** Rotates through the sources as a copy takes longer. */
   public static Optional<Member> source(List<Member> bestFirst, long takenNanos) {
     long turn = takenNanos / SOURCE_TURN_NANOS;
     return bestFirst.isEmpty()
@@ -130,17 +120,11 @@ public final class ReplicationPlanner {
         : Optional.of(bestFirst.get(Math.floorMod(turn, bestFirst.size())));
   }
 
-  /** Orders additions: fewest good copies first, older chunks first. */
-  public static Comparator<AddCopy> urgency() {
-    return Comparator.comparingInt(AddCopy::good).thenComparing(AddCopy::chunk);
-  }
-
   private static void dropMember(Facts facts, int staying, int good, int coming, List<Step> steps) {
     boolean roomElsewhere = !servers(facts).containsAll(facts.takers());
     for (Copy member : facts.members()) {
-      // Another one is made first, if it can be: what counts as damaged has most of its blocks, or
-      // is whole and had no room. Else it makes room at its server for a good one. But one after
-      // the other: the good ones are only believed to be so.
+      // Prefer to replace a damaged replica before removing it, since most of it may be intact. If
+      // only its own server has room, remove it first, one replica at a time.
       boolean replaced = staying >= facts.goal();
       boolean makesRoom = !roomElsewhere && facts.takers().contains(member.member().server());
       if (member.health() == Health.DAMAGED
@@ -161,7 +145,7 @@ public final class ReplicationPlanner {
     for (Copy member : facts.members()) {
       if (member.health() == Health.LOST
           || member.health() == Health.BEHIND
-          || member.health() == Health.ROTTEN
+          || member.health() == Health.CORRUPT
           || member.health() == Health.DRAINING) {
         String why = member.health() == Health.DRAINING ? "moved away" : "replaced";
         steps.add(new DropCopy(facts.chunk(), member.member(), why));
@@ -185,7 +169,7 @@ public final class ReplicationPlanner {
     for (Copy member : facts.members()) {
       boolean bad =
           member.health() == Health.DAMAGED
-              || member.health() == Health.ROTTEN
+              || member.health() == Health.CORRUPT
               || member.health() == Health.BEHIND;
       if (bad && good >= facts.least()) {
         steps.add(new LeaveOut(facts.chunk(), member.member()));

@@ -1,4 +1,4 @@
-package io.leasefs.master.repair;
+package io.leasefs.master.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,13 +7,13 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.repair.ReplicationPlanner.AddCopy;
-import io.leasefs.master.repair.ReplicationPlanner.Copy;
-import io.leasefs.master.repair.ReplicationPlanner.DropCopy;
-import io.leasefs.master.repair.ReplicationPlanner.Facts;
-import io.leasefs.master.repair.ReplicationPlanner.Health;
-import io.leasefs.master.repair.ReplicationPlanner.LeaveOut;
-import io.leasefs.master.repair.ReplicationPlanner.Step;
+import io.leasefs.master.replication.ReplicationPlanner.AddCopy;
+import io.leasefs.master.replication.ReplicationPlanner.Copy;
+import io.leasefs.master.replication.ReplicationPlanner.DropCopy;
+import io.leasefs.master.replication.ReplicationPlanner.Facts;
+import io.leasefs.master.replication.ReplicationPlanner.Health;
+import io.leasefs.master.replication.ReplicationPlanner.LeaveOut;
+import io.leasefs.master.replication.ReplicationPlanner.Step;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -65,11 +65,11 @@ class ReplicationPlannerTest {
 
   @Test
   void rottenCopyGoesOnlyWhenAWholeOneHasTakenItsPlace() {
-    assertThat(plan(Health.GOOD, Health.GOOD, Health.MENDING)).isEmpty();
-    assertThat(plan(Health.GOOD, Health.GOOD, Health.ROTTEN))
+    assertThat(plan(Health.GOOD, Health.GOOD, Health.REPAIRING)).isEmpty();
+    assertThat(plan(Health.GOOD, Health.GOOD, Health.CORRUPT))
         .hasOnlyElementsOfType(AddCopy.class)
         .hasSize(1);
-    assertThat(plan(Health.GOOD, Health.GOOD, Health.ROTTEN, Health.GOOD))
+    assertThat(plan(Health.GOOD, Health.GOOD, Health.CORRUPT, Health.GOOD))
         .containsExactly(new DropCopy(new ChunkHandle(1), member(2), "replaced"));
   }
 
@@ -172,17 +172,6 @@ class ReplicationPlannerTest {
     assertThat(planner.plan(facts(false, false, members, learner)))
         .containsExactly(new DropCopy(new ChunkHandle(1), member(7), "not needed any more"));
     assertThat(planner.plan(facts(false, true, members, learner))).isEmpty();
-  }
-
-  @Test
-  void fewestCopiesComeFirst() {
-    AddCopy two = new AddCopy(new ChunkHandle(1), 2, Set.of());
-    AddCopy one = new AddCopy(new ChunkHandle(9), 1, Set.of());
-    List<AddCopy> adds = new ArrayList<>(List.of(two, one));
-
-    adds.sort(ReplicationPlanner.urgency());
-
-    assertThat(adds).containsExactly(one, two);
   }
 
   private List<Step> plan(Health... healths) {

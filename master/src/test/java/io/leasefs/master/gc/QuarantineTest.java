@@ -1,4 +1,4 @@
-package io.leasefs.master.repair;
+package io.leasefs.master.gc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

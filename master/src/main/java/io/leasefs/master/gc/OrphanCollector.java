@@ -1,0 +1,224 @@
+package io.leasefs.master.gc;
+
+import io.leasefs.common.api.AdminApi.CopyName;
+import io.leasefs.common.api.AdminApi.QuarantineReason;
+import io.leasefs.common.api.AdminApi.QuarantinedCopy;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.ChunkSet;
+import io.leasefs.master.term.LeaderContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Deletes replicas that the log does not list, or quarantines them if the log may be at fault. */
+public final class OrphanCollector {
+  /** Replicas of a purged chunk that is no longer remembered go through quarantine. */
+  private static final long MAX_PURGED_BYTES = 8 << 20;
+
+  /** What to do with a replica of a chunk that is not in the log. */
+  private enum Disposal {
+    DELETE,
+    WAIT,
+    QUARANTINE
+  }
+
+  private final QuarantineIndex quarantine = new QuarantineIndex();
+  private ChunkSet purged = new ChunkSet();
+  private ChunkSet purgedEarlier = new ChunkSet();
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ReplicaFacts facts;
+  private final ReplicaDeleter deleter;
+
+  public OrphanCollector(
+      LeaderContext context, Reconfigurator changes, ReplicaFacts facts, ReplicaDeleter deleter) {
+    this.context = context;
+    this.changes = changes;
+    this.facts = facts;
+    this.deleter = deleter;
+  }
+
+  /**
+   * Updates which replicas of a chunk are in quarantine; {@code entry} is null if it is unknown.
+   */
+  public void updateQuarantine(
+      ChunkHandle chunk, @Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
+    Set<ServerId> servers = new TreeSet<>();
+    reports.forEach(
+        (server, report) -> {
+          if (quarantineReason(entry, server, report).isPresent()) {
+            servers.add(server);
+          }
+        });
+    quarantine.set(chunk, servers, context.clock.nanos());
+  }
+
+  /** Deletes those of a chunk's replicas that are certainly not needed. */
+  public void collect(@Nullable ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
+    reports.forEach(
+        (server, report) -> {
+          if (!context.suspect(server)
+              && (entry == null
+                  ? isGarbage(server, report.spec().handle())
+                  : isObsolete(entry, server, report))) {
+            deleter.delete(server, report);
+          }
+        });
+  }
+
+  /** Notes that this leader purged the chunk, so its replicas need no quarantine. */
+  void purged(ChunkHandle chunk) {
+    if (purged.heapBytes() >= MAX_PURGED_BYTES / 2) {
+      purgedEarlier = purged;
+      purged = new ChunkSet();
+    }
+    purged.add(chunk);
+  }
+
+  boolean hasQuarantinedReplica(ChunkHandle chunk) {
+    ChunkEntry entry = context.chunk(chunk);
+    return context.replicas.of(chunk).entrySet().stream()
+        .anyMatch(one -> quarantineReason(entry, one.getKey(), one.getValue()).isPresent());
+  }
+
+  public long quarantinedCount() {
+    return quarantine.size();
+  }
+
+  /** One page of the quarantine, ordered by server and chunk. */
+  public List<QuarantinedCopy> quarantined(Optional<CopyName> after, int limit) {
+    List<QuarantinedCopy> page = new ArrayList<>();
+    Optional<CopyName> next = quarantine.next(after);
+    for (; next.isPresent() && page.size() < limit; next = quarantine.next(next)) {
+      CopyName name = next.get();
+      context
+          .replicas
+          .find(name.chunk(), name.server())
+          .flatMap(report -> describe(name, report))
+          .ifPresent(page::add);
+    }
+    return page;
+  }
+
+  /** Deletes at an operator's request; false if the replica is not in quarantine. */
+  public boolean deleteQuarantined(CopyName name, ReplicaId replica) {
+    Optional<ReplicaReport> report =
+        context
+            .replicas
+            .find(name.chunk(), name.server())
+            .filter(one -> one.replica().equals(replica))
+            .filter(one -> describe(name, one).isPresent());
+    report.ifPresent(one -> deleter.send(name.server(), one));
+    return report.isPresent();
+  }
+
+  private boolean isObsolete(ChunkEntry entry, ServerId server, ReplicaReport report) {
+    if (!facts.isOutside(entry, server, report) || entry.pending().isPresent()) {
+      return false;
+    }
+    if (facts.accepted(server, report) > entry.active().version()) {
+      return isLeftOver(entry, report);
+    }
+    return facts.good(entry) >= leastGoodToDelete(entry, report)
+        || (!ReplicaFacts.isWhole(entry, report) && facts.isHeldWhole(entry));
+  }
+
+  /**
+   * A damaged replica that started a reopening which was later abandoned. Its version is in no
+   * configuration, and every member holds the seal.
+   */
+  private boolean isLeftOver(ChunkEntry entry, ReplicaReport report) {
+    return report.state() == ReplicaState.DAMAGED
+        && entry.seal().isPresent()
+        && facts.good(entry) == entry.active().members().size()
+        && entry.active().members().stream().allMatch(member -> facts.holdsSeal(entry, member));
+  }
+
+  /** An irreparable replica may go as soon as a replacement can be copied. */
+  private int leastGoodToDelete(ChunkEntry entry, ReplicaReport report) {
+    return report.state() == ReplicaState.DAMAGED && !report.mendable()
+        ? 1
+        : changes.driver().settings(entry).minReplicas();
+  }
+
+  private boolean isGarbage(ServerId server, ChunkHandle chunk) {
+    return switch (disposal(server, chunk)) {
+      case DELETE -> true;
+      case WAIT -> false;
+      case QUARANTINE ->
+          reasonOfUnknown(chunk) == QuarantineReason.UNKNOWN
+              && chunk.value() <= context.read(StateView::lastApplied)
+              && quarantineLeftNanos(server, chunk) == 0;
+    };
+  }
+
+  private Disposal disposal(ServerId server, ChunkHandle chunk) {
+    if (purged.contains(chunk) || purgedEarlier.contains(chunk)) {
+      return Disposal.DELETE;
+    }
+    // One read: a small chunk is stored before it is logged, and may be logged at any moment.
+    return context.read(
+        view ->
+            view.chunk(chunk).isPresent()
+                ? Disposal.WAIT
+                : switch (view.reservation(chunk, server)) {
+                  case ACTIVE -> Disposal.WAIT;
+                  case ENDED -> Disposal.DELETE;
+                  case NONE -> Disposal.QUARANTINE;
+                });
+  }
+
+  private Optional<QuarantineReason> quarantineReason(
+      @Nullable ChunkEntry entry, ServerId server, ReplicaReport report) {
+    ChunkHandle chunk = report.spec().handle();
+    if (entry == null) {
+      return disposal(server, chunk) == Disposal.QUARANTINE
+          ? Optional.of(reasonOfUnknown(chunk))
+          : Optional.empty();
+    }
+    boolean ahead =
+        !ReplicaFacts.isCounted(entry, server, report.replica())
+            && Quarantine.isAhead(
+                facts.highest(server, report), entry.active().version(), entry.lastVersion());
+    return ahead ? Optional.of(QuarantineReason.AHEAD) : Optional.empty();
+  }
+
+  private QuarantineReason reasonOfUnknown(ChunkHandle chunk) {
+    return Quarantine.ofUnknown(chunk, context.read(StateView::generation));
+  }
+
+  private long quarantineLeftNanos(ServerId server, ChunkHandle chunk) {
+    return Math.max(
+        0,
+        context.settings.quarantineNanos()
+            - quarantine.ageNanos(server, chunk, context.clock.nanos()));
+  }
+
+  private Optional<QuarantinedCopy> describe(CopyName name, ReplicaReport report) {
+    return quarantineReason(context.chunk(name.chunk()), name.server(), report)
+        .map(
+            reason ->
+                new QuarantinedCopy(
+                    name,
+                    report.replica(),
+                    report.spec().file(),
+                    report.state(),
+                    facts.highest(name.server(), report),
+                    report.lengthBytes(),
+                    reason,
+                    reason == QuarantineReason.UNKNOWN
+                        ? quarantineLeftNanos(name.server(), name.chunk())
+                        : -1));
+  }
+}

@@ -1,0 +1,105 @@
+package io.leasefs.master.gc;
+
+import io.leasefs.common.api.Heartbeat.DeleteCommand;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.term.ChunkSet;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.Outbox;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Sends delete commands, a bounded number per server. A deletion that has to wait is not stored:
+ * its chunk is checked again when there is room, so every command rests on a fresh decision.
+ */
+public final class ReplicaDeleter {
+  public static final int MAX_IN_FLIGHT_PER_SERVER = 512;
+
+  private static final long RESEND_NANOS = 1_000_000_000;
+  private static final long TIMEOUT_NANOS = 10_000_000_000L;
+
+  private static final class Window {
+    /** When each unconfirmed command was last sent. */
+    final Map<ChunkHandle, Long> inFlight = new LinkedHashMap<>();
+
+    final ChunkSet waiting = new ChunkSet();
+  }
+
+  private final Map<ServerId, Window> windows = new TreeMap<>();
+  private final LeaderContext context;
+  private final ReplicaFacts facts;
+
+  public ReplicaDeleter(LeaderContext context, ReplicaFacts facts) {
+    this.context = context;
+    this.facts = facts;
+  }
+
+  /** Deletes the reported replica. Its server refuses if the replica has changed since. */
+  public void delete(ServerId server, ReplicaReport report) {
+    ChunkHandle chunk = report.spec().handle();
+    Window window = windows.computeIfAbsent(server, _ -> new Window());
+    long now = context.clock.nanos();
+    Long sent = window.inFlight.get(chunk);
+    if (sent == null && window.inFlight.size() >= MAX_IN_FLIGHT_PER_SERVER) {
+      window.waiting.add(chunk);
+    } else if (sent == null || now - sent >= RESEND_NANOS) {
+      window.waiting.remove(chunk);
+      window.inFlight.put(chunk, now);
+      send(server, report);
+    }
+  }
+
+  /** Sends one command regardless of the limit. */
+  void send(ServerId server, ReplicaReport report) {
+    context.outbox.put(
+        server,
+        Outbox.Slot.DELETE,
+        new DeleteCommand(report.spec().handle(), report.replica(), facts.highest(server, report)),
+        1);
+  }
+
+  /** Frees the slot of a replica that is gone. */
+  public void replicaChanged(ServerId server, ChunkHandle chunk) {
+    Window window = windows.get(server);
+    if (window != null
+        && window.inFlight.containsKey(chunk)
+        && context.replicas.find(chunk, server).isEmpty()) {
+      window.inFlight.remove(chunk);
+      context.outbox.drop(server, chunk, Outbox.Slot.DELETE);
+    }
+  }
+
+  /** Has waiting chunks checked again, as many as there are free slots. */
+  public void refill() {
+    for (Window window : windows.values()) {
+      int free = MAX_IN_FLIGHT_PER_SERVER - window.inFlight.size();
+      for (; free > 0 && !window.waiting.isEmpty(); free--) {
+        context.chunkChanged(window.waiting.removeFirst());
+      }
+    }
+    windows.values().removeIf(window -> window.inFlight.isEmpty() && window.waiting.isEmpty());
+  }
+
+  /** Withdraws commands that were not confirmed in time. */
+  public void expire(long now) {
+    windows.forEach(
+        (server, window) ->
+            new LinkedHashMap<>(window.inFlight)
+                .forEach(
+                    (chunk, sent) -> {
+                      if (now - sent >= TIMEOUT_NANOS) {
+                        window.inFlight.remove(chunk);
+                        context.outbox.drop(server, chunk, Outbox.Slot.DELETE);
+                        context.chunkChanged(chunk);
+                      }
+                    }));
+  }
+
+  /** The number of deletions waiting for a slot. */
+  long backlog() {
+    return windows.values().stream().mapToLong(window -> window.waiting.size()).sum();
+  }
+}

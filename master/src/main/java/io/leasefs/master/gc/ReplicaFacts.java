@@ -1,0 +1,98 @@
+package io.leasefs.master.gc;
+
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.term.LeaderContext;
+import java.util.Optional;
+
+/** Compares reported replicas with a chunk's log record. Every deletion rests on these tests. */
+public final class ReplicaFacts {
+  private final LeaderContext context;
+
+  public ReplicaFacts(LeaderContext context) {
+    this.context = context;
+  }
+
+  /** Whether the replica is an orphan that neither the log nor any change relies on. */
+  public boolean isOutside(ChunkEntry entry, ServerId server, ReplicaReport report) {
+    return !isCounted(entry, server, report.replica())
+        && report.promised() <= entry.lastVersion()
+        && !Quarantine.isAhead(
+            highest(server, report), entry.active().version(), entry.lastVersion());
+  }
+
+  /** Whether the replica is a learner, or a member that no learner is replacing. */
+  static boolean isCounted(ChunkEntry entry, ServerId server, ReplicaId replica) {
+    return entry.learnerAt(server).isPresent()
+        ? entry.learner(server, replica).isPresent()
+        : isMember(entry, server, replica);
+  }
+
+  public static boolean isMember(ChunkEntry entry, ServerId server, ReplicaId replica) {
+    Optional<Member> member = entry.active().memberAt(server);
+    return member.isPresent()
+        && (member.get().replica().equals(replica) || replica.equals(ReplicaReport.UNKNOWN));
+  }
+
+  /** Whether the replica holds the logged seal and is undamaged. */
+  public static boolean isWhole(ChunkEntry entry, ReplicaReport report) {
+    return entry.seal().isPresent()
+        && report.state() != ReplicaState.DAMAGED
+        && report.seal().equals(entry.seal());
+  }
+
+  /** Whether a reachable member holds the whole sealed chunk. */
+  boolean isHeldWhole(ChunkEntry entry) {
+    return entry.active().members().stream().anyMatch(member -> holdsSeal(entry, member));
+  }
+
+  boolean holdsSeal(ChunkEntry entry, Member member) {
+    return !context.suspect(member.server())
+        && context
+            .replicas
+            .find(entry.handle(), member.server())
+            .filter(report -> report.replica().equals(member.replica()))
+            .filter(report -> isWhole(entry, report))
+            .isPresent();
+  }
+
+  /** Whether the member's server reports a different or damaged replica. */
+  public boolean isReportedBad(ChunkEntry entry, Member member) {
+    return context
+        .replicas
+        .find(entry.handle(), member.server())
+        .filter(
+            report ->
+                !report.replica().equals(member.replica())
+                    || report.state() == ReplicaState.DAMAGED)
+        .isPresent();
+  }
+
+  /** The number of reachable, undamaged members at the active version. */
+  int good(ChunkEntry entry) {
+    int good = 0;
+    for (Member member : entry.active().members()) {
+      if (!isReportedBad(entry, member)
+          && context.replicas.accepted(entry.handle(), member) == entry.active().version()
+          && !context.suspect(member.server())) {
+        good++;
+      }
+    }
+    return good;
+  }
+
+  /** The replica's version, including those started since its report. */
+  public long accepted(ServerId server, ReplicaReport report) {
+    Member copy = new Member(server, report.disk(), report.replica());
+    return context.replicas.accepted(report.spec().handle(), copy);
+  }
+
+  /** The highest version that the replica has started or promised. */
+  long highest(ServerId server, ReplicaReport report) {
+    return Math.max(accepted(server, report), report.promised());
+  }
+}

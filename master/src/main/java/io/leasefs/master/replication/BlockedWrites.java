@@ -1,0 +1,154 @@
+package io.leasefs.master.replication;
+
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.gc.ReplicaDeleter;
+import io.leasefs.master.gc.ReplicaFacts;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.term.LeaderContext;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Frees a server for a new replica when writes are blocked and every server already has an old one.
+ * This is the only place that discards replicas of a chunk with too few good members.
+ */
+final class BlockedWrites {
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ReplicaHealth health;
+  private final ReplicaFacts facts;
+  private final ReplicaDeleter deleter;
+
+  BlockedWrites(
+      LeaderContext context,
+      Reconfigurator changes,
+      ReplicaHealth health,
+      ReplicaFacts facts,
+      ReplicaDeleter deleter) {
+    this.context = context;
+    this.changes = changes;
+    this.health = health;
+    this.facts = facts;
+    this.deleter = deleter;
+  }
+
+  /**
+   * A member to overwrite: one whose replica is missing, unrecoverable or too far behind. Never one
+   * that only waits for disk space or block repair.
+   */
+  Optional<Member> toReplace(ChunkEntry entry, Set<ServerId> withRoom) {
+    if (entry.pending().isEmpty() || entry.seal().isPresent() || !needsRoom(entry)) {
+      return Optional.empty();
+    }
+    return entry.active().members().stream()
+        .filter(member -> withRoom.contains(member.server()))
+        .filter(member -> !context.suspect(member.server()) && !entry.isReplaced(member))
+        .filter(
+            member ->
+                changes.driver().isLost(entry.handle(), member) || isUnrecoverable(entry, member))
+        .findFirst();
+  }
+
+  private boolean isUnrecoverable(ChunkEntry entry, Member member) {
+    return context
+        .replicas
+        .find(entry.handle(), member.server())
+        .filter(
+            report ->
+                report.condemned()
+                    && ReplicaFacts.isMember(entry, member.server(), report.replica()))
+        .isPresent();
+  }
+
+  /** Deletes one orphan replica so that its server can take a new one. */
+  void makeRoom(ChunkEntry entry, Set<ServerId> without) {
+    if (!needsRoom(entry)) {
+      return;
+    }
+    for (Map.Entry<ServerId, ReplicaReport> one : context.replicas.of(entry.handle()).entrySet()) {
+      ServerId server = one.getKey();
+      ReplicaReport report = one.getValue();
+      if (!without.contains(server)
+          && !context.suspect(server)
+          && !context.draining(server)
+          && !disksFailed(server)
+          && facts.isOutside(entry, server, report)
+          && !ReplicaFacts.isWhole(entry, report)) {
+        deleter.delete(server, report);
+        return;
+      }
+    }
+  }
+
+  /**
+   * Whether an orphan on a learner's server prevents the copy; a replica at the active version is
+   * never overwritten. Deletes it if writes are blocked, and otherwise leaves it to the collector.
+   */
+  boolean clearObstacle(ChunkEntry entry, ServerId server, ReplicaReport report) {
+    boolean obstacle =
+        facts.isOutside(entry, server, report)
+            && facts.accepted(server, report) >= entry.active().version();
+    if (obstacle && needsRoom(entry) && !ReplicaFacts.isWhole(entry, report)) {
+      deleter.delete(server, report);
+    }
+    return obstacle;
+  }
+
+  /** Whether writes are blocked for lack of a replica, and discarding an old one is safe. */
+  private boolean needsRoom(ChunkEntry entry) {
+    boolean blocked =
+        entry.pending().isPresent()
+            ? changes.driver().waitsForReplicas(entry)
+            : standing(entry) < changes.driver().settings(entry).minReplicas();
+    return blocked
+        && hasAuthoritativeReplica(entry)
+        && entry.active().members().stream().anyMatch(member -> health.isUsable(entry, member));
+  }
+
+  /** The number of members that the primary can write to. */
+  private int standing(ChunkEntry entry) {
+    Set<ServerId> blamed = changes.failures().blamed(entry);
+    int standing = 0;
+    for (Member member : entry.active().members()) {
+      if (!context.suspect(member.server())
+          && !blamed.contains(member.server())
+          && !facts.isReportedBad(entry, member)) {
+        standing++;
+      }
+    }
+    return standing;
+  }
+
+  /**
+   * Whether a reachable, undamaged member certainly has all acknowledged data.
+   *
+   * <p>Without a pending change that is the primary, since nothing is acknowledged without its
+   * append. With one, it is the lone recovery source: it belongs to the active version and has
+   * promised the pending one, so nothing more can be acknowledged without it.
+   *
+   * <p>An orphan then holds nothing of value. It can never become a member again, because replica
+   * ids are not reused; for the same reason a late delete cannot hit a newer replica.
+   */
+  private boolean hasAuthoritativeReplica(ChunkEntry entry) {
+    Optional<Member> authority =
+        entry.pending().isPresent()
+            ? changes.driver().loneSeed(entry)
+            : entry
+                .lease()
+                .filter(lease -> !lease.revoked() && lease.version() == entry.active().version())
+                .flatMap(lease -> entry.active().memberAt(lease.server()));
+    return authority.isPresent()
+        && !context.suspect(authority.get().server())
+        && !facts.isReportedBad(entry, authority.get());
+  }
+
+  private boolean disksFailed(ServerId server) {
+    Server known = context.servers.find(server);
+    return known != null && known.disksFailed();
+  }
+}

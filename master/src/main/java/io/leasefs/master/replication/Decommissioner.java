@@ -1,0 +1,48 @@
+package io.leasefs.master.replication;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.term.LeaderContext;
+import java.util.Set;
+
+/** Moves leases off draining servers. Their replicas move through ordinary repair. */
+public final class Decommissioner {
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+
+  public Decommissioner(LeaderContext context, Reconfigurator changes) {
+    this.context = context;
+    this.changes = changes;
+  }
+
+  /** Begins each change while the old primary still serves, to keep the write gap short. */
+  public void handOverLeases() {
+    for (Server server : context.servers.all()) {
+      if (!server.draining() || server.session().isEmpty()) {
+        continue;
+      }
+      for (ChunkHandle chunk : context.read(view -> view.leasesOf(server.session().get()))) {
+        ChunkEntry entry = context.chunk(chunk);
+        if (entry != null && entry.pending().isEmpty() && hasSuccessor(entry, server.id())) {
+          changes.requests().want(chunk, ChangeReason.HAND_OVER, true, false, Set.of());
+        }
+      }
+    }
+  }
+
+  private boolean hasSuccessor(ChunkEntry entry, ServerId draining) {
+    for (Member member : entry.active().members()) {
+      if (!member.server().equals(draining)
+          && !context.suspect(member.server())
+          && !context.draining(member.server())) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

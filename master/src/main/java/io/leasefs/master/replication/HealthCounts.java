@@ -1,0 +1,62 @@
+package io.leasefs.master.replication;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.master.term.ChunkSet;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Cluster-wide totals, updated whenever a chunk is checked. Healthy chunks take no memory. */
+public final class HealthCounts {
+  /** A sum of small numbers, one per chunk: level n holds the chunks whose number exceeds n. */
+  private static final class Sum {
+    private final List<ChunkSet> levels = new ArrayList<>();
+
+    void set(ChunkHandle chunk, int value) {
+      while (levels.size() < value) {
+        levels.add(new ChunkSet());
+      }
+      for (int level = 0; level < levels.size(); level++) {
+        levels.get(level).set(chunk, value > level);
+      }
+    }
+
+    long total() {
+      return levels.stream().mapToLong(ChunkSet::size).sum();
+    }
+  }
+
+  private final ChunkSet underReplicated = new ChunkSet();
+  private final ChunkSet unavailable = new ChunkSet();
+  private final Sum damaged = new Sum();
+  private final Sum stale = new Sum();
+
+  void set(ChunkHandle chunk, ReplicaCount count) {
+    underReplicated.set(chunk, count.good() < count.goal());
+    unavailable.set(chunk, !count.readable());
+    damaged.set(chunk, count.damaged());
+    stale.set(chunk, count.stale());
+  }
+
+  void remove(ChunkHandle chunk) {
+    underReplicated.remove(chunk);
+    unavailable.remove(chunk);
+    damaged.set(chunk, 0);
+    stale.set(chunk, 0);
+  }
+
+  public long underReplicatedChunks() {
+    return underReplicated.size();
+  }
+
+  public long unavailableChunks() {
+    return unavailable.size();
+  }
+
+  public long damagedReplicas() {
+    return damaged.total();
+  }
+
+  public long staleReplicas() {
+    return stale.total();
+  }
+}

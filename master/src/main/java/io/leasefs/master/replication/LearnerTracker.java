@@ -1,0 +1,177 @@
+package io.leasefs.master.replication;
+
+import io.leasefs.common.api.Heartbeat.Command;
+import io.leasefs.common.api.Heartbeat.CopyCommand;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.gc.ReplicaFacts;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.ChunkEntry.Learner;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.Outbox;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Tells learners (replicas being copied) where to copy from, and promotes them when they finish.
+ */
+final class LearnerTracker {
+  private static final long COPY_TIMEOUT_NANOS = 600_000_000_000L;
+
+  /** When this leader first saw the chunk's newest learner. */
+  private record Start(Learner newest, long nanos) {}
+
+  private final Map<ChunkHandle, Start> starts = new HashMap<>();
+  private final Backoff joins = new Backoff();
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ReplicaHealth health;
+  private final MembershipLog membership;
+  private final BlockedWrites blockedWrites;
+
+  LearnerTracker(
+      LeaderContext context,
+      Reconfigurator changes,
+      ReplicaHealth health,
+      MembershipLog membership,
+      BlockedWrites blockedWrites) {
+    this.context = context;
+    this.changes = changes;
+    this.health = health;
+    this.membership = membership;
+    this.blockedWrites = blockedWrites;
+  }
+
+  /** Updates the copy commands. A learner joins an open chunk only if {@code mayReconfigure}. */
+  void check(ChunkEntry entry, boolean mayReconfigure, long now) {
+    ChunkHandle chunk = entry.handle();
+    if (entry.learners().isEmpty()) {
+      forget(chunk);
+      return;
+    }
+    starts.put(chunk, new Start(entry.learners().getLast(), now - elapsedNanos(entry, now)));
+    Map<ServerId, Command> commands = new TreeMap<>();
+    if (!context.isDeleted(entry)) {
+      for (Learner learner : entry.learners()) {
+        advance(entry, learner, mayReconfigure, now)
+            .ifPresent(copy -> commands.put(learner.member().server(), copy));
+      }
+    }
+    context.outbox.replace(chunk, Outbox.Slot.COPY, commands);
+  }
+
+  /** Whether the learner can still become a member. */
+  boolean isViable(ChunkEntry entry, Learner learner, long now) {
+    Server server = context.servers.find(learner.member().server());
+    return server != null
+        && isSameIncarnation(learner)
+        && server.diskUsable(learner.member().disk())
+        && elapsedNanos(entry, now) < COPY_TIMEOUT_NANOS
+        && !isUseless(entry, learner)
+        && !changes.driver().needsCopy(entry.handle(), learner.member());
+  }
+
+  void forget(ChunkHandle chunk) {
+    starts.remove(chunk);
+    joins.reset(chunk);
+  }
+
+  /** Promotes the learner if it is ready; returns the copy that it should be running, if any. */
+  private Optional<CopyCommand> advance(
+      ChunkEntry entry, Learner learner, boolean mayReconfigure, long now) {
+    if (!isSameIncarnation(learner)) {
+      return Optional.empty();
+    }
+    ServerId server = learner.member().server();
+    ChunkHandle chunk = entry.handle();
+    Optional<ReplicaReport> report = context.replicas.find(chunk, server);
+    boolean mine = report.isPresent() && report.get().replica().equals(learner.member().replica());
+    if (mine
+        && report.get().state() == ReplicaState.SEALED
+        && ReplicaFacts.isWhole(entry, report.get())) {
+      membership.promote(chunk, learner, entry.seal().orElseThrow());
+      return Optional.empty();
+    }
+    if (mayReconfigure
+        && !entry.isSealed()
+        && entry.pending().isEmpty()
+        && changes.driver().settings(entry).caughtUp().contains(learner.member().replica())
+        && joins.tryAttempt(chunk, now)) {
+      changes.requests().want(chunk, ChangeReason.MEMBER_JOINS, false, false, Set.of());
+    }
+    if (report.isPresent() && !mine && blockedWrites.clearObstacle(entry, server, report.get())) {
+      return Optional.empty();
+    }
+    return source(entry, server, now)
+        .map(
+            source ->
+                new CopyCommand(
+                    entry.spec(),
+                    learner.member(),
+                    entry.active().version(),
+                    source,
+                    context.address(source.server()),
+                    entry.seal()));
+  }
+
+  /**
+   * The primary first, then each usable member in turn, because failed copies are not reported. A
+   * running copy ignores a command with another source.
+   */
+  private Optional<Member> source(ChunkEntry entry, ServerId target, long now) {
+    List<Member> sources = new ArrayList<>();
+    for (Member member : entry.active().members()) {
+      if (!member.server().equals(target) && health.isUsable(entry, member)) {
+        boolean primary = entry.active().primary().equals(Optional.of(member.server()));
+        sources.add(primary ? 0 : sources.size(), member);
+      }
+    }
+    return ReplicationPlanner.source(sources, elapsedNanos(entry, now));
+  }
+
+  /**
+   * Whether the copy must start again: it is damaged, it predates the current seal, or an orphan on
+   * its server prevents it.
+   */
+  private boolean isUseless(ChunkEntry entry, Learner learner) {
+    Optional<ReplicaReport> report =
+        context.replicas.find(entry.handle(), learner.member().server());
+    if (report.isEmpty()) {
+      return false;
+    }
+    long version = entry.active().version();
+    if (!report.get().replica().equals(learner.member().replica())) {
+      // A member's replica is no obstacle: it is deleted for its replacement.
+      return report.get().accepted() >= version
+          && !ReplicaFacts.isMember(entry, learner.member().server(), report.get().replica());
+    }
+    ReplicaState state = report.get().state();
+    boolean early = state != ReplicaState.SEALED || report.get().accepted() < version;
+    boolean sealed = entry.seal().isPresent() && entry.pending().isEmpty();
+    return state == ReplicaState.DAMAGED || (sealed && early);
+  }
+
+  private boolean isSameIncarnation(Learner learner) {
+    return context
+        .incarnation(learner.member().server())
+        .equals(Optional.of(learner.incarnation()));
+  }
+
+  private long elapsedNanos(ChunkEntry entry, long now) {
+    Start start = starts.get(entry.handle());
+    return start != null && start.newest().equals(entry.learners().getLast())
+        ? now - start.nanos()
+        : 0;
+  }
+}

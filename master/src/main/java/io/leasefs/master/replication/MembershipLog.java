@@ -1,0 +1,118 @@
+package io.leasefs.master.replication;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.JoinReplica;
+import io.leasefs.master.log.Operation.OrderReplica;
+import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.log.Operation.RemoveReplica;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.ChunkEntry.Learner;
+import io.leasefs.master.term.LeaderContext;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Logs the addition and removal of replicas, one operation per chunk at a time. The log packs
+ * concurrent operations into one entry.
+ */
+final class MembershipLog {
+  private static final int MAX_IN_FLIGHT = 2_000;
+  private static final long RETRY_NANOS = 1_000_000_000;
+
+  /** Chunks with an operation in flight, or waiting to retry. */
+  private final Set<ChunkHandle> busy = new HashSet<>();
+
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+
+  MembershipLog(LeaderContext context, Reconfigurator changes) {
+    this.context = context;
+    this.changes = changes;
+  }
+
+  boolean isBusy(ChunkHandle chunk) {
+    return busy.contains(chunk);
+  }
+
+  /** Whether repair should pause until operations complete. */
+  boolean isFull() {
+    return busy.size() >= MAX_IN_FLIGHT;
+  }
+
+  void addLearner(ChunkHandle chunk, Placement place, Optional<ReplicaId> replaced) {
+    propose(
+        chunk, new OrderReplica(context.role().term(), chunk, place, replaced), false, () -> {});
+  }
+
+  /** Makes a learner that has copied a sealed chunk a member. */
+  void promote(ChunkHandle chunk, Learner learner, ChunkSeal seal) {
+    Member member = learner.member();
+    propose(
+        chunk,
+        new JoinReplica(
+            chunk,
+            member.server(),
+            member.replica(),
+            learner.incarnation(),
+            seal.lengthBytes(),
+            seal.checksum()),
+        false,
+        () ->
+            context.event(
+                EventKind.REPLICA_ADDED,
+                Optional.of(member.server()),
+                Optional.of(chunk),
+                0,
+                Map.of()));
+  }
+
+  void remove(ChunkEntry entry, Member member, String why) {
+    ChunkHandle chunk = entry.handle();
+    boolean failedCopy = entry.learner(member.server(), member.replica()).isPresent();
+    propose(
+        chunk,
+        new RemoveReplica(context.role().term(), chunk, member.server(), member.replica()),
+        failedCopy,
+        () ->
+            context.event(
+                EventKind.REPLICA_REMOVED,
+                Optional.of(member.server()),
+                Optional.of(chunk),
+                0,
+                Map.of("why", why)));
+  }
+
+  private void propose(
+      ChunkHandle chunk, Operation operation, boolean thenPause, Runnable onApplied) {
+    if (!busy.add(chunk)) {
+      return;
+    }
+    context.propose(
+        operation,
+        (committed, _) -> {
+          boolean applied = committed != null && committed.result().isApplied();
+          if (applied) {
+            onApplied.run();
+          }
+          if (applied && !thenPause) {
+            busy.remove(chunk);
+          } else {
+            context.after(
+                RETRY_NANOS,
+                () -> {
+                  busy.remove(chunk);
+                  context.chunkChanged(chunk);
+                });
+          }
+          changes.sync(chunk);
+        });
+  }
+}

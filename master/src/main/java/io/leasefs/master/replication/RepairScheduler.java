@@ -1,0 +1,264 @@
+package io.leasefs.master.replication;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.replication.ReplicationPlanner.AddCopy;
+import io.leasefs.master.replication.ReplicationPlanner.Copy;
+import io.leasefs.master.replication.ReplicationPlanner.DropCopy;
+import io.leasefs.master.replication.ReplicationPlanner.Facts;
+import io.leasefs.master.replication.ReplicationPlanner.Health;
+import io.leasefs.master.replication.ReplicationPlanner.LeaveOut;
+import io.leasefs.master.replication.ReplicationPlanner.Step;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.ChunkEntry.Learner;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.ControlSettings;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaPlacer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Rebuilds lost replicas and removes excess ones, as {@link ReplicationPlanner} decides. Copies
+ * start in priority order, each as soon as an earlier one frees its share of the {@link
+ * CopyBudget}.
+ */
+final class RepairScheduler {
+  private static final int DISPATCH_SLICE = 256;
+
+  private final ReplicationPlanner planner = new ReplicationPlanner();
+  private final RepairQueue ready = new RepairQueue();
+
+  /** Chunks whose possible targets were all busy, under one of them, so they block no others. */
+  private final Map<ServerId, RepairQueue> parked = new TreeMap<>();
+
+  private final CopyBudget budget = new CopyBudget();
+  private final Backoff exclusions = new Backoff();
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ReplicaPlacer placer;
+  private final ReplicaHealth health;
+  private final LearnerTracker learners;
+  private final MembershipLog membership;
+  private final BlockedWrites blockedWrites;
+
+  RepairScheduler(
+      LeaderContext context,
+      Reconfigurator changes,
+      ReplicaPlacer placer,
+      ReplicaHealth health,
+      LearnerTracker learners,
+      MembershipLog membership,
+      BlockedWrites blockedWrites) {
+    this.context = context;
+    this.changes = changes;
+    this.placer = placer;
+    this.health = health;
+    this.learners = learners;
+    this.membership = membership;
+    this.blockedWrites = blockedWrites;
+  }
+
+  /** Plans one chunk: removals happen now, additions are queued. */
+  void check(ChunkEntry entry, long now) {
+    ChunkHandle chunk = entry.handle();
+    ready.remove(chunk);
+    if (membership.isBusy(chunk)) {
+      return;
+    }
+    budget.charge(entry, Optional.empty());
+    if (context.isDeleted(entry)) {
+      return;
+    }
+    if (context.read(StateView::generation) > 0 && isAheadOfTheLog(entry)) {
+      changes.requests().want(chunk, ChangeReason.REOPEN, false, false, Set.of());
+      return;
+    }
+    Facts facts = facts(entry, now);
+    if (facts.members().stream().noneMatch(copy -> isBad(copy.health()))) {
+      exclusions.reset(chunk);
+    }
+    for (Step step : planner.plan(facts)) {
+      switch (step) {
+        case AddCopy add -> ready.add(chunk, priority(facts, add));
+        case DropCopy drop -> membership.remove(entry, drop.member(), drop.why());
+        case LeaveOut out -> exclude(entry, out.member(), now);
+      }
+    }
+  }
+
+  /** Starts queued copies; returns whether more could start at once. */
+  boolean dispatch(long now) {
+    parked.forEach((server, queue) -> queue.moveTo(ready, budget.room(server)));
+    parked.values().removeIf(RepairQueue::isEmpty);
+    for (int i = 0; i < DISPATCH_SLICE; i++) {
+      if (ready.isEmpty()) {
+        return parked.keySet().stream().anyMatch(server -> budget.room(server) > 0);
+      }
+      List<Candidate> candidates = placer.candidates(Set.of());
+      if (!candidates.isEmpty() && candidates.stream().noneMatch(this::hasBudget)) {
+        return false;
+      }
+      ChunkEntry entry = context.chunk(ready.removeFirst());
+      if (entry != null && !membership.isBusy(entry.handle()) && !context.isDeleted(entry)) {
+        // Plan again: the chunk may have waited for a long time.
+        Facts facts = facts(entry, now);
+        addition(facts).ifPresent(add -> start(entry, add, priority(facts, add), candidates));
+      }
+    }
+    return true;
+  }
+
+  void forget(ChunkHandle chunk) {
+    ready.remove(chunk);
+    budget.release(chunk);
+    exclusions.reset(chunk);
+  }
+
+  Facts facts(ChunkEntry entry, long now) {
+    List<Copy> members = new ArrayList<>();
+    for (Member member : entry.active().members()) {
+      members.add(new Copy(member, health.of(entry, member, now)));
+    }
+    List<Copy> copying = new ArrayList<>();
+    for (Learner learner : entry.learners()) {
+      copying.add(
+          new Copy(
+              learner.member(),
+              learners.isViable(entry, learner, now) ? Health.GOOD : Health.LOST));
+    }
+    // Listing servers is costly, and the planner needs them only to dispose of a damaged member.
+    boolean damaged = members.stream().anyMatch(copy -> copy.health() == Health.DAMAGED);
+    int goal = Math.max(1, health.goal(entry));
+    return new Facts(
+        entry.handle(),
+        goal,
+        ControlSettings.minReplicas(goal),
+        entry.isSealed(),
+        entry.pending().isPresent(),
+        members,
+        copying,
+        damaged ? takers(entry) : Set.of());
+  }
+
+  Optional<AddCopy> addition(Facts facts) {
+    return planner.plan(facts).stream()
+        .filter(AddCopy.class::isInstance)
+        .map(AddCopy.class::cast)
+        .findFirst();
+  }
+
+  /** A chunk that no server can take leaves the queue until its next check. */
+  private void start(ChunkEntry entry, AddCopy add, int priority, List<Candidate> candidates) {
+    Set<ServerId> occupied = new HashSet<>(add.without());
+    occupied.addAll(context.replicas.of(entry.handle()).keySet());
+    List<Candidate> eligible =
+        candidates.stream().filter(one -> !occupied.contains(one.server())).toList();
+    Optional<Candidate> target =
+        placer.choose(entry, eligible.stream().filter(this::hasBudget).toList());
+    if (target.isPresent()) {
+      addLearner(entry, target.get(), Optional.empty());
+      return;
+    }
+    Optional<Candidate> busy = placer.choose(entry, eligible);
+    if (busy.isPresent()) {
+      parked
+          .computeIfAbsent(busy.get().server(), _ -> new RepairQueue())
+          .add(entry.handle(), priority);
+      return;
+    }
+    Optional<Member> replaced = blockedWrites.toReplace(entry, servers(candidates));
+    replaced
+        .flatMap(
+            member ->
+                placer.choose(
+                    entry,
+                    candidates.stream()
+                        .filter(one -> one.server().equals(member.server()))
+                        .toList()))
+        .ifPresentOrElse(
+            same -> addLearner(entry, same, replaced.map(Member::replica)),
+            () -> blockedWrites.makeRoom(entry, add.without()));
+  }
+
+  private void addLearner(ChunkEntry entry, Candidate target, Optional<ReplicaId> replaced) {
+    membership.addLearner(entry.handle(), placer.place(target), replaced);
+    budget.charge(entry, Optional.of(target.server()));
+  }
+
+  /** Drops a bad member of an open chunk; its primary would notice only at the next write. */
+  private void exclude(ChunkEntry entry, Member bad, long now) {
+    long usable =
+        entry.active().members().stream().filter(member -> health.isUsable(entry, member)).count();
+    if (usable >= changes.driver().settings(entry).minReplicas()
+        && exclusions.tryAttempt(entry.handle(), now)) {
+      changes
+          .requests()
+          .want(entry.handle(), ChangeReason.MEMBER_FAILED, false, false, Set.of(bad.server()));
+    }
+  }
+
+  /**
+   * Whether the members moved on in log entries that were lost. Such a chunk is unreadable until it
+   * is reopened and sealed again with what they hold.
+   */
+  private boolean isAheadOfTheLog(ChunkEntry entry) {
+    boolean idle = entry.seal().isPresent() && entry.pending().isEmpty();
+    return idle
+        && !entry.sealedForEver()
+        && entry.references() == 1
+        && entry.active().members().stream().anyMatch(member -> hasNewerVersion(entry, member))
+        && changes.driver().canBeReopened(entry);
+  }
+
+  private boolean hasNewerVersion(ChunkEntry entry, Member member) {
+    return context
+        .replicas
+        .find(entry.handle(), member.server())
+        .filter(report -> report.replica().equals(member.replica()))
+        .filter(report -> report.accepted() > entry.active().version())
+        .isPresent();
+  }
+
+  /** Servers with room, except those where an orphan must be deleted first. */
+  private Set<ServerId> takers(ChunkEntry entry) {
+    Set<ServerId> takers = servers(placer.candidates(Set.of()));
+    for (ServerId server : context.replicas.of(entry.handle()).keySet()) {
+      if (entry.active().memberAt(server).isEmpty()) {
+        takers.remove(server);
+      }
+    }
+    return takers;
+  }
+
+  private boolean hasBudget(Candidate candidate) {
+    return budget.room(candidate.server()) > 0;
+  }
+
+  private static Set<ServerId> servers(List<Candidate> candidates) {
+    Set<ServerId> servers = new HashSet<>();
+    candidates.forEach(candidate -> servers.add(candidate.server()));
+    return servers;
+  }
+
+  private static int priority(Facts facts, AddCopy add) {
+    return !facts.sealed() && add.good() < facts.least() ? RepairQueue.WRITES_BLOCKED : add.good();
+  }
+
+  private static boolean isBad(Health health) {
+    return health == Health.DAMAGED
+        || health == Health.CORRUPT
+        || health == Health.BEHIND
+        || health == Health.LOST;
+  }
+}

@@ -1,0 +1,245 @@
+package io.leasefs.master.replication;
+
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.gc.ReplicaFacts;
+import io.leasefs.master.reconfig.Reconfigurator;
+import io.leasefs.master.replication.ReplicationPlanner.Health;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.term.ChunkSet;
+import io.leasefs.master.term.LeaderContext;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Judges the members of a chunk by comparing their reports with the log. */
+final class ReplicaHealth {
+  /** Beyond this, as after the loss of a disk, the oldest grace periods end early. */
+  private static final int MAX_TIMED_CHUNKS = 50_000;
+
+  /** Since when each member has failed to confirm this version or its seal. */
+  private record Unconfirmed(long version, boolean sealed, Map<Member, Long> since) {}
+
+  private final LinkedHashMap<ChunkHandle, Unconfirmed> unconfirmed = new LinkedHashMap<>();
+  private final ChunkSet overdue = new ChunkSet();
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ServerWatcher servers;
+  private final BlockRepair blockRepair;
+
+  ReplicaHealth(
+      LeaderContext context,
+      Reconfigurator changes,
+      ServerWatcher servers,
+      BlockRepair blockRepair) {
+    this.context = context;
+    this.changes = changes;
+    this.servers = servers;
+    this.blockRepair = blockRepair;
+  }
+
+  /**
+   * Whether the chunk is sealed with exactly the right replicas, so only an event can change it.
+   */
+  boolean isHealthy(ChunkEntry entry, Map<ServerId, ReplicaReport> reports) {
+    List<Member> members = entry.active().members();
+    if (isActive(entry) || reports.size() != members.size() || members.size() != goal(entry)) {
+      return false;
+    }
+    for (Member member : members) {
+      ReplicaReport report = reports.get(member.server());
+      if (report == null
+          || !report.replica().equals(member.replica())
+          || !ReplicaFacts.isWhole(entry, report)
+          || report.lengthBytes() != entry.seal().orElseThrow().lengthBytes()
+          || report.accepted() > entry.active().version()
+          || context.draining(member.server())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whether the chunk is open, changing or being copied. */
+  static boolean isActive(ChunkEntry entry) {
+    return !entry.isSealed() || entry.pending().isPresent() || !entry.learners().isEmpty();
+  }
+
+  /** The file's replication goal; zero if the file is gone. */
+  int goal(ChunkEntry entry) {
+    return context
+        .read(view -> view.file(entry.spec().file()))
+        .map(FileEntry::replication)
+        .orElse(0);
+  }
+
+  /** Starts and stops the grace periods of members whose reports are behind the log. */
+  void observe(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, long now) {
+    Map<Member, Long> since = new HashMap<>();
+    for (Member member : entry.active().members()) {
+      Optional<ReplicaReport> mine =
+          Optional.ofNullable(reports.get(member.server()))
+              .filter(report -> report.replica().equals(member.replica()));
+      if (context.session(member.server()).isPresent() && lacks(entry, member, mine)) {
+        since.put(member, timers(entry).getOrDefault(member, now));
+      }
+    }
+    if (since.isEmpty() || !entry.isSealed()) {
+      overdue.remove(entry.handle());
+    }
+    if (since.isEmpty()) {
+      unconfirmed.remove(entry.handle());
+    } else if (!overdue.contains(entry.handle())) {
+      unconfirmed.put(
+          entry.handle(), new Unconfirmed(entry.active().version(), entry.isSealed(), since));
+      if (unconfirmed.size() > MAX_TIMED_CHUNKS) {
+        ChunkHandle oldest = unconfirmed.pollFirstEntry().getKey();
+        overdue.add(oldest);
+      }
+    }
+  }
+
+  /** Repeats the commit point to members that have been behind for more than a moment. */
+  void remindLagging(ChunkEntry entry, long now) {
+    for (Member member : entry.active().members()) {
+      long lag = now - timers(entry).getOrDefault(member, now);
+      if (lag >= context.settings.terms().heartbeatNanos()
+          && lag <= context.settings.terms().ttlNanos()
+          && report(entry, member).isPresent()) {
+        changes.seals().settleAgain(entry, member.server());
+      }
+    }
+  }
+
+  void forget(ChunkHandle chunk) {
+    unconfirmed.remove(chunk);
+    overdue.remove(chunk);
+  }
+
+  Health of(ChunkEntry entry, Member member, long now) {
+    ServerId server = member.server();
+    if (context.session(server).isEmpty()) {
+      return servers.nanosUntilLost(server, now) == 0 ? Health.LOST : Health.AWAY;
+    }
+    Optional<ReplicaReport> any = context.replicas.find(entry.handle(), server);
+    if (entry.isReplaced(member)
+        || any.filter(report -> report.replica().equals(ReplicaReport.UNKNOWN)).isPresent()) {
+      return Health.DAMAGED;
+    }
+    Optional<ReplicaReport> mine = any.filter(report -> report.replica().equals(member.replica()));
+    boolean damaged =
+        mine.isPresent()
+            ? mine.get().state() == ReplicaState.DAMAGED
+                || changes.driver().needsCopy(entry.handle(), member)
+            : changes.driver().lacks(entry.handle(), member);
+    if (damaged) {
+      if (!blockRepair.isRepairable(entry, member)) {
+        return Health.DAMAGED;
+      }
+      return blockRepair.isInProgress(entry, member, now) ? Health.REPAIRING : Health.CORRUPT;
+    }
+    if (lacks(entry, member, mine)
+        && lagNanos(entry, member, now) > context.settings.terms().ttlNanos()) {
+      // A replica that has the version start may only have missed the commit of its seal.
+      boolean started =
+          context.replicas.accepted(entry.handle(), member) >= entry.active().version();
+      return mine.isPresent() && started ? Health.BEHIND : Health.DAMAGED;
+    }
+    return context.draining(server) ? Health.DRAINING : Health.GOOD;
+  }
+
+  /** Whether the member is reachable and confirmed to be good, with no grace period. */
+  boolean isUsable(ChunkEntry entry, Member member) {
+    Health health = of(entry, member, context.clock.nanos());
+    return (health == Health.GOOD || health == Health.DRAINING)
+        && !context.suspect(member.server())
+        && !lacks(entry, member, report(entry, member));
+  }
+
+  ReplicaCount count(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, long now) {
+    int good = 0;
+    int damaged = 0;
+    int repairable = 0;
+    for (Member member : entry.active().members()) {
+      ReplicaReport report = reports.get(member.server());
+      boolean live = context.session(member.server()).isPresent();
+      if (report == null || !report.replica().equals(member.replica())) {
+        good +=
+            live && (!entry.isSealed() || (report == null && isReportDue(entry, member, now)))
+                ? 1
+                : 0;
+      } else if (report.state() == ReplicaState.DAMAGED) {
+        damaged++;
+        repairable += report.mendable() ? 1 : 0;
+      } else if (live) {
+        good++;
+      }
+    }
+    int stale = 0;
+    for (ServerId server : reports.keySet()) {
+      if (entry.active().memberAt(server).isEmpty() && entry.learnerAt(server).isEmpty()) {
+        stale++;
+      }
+    }
+    return new ReplicaCount(goal(entry), good, damaged, repairable, stale);
+  }
+
+  /** A new replica may be logged up to a heartbeat before its server reports it. */
+  private boolean isReportDue(ChunkEntry entry, Member member, long now) {
+    long created = member.replica().value();
+    return created > context.startOrdinal
+        && context.session(member.server()).filter(session -> created > session.value()).isPresent()
+        && lagNanos(entry, member, now) < context.settings.terms().evidenceNanos();
+  }
+
+  /**
+   * Whether the member has not confirmed the logged version or seal, as after a disk replacement or
+   * power loss. Version 1 of an open chunk needs no confirmation.
+   */
+  private boolean lacks(ChunkEntry entry, Member member, Optional<ReplicaReport> mine) {
+    Server known = context.servers.find(member.server());
+    if (known == null || !known.reportedInFull()) {
+      return false;
+    }
+    if (entry.seal().isPresent() && mine.isEmpty()) {
+      return true;
+    }
+    if (entry.pending().isPresent()) {
+      return false; // the change itself asks each member
+    }
+    long version = entry.active().version();
+    return entry.seal().isPresent()
+        ? !mine.flatMap(ReplicaReport::seal).equals(entry.seal())
+        : version > 1 && context.replicas.accepted(entry.handle(), member) < version;
+  }
+
+  private long lagNanos(ChunkEntry entry, Member member, long now) {
+    if (overdue.contains(entry.handle())) {
+      return Long.MAX_VALUE;
+    }
+    return now - timers(entry).getOrDefault(member, now);
+  }
+
+  private Map<Member, Long> timers(ChunkEntry entry) {
+    Unconfirmed known = unconfirmed.get(entry.handle());
+    return known != null
+            && known.version() == entry.active().version()
+            && known.sealed() == entry.isSealed()
+        ? known.since()
+        : Map.of();
+  }
+
+  private Optional<ReplicaReport> report(ChunkEntry entry, Member member) {
+    return context
+        .replicas
+        .find(entry.handle(), member.server())
+        .filter(report -> report.replica().equals(member.replica()));
+  }
+}

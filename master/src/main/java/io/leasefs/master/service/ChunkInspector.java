@@ -1,0 +1,252 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.AdminApi.ChunkStatus;
+import io.leasefs.common.api.AdminApi.KnownReplica;
+import io.leasefs.common.api.AdminApi.LeaseStatus;
+import io.leasefs.common.api.AdminApi.PendingChange;
+import io.leasefs.common.api.AdminApi.Wait;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.lease.LeaseTable;
+import io.leasefs.master.lease.Reconfiguration;
+import io.leasefs.master.lease.Reconfiguration.Waiting;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.ChunkEntry.Pending;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.LeaderContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+
+/** Describes one chunk to an operator: its replicas, its lease, and what it is waiting for. */
+final class ChunkInspector {
+  private ChunkInspector() {}
+
+  static ChunkStatus status(
+      LeaderState leader,
+      StateView view,
+      ChunkHandle chunk,
+      Layouts layouts,
+      Set<ServerId> unreachable) {
+    ChunkEntry entry = find(view, chunk);
+    FileId file = entry.spec().file();
+    return new ChunkStatus(
+        layouts.chunk(view, entry, unreachable),
+        file,
+        view.path(file),
+        entry.lastVersion(),
+        view.file(file).map(FileEntry::replication).orElse(0),
+        entry.pending().map(pending -> pending(leader, entry, pending)),
+        lease(leader.context(), chunk),
+        replicas(leader.context(), entry));
+  }
+
+  static List<Wait> why(LeaderState leader, ChunkHandle chunk) {
+    ChunkEntry entry = leader.context().read(view -> find(view, chunk));
+    List<Wait> waits = new ArrayList<>();
+    if (!entry.isSealed()) {
+      whyNotWritten(leader, entry, waits);
+    }
+    if (leader.replication().count(entry).readable()) {
+      leader.replication().explain(entry).ifPresent(waits::add);
+    } else {
+      waits.add(new Wait(chunk, whyNotRead(leader.context(), entry), Optional.empty(), -1));
+    }
+    return waits;
+  }
+
+  static Optional<LeaseStatus> lease(LeaderContext context, ChunkHandle chunk) {
+    return context.read(
+        view -> {
+          ChunkEntry entry = view.chunk(chunk).orElse(null);
+          if (entry == null || entry.lease().isEmpty()) {
+            return Optional.empty();
+          }
+          ChunkEntry.Lease lease = entry.lease().get();
+          return Optional.of(
+              new LeaseStatus(
+                  chunk,
+                  view.path(entry.spec().file()),
+                  entry.index(),
+                  lease.version(),
+                  lease.token(),
+                  lease.server(),
+                  lease.session(),
+                  leaseLeftNanos(context, chunk, lease),
+                  lease.revoked()));
+        });
+  }
+
+  /** Time until another server may get the lease, if the holder stays silent. */
+  private static long leaseLeftNanos(
+      LeaderContext context, ChunkHandle chunk, ChunkEntry.Lease lease) {
+    if (!context.leases.knows(lease.session())) {
+      return 0;
+    }
+    long end =
+        context
+            .leases
+            .gate(new LeaseTable.Lease(chunk, lease.version(), lease.token(), lease.session()))
+            .orElse(context.leases.endOf(lease.session()));
+    return Math.max(0, end - context.clock.nanos());
+  }
+
+  private static ChunkEntry find(StateView view, ChunkHandle chunk) {
+    return view.chunk(chunk)
+        .orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk"));
+  }
+
+  private static PendingChange pending(LeaderState leader, ChunkEntry entry, Pending pending) {
+    long since =
+        leader
+            .changes()
+            .driver()
+            .moving(entry.handle())
+            .map(Reconfiguration::begunNanos)
+            .orElse(leader.context().clock.nanos());
+    return new PendingChange(
+        pending.version(),
+        pending.step().name(),
+        pending.reason().name(),
+        pending.seed().map(seed -> seed.server()),
+        Math.max(0, leader.context().clock.nanos() - since));
+  }
+
+  private static List<KnownReplica> replicas(LeaderContext context, ChunkEntry entry) {
+    List<KnownReplica> replicas = new ArrayList<>();
+    context
+        .replicas
+        .of(entry.handle())
+        .forEach(
+            (server, report) ->
+                replicas.add(
+                    new KnownReplica(
+                        server,
+                        report.replica(),
+                        entry
+                            .active()
+                            .memberAt(server)
+                            .map(Member::replica)
+                            .equals(Optional.of(report.replica())),
+                        report.state(),
+                        report.accepted(),
+                        report.lengthBytes())));
+    return replicas;
+  }
+
+  private static String whyNotRead(LeaderContext context, ChunkEntry entry) {
+    List<String> damaged = new ArrayList<>();
+    List<String> silent = new ArrayList<>();
+    List<String> without = new ArrayList<>();
+    for (Member member : entry.active().members()) {
+      ServerId server = member.server();
+      Optional<ReplicaReport> report =
+          context
+              .replicas
+              .find(entry.handle(), server)
+              .filter(
+                  found ->
+                      found.replica().equals(member.replica())
+                          || found.replica().equals(ReplicaReport.UNKNOWN));
+      boolean bad = report.filter(found -> found.state() == ReplicaState.DAMAGED).isPresent();
+      (bad ? damaged : context.session(server).isEmpty() ? silent : without).add(server.name());
+    }
+    context
+        .replicas
+        .of(entry.handle())
+        .forEach(
+            (server, report) -> {
+              if (report.state() == ReplicaState.DAMAGED
+                  && entry.active().memberAt(server).isEmpty()) {
+                damaged.add(server.name()); // a former member
+              }
+            });
+    if (damaged.isEmpty() && without.isEmpty()) {
+      return "reads are blocked: all servers with a replica are unreachable ("
+          + String.join(", ", silent)
+          + ")";
+    }
+    if (silent.isEmpty() && without.isEmpty()) {
+      return "reads fail: every replica is damaged (" + String.join(", ", damaged) + ")";
+    }
+    List<String> all = new ArrayList<>();
+    if (!damaged.isEmpty()) {
+      all.add("damaged on " + String.join(", ", damaged));
+    }
+    if (!without.isEmpty()) {
+      all.add("missing on " + String.join(", ", without));
+    }
+    if (!silent.isEmpty()) {
+      all.add("unreachable on " + String.join(", ", silent));
+    }
+    return "reads are blocked: the replicas are " + String.join("; ", all);
+  }
+
+  private static void whyNotWritten(LeaderState leader, ChunkEntry entry, List<Wait> waits) {
+    LeaderContext context = leader.context();
+    ChunkHandle chunk = entry.handle();
+    long now = context.clock.nanos();
+    boolean standing =
+        entry.lease().isPresent()
+            && !entry.lease().get().revoked()
+            && !context.suspect(entry.lease().get().server())
+            && entry.pending().isEmpty();
+    if (entry.lease().isPresent() && !standing) {
+      ChunkEntry.Lease lease = entry.lease().get();
+      long left = leaseLeftNanos(context, chunk, lease);
+      Server server = context.servers.find(lease.server());
+      String silence =
+          server == null ? "" : ", which has been silent for " + seconds(now - server.heardNanos());
+      waits.add(
+          new Wait(
+              chunk,
+              "writes are blocked: the lease for version "
+                  + lease.version()
+                  + " is held by "
+                  + lease.server()
+                  + silence
+                  + "; it must expire or be released before another server can be primary",
+              Optional.of(lease.server()),
+              left));
+    }
+    Optional<Waiting> on = leader.changes().driver().waiting(chunk);
+    if (entry.pending().isPresent()) {
+      String step = entry.pending().get().step().name().toLowerCase(Locale.ROOT);
+      waits.add(
+          new Wait(
+              chunk,
+              "version "
+                  + entry.pending().get().version()
+                  + " is "
+                  + step
+                  + on.map(waiting -> ": waiting for " + waiting.what()).orElse(""),
+              on.flatMap(Waiting::whom),
+              on.filter(waiting -> waiting.untilNanos() != Long.MAX_VALUE)
+                  .map(waiting -> Math.max(0, waiting.untilNanos() - now))
+                  .orElse(-1L)));
+    } else if (entry.lease().isEmpty()) {
+      waits.add(
+          new Wait(
+              chunk,
+              "no primary: the master grants a lease at the next read or write",
+              Optional.empty(),
+              0));
+    }
+  }
+
+  private static String seconds(long durationNanos) {
+    long tenths = Math.max(0, durationNanos) / 100_000_000;
+    return tenths / 10 + "." + tenths % 10 + "s";
+  }
+}

@@ -1,0 +1,159 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.api.AdminApi.NodeState;
+import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.replication.HealthCounts;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.server.events.EventLog;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Builds the cluster status and the list of servers, at a cost independent of the chunk count. */
+final class ClusterSummary {
+  private ClusterSummary() {}
+
+  static ClusterStatus status(
+      LeaderState leader, long upMillis, Optional<ClusterEvent> lastReassignment) {
+    boolean complete = leader.replication().refresh();
+    return leader
+        .context()
+        .read(view -> status(leader, view, complete, upMillis, lastReassignment));
+  }
+
+  private static ClusterStatus status(
+      LeaderState leader,
+      StateView view,
+      boolean complete,
+      long upMillis,
+      Optional<ClusterEvent> lastReassignment) {
+    int live = 0;
+    int silent = 0;
+    int draining = 0;
+    int dead = 0;
+    long used = 0;
+    long total = 0;
+    for (Server server : leader.context().servers.all()) {
+      switch (state(leader.context(), server)) {
+        case LIVE -> live++;
+        case SILENT -> silent++;
+        case DRAINING, DRAINED -> draining++;
+        case DEAD -> dead++;
+      }
+      used += server.totalBytes() - server.freeBytes();
+      total += server.totalBytes();
+    }
+    HealthCounts counts = leader.replication().counts();
+    return new ClusterStatus(
+        view.clusterId().orElse(""),
+        leader.context().settings.version(),
+        leader.context().settings.self(),
+        leader.context().role().term(),
+        Ordinal.index(view.lastApplied()),
+        upMillis,
+        complete,
+        live,
+        draining,
+        dead,
+        used,
+        total,
+        view.fileCount(),
+        view.folderCount(),
+        view.chunkCount(),
+        view.memberCount(),
+        counts.underReplicatedChunks(),
+        counts.staleReplicas(),
+        counts.damagedReplicas(),
+        counts.unavailableChunks(),
+        view.leases().size(),
+        view.trashCount(),
+        lastReassignment,
+        leader.orphans().quarantinedCount(),
+        silent);
+  }
+
+  static List<NodeStatus> nodes(LeaderContext context, Layouts layouts) {
+    long now = context.clock.nanos();
+    List<NodeStatus> nodes = new ArrayList<>();
+    for (Server server : context.servers.all()) {
+      Optional<SessionId> session = context.session(server.id());
+      nodes.add(
+          new NodeStatus(
+              server.id(),
+              state(context, server),
+              server.endpoints(),
+              layouts.address(server.endpoints()),
+              server.rack(),
+              session.orElse(new SessionId(0)),
+              server.incarnation(),
+              Math.max(0, now - server.heardNanos()),
+              session.map(id -> Math.max(0, context.leases.endOf(id) - now)).orElse(0L),
+              context.leases(server.id()),
+              context.replicas.countAt(server.id()),
+              server.freeBytes(),
+              server.totalBytes(),
+              server.disks().isEmpty()
+                  ? server.logged().disks()
+                  : server.disks().stream().map(DiskReport::disk).toList()));
+    }
+    return nodes;
+  }
+
+  private static NodeState state(LeaderContext context, Server server) {
+    boolean alive = context.session(server.id()).isPresent();
+    if (server.draining()) {
+      boolean empty =
+          context.read(view -> view.chunkCountAt(server.id())) == 0
+              && context.leases(server.id()) == 0;
+      return empty ? NodeState.DRAINED : NodeState.DRAINING;
+    }
+    if (!alive) {
+      return NodeState.DEAD;
+    }
+    return context.suspect(server.id()) || !server.isConnected()
+        ? NodeState.SILENT
+        : NodeState.LIVE;
+  }
+
+  /** The primary of a version. */
+  private record Led(long version, Optional<ServerId> primary) {}
+
+  /** The most recent change that gave a chunk a different primary. */
+  static Optional<ClusterEvent> lastReassignment(EventLog events) {
+    Optional<ClusterEvent> last = Optional.empty();
+    Map<ChunkHandle, Led> newest = new HashMap<>();
+    Map<ChunkHandle, Led> before = new HashMap<>();
+    for (ClusterEvent event : events.after(0, Integer.MAX_VALUE)) {
+      boolean activated = event.kind() == EventKind.CHANGE_ACTIVATED;
+      if (event.chunk().isEmpty() || !(activated || event.kind() == EventKind.LEASE_GRANTED)) {
+        continue;
+      }
+      ChunkHandle chunk = event.chunk().get();
+      Led led = newest.get(chunk);
+      if (led == null || led.version < event.version()) {
+        if (led != null) {
+          before.put(chunk, led);
+        }
+        newest.put(chunk, new Led(event.version(), event.subject()));
+      }
+      Led previous = before.get(chunk);
+      if (activated && (previous == null || !previous.primary.equals(event.subject()))) {
+        last = Optional.of(event);
+      }
+    }
+    return last;
+  }
+}

@@ -1,0 +1,248 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.AdminApi.Finding;
+import io.leasefs.common.api.AdminApi.Severity;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Configuration;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Member;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.replication.ReplicaCount;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.ChunkSet;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Produces one page of {@code fsck} findings in tree order, in short slices on the control loop. It
+ * walks the tree, unless it is much cheaper to start from the chunks not known to be healthy.
+ */
+final class FileSystemCheck {
+  private static final int SLICE = 500;
+
+  /** The order of a depth-first walk: name by name, as unsigned UTF-8. */
+  private static final Comparator<String> TREE_ORDER =
+      Comparator.comparing(
+          path -> path.replace('/', '\0').getBytes(StandardCharsets.UTF_8),
+          Arrays::compareUnsigned);
+
+  /** A directory whose entries after the given name are still to be visited. */
+  private record Position(FilePath directory, String afterName) {}
+
+  private final ArrayDeque<Position> positions = new ArrayDeque<>();
+
+  /** A page never splits a file's findings, since the path is the cursor. */
+  private final TreeMap<String, List<Finding>> findings = new TreeMap<>(TREE_ORDER);
+
+  private int count;
+  private final LeaderState leader;
+  private final FilePath root;
+  private final String after;
+  private final int limit;
+  private final CompletableFuture<List<Finding>> reply;
+
+  FileSystemCheck(
+      LeaderState leader,
+      FilePath root,
+      String after,
+      int limit,
+      CompletableFuture<List<Finding>> reply) {
+    this.leader = leader;
+    this.root = root;
+    this.after = after;
+    this.limit = limit;
+    this.reply = reply;
+  }
+
+  void start() {
+    FileStatus top = leader.context().read(view -> view.stat(root));
+    if (!top.folder()) {
+      run(
+          view -> {
+            checkFile(view, top);
+            return false;
+          });
+      return;
+    }
+    long files = leader.context().read(view -> view.usage(root)).files();
+    Optional<ChunkSet> suspects =
+        files > SLICE
+            ? leader.replication().suspects().filter(set -> set.size() < files / 10)
+            : Optional.empty();
+    if (suspects.isPresent()) {
+      run(view -> checkSuspects(view, suspects.get()));
+    } else {
+      seek();
+      run(this::walk);
+    }
+  }
+
+  /** Runs slices until one returns false. */
+  private void run(Function<StateView, Boolean> slice) {
+    if (leader.context().read(slice)) {
+      leader.context().background(reply, () -> run(slice));
+    } else {
+      reply.complete(findings.values().stream().flatMap(List::stream).toList());
+    }
+  }
+
+  /** Positions the walk just after the previous page. */
+  private void seek() {
+    FilePath path = after.startsWith("/") ? FilePath.parse(after) : root;
+    for (; !path.equals(root) && path.isWithin(root); path = path.parent()) {
+      positions.addLast(new Position(path.parent(), path.name()));
+    }
+    if (positions.isEmpty()) {
+      positions.add(new Position(root, ""));
+    }
+  }
+
+  private boolean walk(StateView view) {
+    for (int i = 0; i < SLICE; i++) {
+      if (positions.isEmpty() || count >= limit) {
+        return false;
+      }
+      Position position = positions.pop();
+      for (FileStatus entry : nextEntry(view, position)) {
+        positions.push(new Position(position.directory(), entry.path().name()));
+        if (entry.folder()) {
+          positions.push(new Position(entry.path(), ""));
+        } else {
+          checkFile(view, entry);
+        }
+      }
+    }
+    return true;
+  }
+
+  /** None if the directory was removed or replaced by a file between two slices. */
+  private static List<FileStatus> nextEntry(StateView view, Position position) {
+    try {
+      return view.list(position.directory(), position.afterName(), 1).stream()
+          .filter(entry -> !entry.path().equals(position.directory()))
+          .toList();
+    } catch (LeaseFsException e) {
+      if (e.code() != ErrorCode.NOT_FOUND && e.code() != ErrorCode.NOT_A_DIRECTORY) {
+        throw e;
+      }
+      return List.of();
+    }
+  }
+
+  private boolean checkSuspects(StateView view, ChunkSet suspects) {
+    for (int i = 0; i < SLICE && !suspects.isEmpty(); i++) {
+      view.chunk(suspects.removeFirst())
+          .ifPresent(
+              entry ->
+                  view.path(entry.spec().file())
+                      .filter(path -> path.isWithin(root))
+                      .ifPresent(path -> checkChunk(path, entry)));
+    }
+    return !suspects.isEmpty();
+  }
+
+  private void checkFile(StateView view, FileStatus file) {
+    for (ChunkHandle chunk : view.file(file.id()).map(FileEntry::chunks).orElse(List.of())) {
+      view.chunk(chunk)
+          .ifPresentOrElse(
+              entry -> checkChunk(file.path(), entry),
+              () -> add(file.path(), chunk, Severity.DAMAGED, "the log has no such chunk"));
+    }
+  }
+
+  private void checkChunk(FilePath path, ChunkEntry entry) {
+    ChunkHandle chunk = entry.handle();
+    ReplicaCount replicas = leader.replication().count(entry);
+    if (!replicas.readable()) {
+      add(
+          path,
+          chunk,
+          Severity.UNAVAILABLE,
+          "no good replica is reachable; expected on " + names(entry.active()));
+    } else if (replicas.good() == 0) {
+      add(
+          path,
+          chunk,
+          Severity.PENDING,
+          "every replica has corrupt blocks; reads and repair combine the intact ones");
+    } else if (replicas.good() < replicas.goal()) {
+      add(
+          path,
+          chunk,
+          Severity.PENDING,
+          "under-replicated (" + replicas.good() + " of " + replicas.goal() + ")");
+    }
+    if (replicas.damaged() > 0) {
+      add(
+          path,
+          chunk,
+          Severity.DAMAGED,
+          replicas.damaged()
+              + (replicas.damaged() == 1 ? " damaged replica" : " damaged replicas"));
+    }
+    entry
+        .pending()
+        .ifPresent(
+            pending ->
+                add(
+                    path,
+                    chunk,
+                    Severity.PENDING,
+                    "changing to version " + pending.version() + " (" + pending.reason() + ")"));
+    entry.seal().ifPresent(seal -> checkLengths(path, entry, seal.lengthBytes()));
+  }
+
+  private void checkLengths(FilePath path, ChunkEntry entry, long expected) {
+    leader
+        .context()
+        .replicas
+        .of(entry.handle())
+        .forEach(
+            (server, report) -> {
+              if (entry.active().memberAt(server).isPresent()
+                  && report.state() == ReplicaState.SEALED
+                  && report.lengthBytes() != expected) {
+                add(
+                    path,
+                    entry.handle(),
+                    Severity.DAMAGED,
+                    server + " has " + report.lengthBytes() + " bytes instead of " + expected);
+              }
+            });
+  }
+
+  private void add(FilePath path, ChunkHandle chunk, Severity severity, String what) {
+    if (TREE_ORDER.compare(path.text(), after) <= 0) {
+      return;
+    }
+    findings
+        .computeIfAbsent(path.text(), _ -> new ArrayList<>())
+        .add(new Finding(path, Optional.of(chunk), severity, what));
+    count++;
+    while (count - findings.lastEntry().getValue().size() >= limit) {
+      count -= findings.pollLastEntry().getValue().size();
+    }
+  }
+
+  private static String names(Configuration configuration) {
+    List<String> names = new ArrayList<>();
+    for (Member member : configuration.members()) {
+      names.add(member.server().name());
+    }
+    return String.join(", ", names);
+  }
+}

@@ -1,0 +1,88 @@
+package io.leasefs.master.leader;
+
+import static io.leasefs.master.leader.World.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.master.leader.World.FakeServer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class OverloadTest {
+  private final World world = World.with("cs1", "cs2", "cs3");
+
+  @Test
+  void heartbeatIsAnsweredAheadOfAFullRequestQueue() {
+    FakeServer server = world.server("cs1");
+    int answered = server.responses.size();
+    List<CompletableFuture<Integer>> requests = new ArrayList<>();
+    for (int i = 0; i <= world.settings.maxPending(); i++) {
+      requests.add(world.loop.ask(_ -> server.responses.size()));
+    }
+    server.send();
+
+    assertThat(world.refusal(requests.getLast())).isEqualTo(ErrorCode.BUSY);
+    assertThat(world.get(requests.getFirst())).isEqualTo(answered + 1);
+    assertThat(world.get(world.operator.nodes())).hasSize(3);
+  }
+
+  @Test
+  void expiredAndCancelledRequestsAreNotLogged() {
+    var expired = mkdir("/expired");
+    world.stall(6 * SECOND);
+    mkdir("/cancelled").cancel(false);
+
+    assertThat(world.refusal(expired)).isEqualTo(ErrorCode.BUSY);
+    assertThat(world.state.folderCount()).isZero();
+  }
+
+  @Test
+  void serversGetAGracePeriodAfterAPauseOfTheMaster() {
+    ChunkHandle chunk = world.create("/before", 3).last().orElseThrow().handle();
+    world.servers.values().forEach(FakeServer::freeze);
+    world.stall(15 * SECOND);
+    world.pass(SECOND);
+
+    assertThat(world.create("/after", 3).last().orElseThrow().locations()).hasSize(3);
+    assertThat(world.chunk(chunk).pending()).isEmpty();
+
+    world.server("cs1").thaw();
+    world.pass(2 * SECOND);
+    assertThat(world.state.servers())
+        .filteredOn(server -> server.session().isPresent())
+        .extracting(server -> server.server().name())
+        .containsExactly("cs1");
+  }
+
+  @Test
+  void newLeaderAsksClientsToRetryUntilServersReconnect() {
+    world.log.lead();
+
+    assertThat(world.refusal(world.client.reserveChunks(world.request(), 1, 3, List.of())))
+        .isEqualTo(ErrorCode.STARTING);
+  }
+
+  @Test
+  void fullHeapRefusesNewFilesButNotReadsOrDeletes() {
+    world.closed("/old");
+    FilePath old = FilePath.parse("/old");
+    world.heapNearlyFull = true;
+
+    assertThat(world.refusal(mkdir("/new"))).isEqualTo(ErrorCode.NO_SPACE);
+    assertThatThrownBy(() -> world.create("/new", 3)).hasMessageContaining("heap is nearly full");
+    assertThat(world.get(world.client.layout(old, 0, 1)).chunks()).hasSize(1);
+    world.get(world.client.delete(world.request(), old, false, true));
+    world.pass(2 * SECOND);
+    assertThat(world.state.chunkCount()).isZero();
+  }
+
+  private CompletableFuture<FileStatus> mkdir(String path) {
+    return world.client.mkdir(world.request(), FilePath.parse(path), false, 0755);
+  }
+}
