@@ -26,6 +26,7 @@ import io.leasefs.server.events.EventLog;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -42,6 +43,19 @@ public final class Master {
   private final EventLog events;
   private final ControlLoop loop;
 
+  /** A master without a heap limit. */
+  public Master(
+      ControlSettings settings,
+      Clock clock,
+      Executor queue,
+      Scheduler scheduler,
+      RandomSource random,
+      OperationLog log,
+      ReplicatedState state,
+      EventLog events) {
+    this(settings, clock, queue, scheduler, random, log, state, events, () -> false);
+  }
+
   /**
    * @param queue runs one task at a time, in order: the control loop's thread
    * @param log applies to {@code state}
@@ -54,7 +68,8 @@ public final class Master {
       RandomSource random,
       OperationLog log,
       ReplicatedState state,
-      EventLog events) {
+      EventLog events,
+      BooleanSupplier heapNearlyFull) {
     this.settings = settings;
     this.clock = clock;
     this.scheduler = scheduler;
@@ -77,7 +92,7 @@ public final class Master {
                 random,
                 new SpreadPlacement(),
                 events,
-                () -> false),
+                heapNearlyFull),
             queue);
   }
 

@@ -9,6 +9,7 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.MasterServer;
 import io.leasefs.common.rpc.Servers;
+import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationLog.Role;
 import io.leasefs.master.log.ratis.RatisOperationLog;
@@ -103,8 +104,19 @@ public final class MasterMain {
             mine.trashExpiryMillis(),
             mine.quarantineNanos(),
             MAX_PENDING);
+    HeapLimit heap =
+        HeapLimit.ofThisJvm(() -> state.read(view -> view.inodeCount() + view.chunkCount()));
     Master master =
-        new Master(settings, clock, control, timers, new SecureChance(), log, state, events);
+        new Master(
+            settings,
+            clock,
+            control,
+            timers,
+            new SecureChance(),
+            log,
+            state,
+            events,
+            heap::isReached);
 
     Servers servers = new Servers("master", NETWORK_THREADS);
     process.onStop("listeners", () -> servers.closeGracefully(STOP_NANOS));

@@ -1,7 +1,6 @@
 package io.leasefs.master.cluster;
 
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
-import io.leasefs.common.api.Heartbeat.ReportPage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
@@ -195,11 +194,6 @@ public final class ReplicaMap {
         : Arrays.stream(inventory.chunks.keysAfter(after.value(), limit))
             .mapToObj(ChunkHandle::new)
             .toList();
-  }
-
-  /** All chunks with a replica on the server. */
-  public List<ChunkHandle> at(ServerId server) {
-    return at(server, ReportPage.START, Integer.MAX_VALUE);
   }
 
   public int countAt(ServerId server) {

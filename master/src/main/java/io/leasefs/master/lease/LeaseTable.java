@@ -130,13 +130,6 @@ public final class LeaseTable {
     this.terms = terms;
   }
 
-  /** Another leader leads, or this one starts: nothing is known. */
-  public void clear() {
-    sessions.clear();
-    put.clear();
-    givenBack.clear();
-  }
-
   /** A session of the log, as a new leader finds it: alive for its own T_G from ready (E3). */
   public void adopt(SessionId id, long recordedTtlNanos, long readyNanos) {
     sessions.put(
@@ -209,11 +202,6 @@ public final class LeaseTable {
           }
         });
     return expired;
-  }
-
-  /** One session ends because its process said so. */
-  public void markEnding(SessionId id) {
-    known(id).ending = true;
   }
 
   /** The entry that was to end the session will never be applied: it may be proposed again. */

@@ -11,17 +11,18 @@ final class ServerWatcher {
   /** Replicas are recreated elsewhere after this many lease TTLs without a session. */
   private static final int LOST_AFTER_TTLS = 3;
 
-  private record Condition(
-      boolean live, boolean reported, boolean draining, boolean lost, boolean hasRoom) {}
+  private record Condition(boolean live, boolean draining, boolean lost, boolean hasRoom) {}
 
   private final Map<ServerId, Condition> conditions = new HashMap<>();
   private final Map<ServerId, Long> downSince = new HashMap<>();
+  private boolean reported;
   private final LeaderContext context;
   private final CheckQueue queue;
 
   ServerWatcher(LeaderContext context, CheckQueue queue) {
     this.context = context;
     this.queue = queue;
+    context.servers.onReported(_ -> reported = true);
   }
 
   /** Compares every server with the last call. */
@@ -38,11 +39,7 @@ final class ServerWatcher {
       }
       Condition current =
           new Condition(
-              live,
-              server.reportedInFull(),
-              server.draining(),
-              nanosUntilLost(id, now) == 0,
-              server.roomiestDisk() != null);
+              live, server.draining(), nanosUntilLost(id, now) == 0, server.roomiestDisk() != null);
       Condition before = conditions.put(id, current);
       changed |= !current.equals(before);
       // Other changes reach healthy chunks as events of the replica map.
@@ -50,7 +47,8 @@ final class ServerWatcher {
         queue.addAllAt(id);
       }
     }
-    if (changed) {
+    if (changed || reported) {
+      reported = false;
       queue.addWatched();
     }
   }

@@ -519,6 +519,11 @@ public final class MetadataState implements StateView {
   }
 
   @Override
+  public long inodeCount() {
+    return namespace.inodeCount();
+  }
+
+  @Override
   public long folderCount() {
     return usage(FilePath.ROOT).folders() - 1;
   }

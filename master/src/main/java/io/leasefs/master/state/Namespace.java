@@ -431,6 +431,10 @@ final class Namespace {
     return found;
   }
 
+  long inodeCount() {
+    return inodes.size();
+  }
+
   /** Closes the session's files and deletes its unfinished puts. */
   void endSession(SessionId session, long wallMillis) {
     for (long id : writers.endSession(session)) {

@@ -125,6 +125,9 @@ public interface StateView {
 
   long folderCount();
 
+  /** All files and directories in memory, including the trash and those not yet purged. */
+  long inodeCount();
+
   /** The whole trash, newest first. Throws if it cannot fit in one message. */
   List<Trashed> trash();
 

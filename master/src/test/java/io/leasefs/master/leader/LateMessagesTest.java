@@ -63,6 +63,7 @@ class LateMessagesTest {
 
   /** The copies of the server that the master knows of. */
   private List<ChunkHandle> known() {
-    return world.get(world.loop.ask(leader -> leader.context().replicas.at(server.id)));
+    return world.get(
+        world.loop.ask(leader -> leader.context().replicas.at(server.id, new ChunkHandle(0), 100)));
   }
 }
