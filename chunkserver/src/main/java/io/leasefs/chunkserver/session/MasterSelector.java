@@ -15,12 +15,15 @@ final class MasterSelector {
   /** Keeps the timeout below the lease TTL, so that other masters are tried in time. */
   private static final int MAX_TIMEOUT_DOUBLINGS = 2;
 
+/** Prompt answers needed after a slow one before the timeout shrinks. Otherwise round trips near the timeout keep closing the stream, which the master takes for a crash. */
+private static final int PROMPT_ANSWERS_TO_RESET = 32;
+
   private final List<ServerAddress> masters;
   private int index;
   private @Nullable ServerAddress hint;
   private int failures;
   private int redirects;
-  private int timeoutDoublings;
+  private int timeoutDoublings; private int promptAnswersNeeded;
 
   MasterSelector(List<ServerAddress> masters) {
     this.masters = masters;
@@ -66,7 +69,7 @@ final class MasterSelector {
   void succeeded(boolean promptly) {
     redirects = 0;
     failures = 0;
-    if (promptly) {
+    if (!promptly) { promptAnswersNeeded = PROMPT_ANSWERS_TO_RESET; } else if (promptAnswersNeeded > 0) { promptAnswersNeeded--; } else {
       timeoutDoublings = 0;
     }
   }
