@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc;
 
+import io.leasefs.common.concurrent.BufferPool;
 import com.google.common.collect.MapMaker;
 import io.netty.util.internal.PlatformDependent;
 import java.nio.ByteBuffer;
@@ -40,8 +41,8 @@ public final class PayloadPool {
 
   // by identity, weakly: a buffer that is forgotten takes its row with it
   private final Map<ByteBuffer, ByteBuffer> lent = new MapMaker().weakKeys().makeMap();
-  private final ArrayBlockingQueue<ByteBuffer> small;
-  private final ArrayBlockingQueue<ByteBuffer> large;
+  private final BufferPool small;
+  private final BufferPool large;
   private final long maxLent;
 
   /**
@@ -50,8 +51,8 @@ public final class PayloadPool {
    */
   PayloadPool(long maxIdleBytes, long maxLentBytes) {
     this.maxLent = maxLentBytes / LARGE_BYTES;
-    this.small = new ArrayBlockingQueue<>((int) Math.max(1, maxIdleBytes / 4 / SMALL_BYTES));
-    this.large = new ArrayBlockingQueue<>((int) Math.max(1, maxIdleBytes * 3 / 4 / LARGE_BYTES));
+    this.small = BufferPool.direct(SMALL_BYTES, (int) Math.max(1, maxIdleBytes / 4 / SMALL_BYTES));
+    this.large = BufferPool.direct(LARGE_BYTES, (int) Math.max(1, maxIdleBytes * 3 / 4 / LARGE_BYTES));
   }
 
   /**
@@ -67,15 +68,7 @@ public final class PayloadPool {
     if (length <= HEAP_BYTES || length > LARGE_BYTES || lent.size() >= maxLent) {
       return ByteBuffer.allocate(length);
     }
-    boolean isSmall = length <= SMALL_BYTES;
-    ByteBuffer whole = (isSmall ? small : large).poll();
-    if (whole == null) {
-      try {
-        whole = ByteBuffer.allocateDirect(isSmall ? SMALL_BYTES : LARGE_BYTES);
-      } catch (OutOfMemoryError e) {
-        return ByteBuffer.allocate(length);
-      }
-    }
+    ByteBuffer whole; try { whole = (length <= SMALL_BYTES ? small : large).take(); } catch (OutOfMemoryError e) { return ByteBuffer.allocate(length); }
     ByteBuffer view = whole.duplicate().clear().limit(length);
     lent.put(view, whole);
     return view;
@@ -84,13 +77,12 @@ public final class PayloadPool {
   void giveBack(ByteBuffer payload) {
     ByteBuffer whole = payload.isDirect() ? lent.remove(payload) : null;
     if (whole != null) {
-      // where the queue is full the buffer becomes garbage
-      (whole.capacity() == SMALL_BYTES ? small : large).offer(whole);
+      (whole.capacity() == SMALL_BYTES ? small : large).give(whole);
     }
   }
 
   /** Bytes that wait to be used again. */
   long idleBytes() {
-    return (long) small.size() * SMALL_BYTES + (long) large.size() * LARGE_BYTES;
+    return small.idleBytes() + large.idleBytes();
   }
 }
