@@ -1020,6 +1020,27 @@ class ControlLoopTest {
     assertThat(loser.copy(chunk).replica).isNotEqualTo(lost.replica());
   }
 
+@Test
+  void emptyMemberIsRefilledWhenTheOnlySurvivorIsUncertain() {
+    World world = World.with("cs1", "cs2");
+    ChunkHandle chunk = world.create("/f", 2).last().orElseThrow().handle();
+    FakeServer holder = primary(world, chunk);
+    FakeServer loser = secondary(world, chunk);
+    Member lost = world.chunk(chunk).active().memberAt(loser.id).orElseThrow();
+    loser.kill();
+    loser.copies.remove(chunk);
+    loser.tellsUnknown = true;
+    loser.start();
+    holder.kill(); holder.copy(chunk).certainty = Heartbeat.Certainty.UNCERTAIN;
+    holder.start();
+
+    world.pass(20 * SECOND);
+
+    assertThat(world.chunk(chunk).pending()).isEmpty();
+    assertThat(world.chunk(chunk).active().members()).hasSize(2).doesNotContain(lost);
+    assertThat(loser.copy(chunk).replica).isNotEqualTo(lost.replica());
+  }
+
   @Test
   void learnerThatIsDamagedNoMoreIsAskedAgain() {
     World world = World.with("cs1", "cs2", "cs3");
