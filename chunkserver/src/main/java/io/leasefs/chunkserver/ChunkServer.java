@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver;
 
+import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.chunkserver.copy.BlockMender;
 import io.leasefs.chunkserver.copy.ChunkCopier;
 import io.leasefs.chunkserver.copy.CopySource;
@@ -12,7 +13,7 @@ import io.leasefs.chunkserver.pipeline.FlightBudget;
 import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.pipeline.Peers;
 import io.leasefs.chunkserver.read.BoundedExecutor;
-import io.leasefs.chunkserver.read.BufferPool;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.session.ClusterConnector;
 import io.leasefs.chunkserver.session.MasterSession;

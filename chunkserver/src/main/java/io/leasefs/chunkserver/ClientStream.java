@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver;
 
+import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.chunkserver.pipeline.FlightBudget;
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaEvent;

@@ -1,7 +1,7 @@
 package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.read.BoundedExecutor;
-import io.leasefs.chunkserver.read.BufferPool;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.chunkserver.read.Pump;
 import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaAction;

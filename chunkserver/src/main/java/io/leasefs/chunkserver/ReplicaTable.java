@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver;
 
+import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.session.News;

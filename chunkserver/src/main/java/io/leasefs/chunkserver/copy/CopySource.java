@@ -1,6 +1,6 @@
 package io.leasefs.chunkserver.copy;
 
-import io.leasefs.chunkserver.read.BufferPool;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.chunkserver.read.Pump;
 import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;

@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.store;
 
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.chunkserver.replica.ReplicaAction.Append;
 import io.leasefs.chunkserver.replica.ReplicaAction.Commit;
 import io.leasefs.chunkserver.replica.ReplicaAction.Compact;
@@ -92,7 +93,7 @@ public final class ActionQueue {
   private final ForceQueue forces;
   private final Scheduler scheduler;
   private final Clock clock;
-  private final ScratchPool scratchPool;
+  private final BufferPool scratchPool;
   private final boolean synced;
   private final Runnable distrust;
 
@@ -141,7 +142,7 @@ public final class ActionQueue {
       ForceQueue forces,
       Scheduler scheduler,
       Clock clock,
-      ScratchPool scratchPool,
+      BufferPool scratchPool,
       boolean damaged,
       Runnable distrust) {
     this.file = file;

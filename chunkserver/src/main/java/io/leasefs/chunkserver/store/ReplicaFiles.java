@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.store;
 
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.store.JournalRecord.Checkpoint;
 import io.leasefs.chunkserver.store.JournalRecord.Promised;
@@ -23,7 +24,7 @@ final class ReplicaFiles {
   private final OpenFiles openFiles;
   private final DiskRecord record;
   private final ForceQueue forces;
-  private final ScratchPool scratchPool = new ScratchPool(64);
+  private final BufferPool scratchPool = BufferPool.direct(64 << 10, 64);
 
   ReplicaFiles(ChunkStore.Surroundings with, OpenFiles openFiles, DiskRecord record) {
     this.with = with;
