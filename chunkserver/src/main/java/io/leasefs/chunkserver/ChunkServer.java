@@ -1,6 +1,5 @@
 package io.leasefs.chunkserver;
 
-import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.chunkserver.copy.BlockMender;
 import io.leasefs.chunkserver.copy.ChunkCopier;
 import io.leasefs.chunkserver.copy.CopySource;
@@ -13,7 +12,6 @@ import io.leasefs.chunkserver.pipeline.FlightBudget;
 import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.pipeline.Peers;
 import io.leasefs.chunkserver.read.BoundedExecutor;
-import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.session.ClusterConnector;
 import io.leasefs.chunkserver.session.MasterSession;
@@ -28,6 +26,8 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.concurrent.BufferPool;
+import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;

@@ -1,6 +1,5 @@
 package io.leasefs.chunkserver;
 
-import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.chunkserver.pipeline.FlightBudget;
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
@@ -8,6 +7,7 @@ import io.leasefs.common.api.ChunkApi.FrameStream;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.error.ErrorCode;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,7 +1,6 @@
 package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.read.BoundedExecutor;
-import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.chunkserver.read.Pump;
 import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaAction;
@@ -14,6 +13,7 @@ import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;

@@ -1,6 +1,5 @@
 package io.leasefs.chunkserver;
 
-import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.session.News;
@@ -14,6 +13,7 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;

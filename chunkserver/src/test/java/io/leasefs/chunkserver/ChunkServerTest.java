@@ -1223,23 +1223,44 @@ class ChunkServerTest {
             EventKind.HOLDER_ENDED);
   }
 
-private void appendUnsynced() { master.grant(CS1, grant(1, 0, CS1, CS2, CS3)); time.pass(20);
-Frame frame = append(1, "durable"); stream(CS1).send(frame); assertThat(answerTo(frame)).isInstanceOf(FrameAnswer.Applied.class); }
+  private void appendUnsynced() {
+    master.grant(CS1, grant(1, 0, CS1, CS2, CS3));
+    time.pass(20);
+    Frame frame = append(1, "durable");
+    stream(CS1).send(frame);
+    assertThat(answerTo(frame)).isInstanceOf(FrameAnswer.Applied.class);
+  }
 
-private CompletableFuture<Void> sync(ServerId id, long version, Optional<ChunkSeal> seal) {
-CompletableFuture<Void> done = server(id).sync(CHUNK, version, seal); assertThat(time.passUntil(done::isDone, 100)).isTrue(); return done; }
+  private CompletableFuture<Void> sync(ServerId id, long version, Optional<ChunkSeal> seal) {
+    CompletableFuture<Void> done = server(id).sync(CHUNK, version, seal);
+    assertThat(time.passUntil(done::isDone, 100)).isTrue();
+    return done;
+  }
 
-@Test void syncMakesDataAndJournalSurviveAPowerCutOnEveryMember() throws IOException { appendUnsynced();
-for (ServerId id : List.of(CS1, CS2, CS3)) { SimulatedDisk disk = (SimulatedDisk) disks.get(id);
-List<String> files = disk.names().stream().filter(name -> name.contains("/51c.")).toList();
-assertThat(files).hasSize(2).allMatch(name -> disk.forcedLength(name) < disk.length(name));
-assertThat(sync(id, 1, Optional.empty())).isCompleted();
-for (int seed = 0; seed < 20; seed++) { SimulatedDisk afterCut = disk.fork(seed); afterCut.cutPower();
- for (String name : files) { assertThat(afterCut.bytes(name)).as(name).isEqualTo(disk.bytes(name)); } } } }
+  @Test
+  void syncMakesDataAndJournalSurviveAPowerCutOnEveryMember() throws IOException {
+    appendUnsynced();
+    for (ServerId id : List.of(CS1, CS2, CS3)) {
+      SimulatedDisk disk = (SimulatedDisk) disks.get(id);
+      List<String> files = disk.names().stream().filter(name -> name.contains("/51c.")).toList();
+      assertThat(files).hasSize(2).allMatch(name -> disk.forcedLength(name) < disk.length(name));
+      assertThat(sync(id, 1, Optional.empty())).isCompleted();
+      for (int seed = 0; seed < 20; seed++) {
+        SimulatedDisk afterCut = disk.fork(seed);
+        afterCut.cutPower();
+        for (String name : files) {
+          assertThat(afterCut.bytes(name)).as(name).isEqualTo(disk.bytes(name));
+        }
+      }
+    }
+  }
 
-@Test void syncFailsOnAnOutdatedReplicaOrAFailedFsync() { appendUnsynced();
-assertThat(sync(CS2, 2, Optional.empty())).isCompletedExceptionally();
-assertThat(sync(CS2, 1, Optional.of(new ChunkSeal(2, 7, 0)))).isCompletedExceptionally();
-((SimulatedDisk) disks.get(CS3)).failForces("51c.data", 1);
-assertThat(sync(CS3, 1, Optional.empty())).isCompletedExceptionally(); }
+  @Test
+  void syncFailsOnAnOutdatedReplicaOrAFailedFsync() {
+    appendUnsynced();
+    assertThat(sync(CS2, 2, Optional.empty())).isCompletedExceptionally();
+    assertThat(sync(CS2, 1, Optional.of(new ChunkSeal(2, 7, 0)))).isCompletedExceptionally();
+    ((SimulatedDisk) disks.get(CS3)).failForces("51c.data", 1);
+    assertThat(sync(CS3, 1, Optional.empty())).isCompletedExceptionally();
+  }
 }

@@ -1,6 +1,5 @@
 package io.leasefs.chunkserver.copy;
 
-import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.chunkserver.read.Pump;
 import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
@@ -14,6 +13,7 @@ import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;

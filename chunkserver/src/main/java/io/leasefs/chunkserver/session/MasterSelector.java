@@ -15,15 +15,19 @@ final class MasterSelector {
   /** Keeps the timeout below the lease TTL, so that other masters are tried in time. */
   private static final int MAX_TIMEOUT_DOUBLINGS = 2;
 
-/** Prompt answers needed after a slow one before the timeout shrinks. Otherwise round trips near the timeout keep closing the stream, which the master takes for a crash. */
-private static final int PROMPT_ANSWERS_TO_RESET = 32;
+  /**
+   * Prompt answers needed after a slow one before the timeout shrinks. Otherwise round trips near
+   * the timeout keep closing the stream, which the master takes for a crash.
+   */
+  private static final int PROMPT_ANSWERS_TO_RESET = 32;
 
   private final List<ServerAddress> masters;
   private int index;
   private @Nullable ServerAddress hint;
   private int failures;
   private int redirects;
-  private int timeoutDoublings; private int promptAnswersNeeded;
+  private int timeoutDoublings;
+  private int promptAnswersNeeded;
 
   MasterSelector(List<ServerAddress> masters) {
     this.masters = masters;
@@ -65,11 +69,20 @@ private static final int PROMPT_ANSWERS_TO_RESET = 32;
     return Math.min(max, MIN_BACKOFF_NANOS << Math.min(rounds, 10));
   }
 
-  /** The current master has answered as the leader; {@code promptly}: within the RPC timeout. */
-  void succeeded(boolean promptly) {
+  /** The current master has answered as the leader. */
+  void foundLeader() {
     redirects = 0;
     failures = 0;
-    if (!promptly) { promptAnswersNeeded = PROMPT_ANSWERS_TO_RESET; } else if (promptAnswersNeeded > 0) { promptAnswersNeeded--; } else {
+  }
+
+  /** The leader has answered a heartbeat; {@code promptly}: within the RPC timeout. */
+  void succeeded(boolean promptly) {
+    foundLeader();
+    if (!promptly) {
+      promptAnswersNeeded = PROMPT_ANSWERS_TO_RESET;
+    } else if (promptAnswersNeeded > 0) {
+      promptAnswersNeeded--;
+    } else {
       timeoutDoublings = 0;
     }
   }

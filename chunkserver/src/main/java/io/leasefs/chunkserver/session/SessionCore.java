@@ -200,7 +200,7 @@ public final class SessionCore {
     self.accepted(response);
     SessionId session = response.session();
     log.sawOrdinal(session.value());
-    masters.succeeded(false);
+    masters.foundLeader();
     HeldLeases known = leases;
     if (known == null) {
       // Each replica's core refuses grants below its own promise.

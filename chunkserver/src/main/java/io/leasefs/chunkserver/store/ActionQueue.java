@@ -1,6 +1,5 @@
 package io.leasefs.chunkserver.store;
 
-import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.chunkserver.replica.ReplicaAction.Append;
 import io.leasefs.chunkserver.replica.ReplicaAction.Commit;
 import io.leasefs.chunkserver.replica.ReplicaAction.Compact;
@@ -13,6 +12,7 @@ import io.leasefs.chunkserver.replica.ReplicaAction.StoreStanding;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
 import io.leasefs.chunkserver.store.JournalRecord.Applied;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.Scheduler;

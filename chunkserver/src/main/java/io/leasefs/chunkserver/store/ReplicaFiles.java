@@ -1,11 +1,11 @@
 package io.leasefs.chunkserver.store;
 
-import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.store.JournalRecord.Checkpoint;
 import io.leasefs.chunkserver.store.JournalRecord.Promised;
 import io.leasefs.chunkserver.store.JournalRecord.Standing;
 import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;

@@ -68,8 +68,11 @@ class LocationCacheTest {
     assertThat(cache.find(Layouts.FILE, 0, 0).missingPage()).isEqualTo(0);
   }
 
-@Test void lookupKeepsTheLengthWhenAnotherReaderEvictsTheFile() {
-cache.put(layout(List.of(sealed(0), sealed(1)), true), 0, 100);
-LocationCache.Found end = cache.find(Layouts.FILE, Long.MAX_VALUE - 1, 100); cache.forget(Layouts.FILE);
-assertThat(end.sealedEnd()).isEqualTo(2 * MIB); }
+  @Test
+  void lookupKeepsTheLengthWhenAnotherReaderEvictsTheFile() {
+    cache.put(layout(List.of(sealed(0), sealed(1)), true), 0, 100);
+    LocationCache.Found end = cache.find(Layouts.FILE, Long.MAX_VALUE - 1, 100);
+    cache.forget(Layouts.FILE);
+    assertThat(end.sealedEnd()).isEqualTo(2 * MIB);
+  }
 }

@@ -1,11 +1,10 @@
 package io.leasefs.common.rpc;
 
-import io.leasefs.common.concurrent.BufferPool;
 import com.google.common.collect.MapMaker;
+import io.leasefs.common.concurrent.BufferPool;
 import io.netty.util.internal.PlatformDependent;
 import java.nio.ByteBuffer;
 import java.util.Map;
-import java.util.concurrent.ArrayBlockingQueue;
 
 /**
  * Buffers for payload that arrives over the network, so that it never lies in the heap. Any thread.
@@ -52,7 +51,8 @@ public final class PayloadPool {
   PayloadPool(long maxIdleBytes, long maxLentBytes) {
     this.maxLent = maxLentBytes / LARGE_BYTES;
     this.small = BufferPool.direct(SMALL_BYTES, (int) Math.max(1, maxIdleBytes / 4 / SMALL_BYTES));
-    this.large = BufferPool.direct(LARGE_BYTES, (int) Math.max(1, maxIdleBytes * 3 / 4 / LARGE_BYTES));
+    this.large =
+        BufferPool.direct(LARGE_BYTES, (int) Math.max(1, maxIdleBytes * 3 / 4 / LARGE_BYTES));
   }
 
   /**
@@ -68,7 +68,12 @@ public final class PayloadPool {
     if (length <= HEAP_BYTES || length > LARGE_BYTES || lent.size() >= maxLent) {
       return ByteBuffer.allocate(length);
     }
-    ByteBuffer whole; try { whole = (length <= SMALL_BYTES ? small : large).take(); } catch (OutOfMemoryError e) { return ByteBuffer.allocate(length); }
+    ByteBuffer whole;
+    try {
+      whole = (length <= SMALL_BYTES ? small : large).take();
+    } catch (OutOfMemoryError e) {
+      return ByteBuffer.allocate(length);
+    }
     ByteBuffer view = whole.duplicate().clear().limit(length);
     lent.put(view, whole);
     return view;

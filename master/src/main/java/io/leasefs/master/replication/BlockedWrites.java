@@ -42,20 +42,31 @@ final class BlockedWrites {
    * that only waits for disk space or block repair.
    */
   Optional<Member> toReplace(ChunkEntry entry, Set<ServerId> withRoom) {
-    if (entry.pending().isEmpty() || entry.seal().isPresent() ) { return Optional.empty(); } boolean mayDelete = needsRoom(entry);
+    if (entry.pending().isEmpty() || entry.seal().isPresent()) {
+      return Optional.empty();
+    }
+    boolean mayDelete = needsRoom(entry);
     return entry.active().members().stream()
         .filter(member -> withRoom.contains(member.server()))
         .filter(member -> !context.suspect(member.server()) && !entry.isReplaced(member))
         .filter(
             member ->
-                mayDelete ? changes.driver().isLost(entry.handle(), member) || isUnrecoverable(entry, member) : canRefill(entry, member))
+                mayDelete
+                    ? changes.driver().isLost(entry.handle(), member)
+                        || isUnrecoverable(entry, member)
+                    : canRefill(entry, member))
         .findFirst();
   }
 
   private boolean canRefill(ChunkEntry entry, Member member) {
-return changes.driver().moving(entry.handle()).filter(change -> change.canRefill(member, context)).isPresent(); }
+    return changes
+        .driver()
+        .moving(entry.handle())
+        .filter(change -> change.canRefill(member, context))
+        .isPresent();
+  }
 
-private boolean isUnrecoverable(ChunkEntry entry, Member member) {
+  private boolean isUnrecoverable(ChunkEntry entry, Member member) {
     return context
         .replicas
         .find(entry.handle(), member.server())

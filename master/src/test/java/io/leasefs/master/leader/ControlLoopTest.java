@@ -1020,7 +1020,7 @@ class ControlLoopTest {
     assertThat(loser.copy(chunk).replica).isNotEqualTo(lost.replica());
   }
 
-@Test
+  @Test
   void emptyMemberIsRefilledWhenTheOnlySurvivorIsUncertain() {
     World world = World.with("cs1", "cs2");
     ChunkHandle chunk = world.create("/f", 2).last().orElseThrow().handle();
@@ -1031,7 +1031,8 @@ class ControlLoopTest {
     loser.copies.remove(chunk);
     loser.tellsUnknown = true;
     loser.start();
-    holder.kill(); holder.copy(chunk).certainty = Heartbeat.Certainty.UNCERTAIN;
+    holder.kill();
+    holder.copy(chunk).certainty = Heartbeat.Certainty.UNCERTAIN;
     holder.start();
 
     world.pass(20 * SECOND);
