@@ -26,6 +26,14 @@ import java.util.Optional;
  */
 public sealed interface Operation {
 
+  /** A client's request to change the namespace; {@code FileChanges} applies it at most once. */
+  sealed interface FileOperation extends Operation {
+    ClientCall call();
+  }
+
+  /** A decision about a chunk's replicas or lease; {@code ChunkChanges} applies it. */
+  sealed interface ChunkOperation extends Operation {}
+
   // ---------------------------------------------------------------- parts
 
   /**
@@ -149,7 +157,7 @@ public sealed interface Operation {
       List<Placement> firstChunk,
       long wallMillis,
       long term)
-      implements Operation {
+      implements FileOperation {
     public CreateFile {
       firstChunk = List.copyOf(firstChunk);
     }
@@ -157,7 +165,7 @@ public sealed interface Operation {
 
   /** Opens a file for appending. A token above 0 becomes the file's fence floor. */
   record OpenForWrite(ClientCall call, FilePath path, long token, long wallMillis)
-      implements Operation {}
+      implements FileOperation {}
 
   /**
    * Compare-and-set after chunk {@code afterIndex} (-1: the file is empty): logs its seal, ends its
@@ -171,7 +179,7 @@ public sealed interface Operation {
       Optional<ChunkSeal> seal,
       List<Placement> placements,
       long wallMillis)
-      implements Operation {
+      implements FileOperation {
     public AddChunk {
       placements = List.copyOf(placements);
     }
@@ -192,7 +200,7 @@ public sealed interface Operation {
       Optional<Publication> publication,
       boolean endSession,
       long wallMillis)
-      implements Operation {}
+      implements FileOperation {}
 
   /** Reserves handles and file ids for small chunks that the client stores on these servers. */
   record ReserveChunks(ClientCall call, int count, List<Placement> placements)
@@ -214,19 +222,19 @@ public sealed interface Operation {
       implements Operation {}
 
   record Mkdir(ClientCall call, FilePath path, boolean parents, int mode, long wallMillis)
-      implements Operation {}
+      implements FileOperation {}
 
   /** With {@code replace}, a file at the target goes into the trash. */
   record Rename(ClientCall call, FilePath from, FilePath to, boolean replace, long wallMillis)
-      implements Operation {}
+      implements FileOperation {}
 
   /** Into the trash, or, with {@code skipTrash}, among the doomed. */
   record Delete(
       ClientCall call, FilePath path, boolean recursive, boolean skipTrash, long wallMillis)
-      implements Operation {}
+      implements FileOperation {}
 
   /** The newest trashed file or folder of this path comes back. */
-  record Restore(ClientCall call, FilePath path, long wallMillis) implements Operation {}
+  record Restore(ClientCall call, FilePath path, long wallMillis) implements FileOperation {}
 
   /** Sets what is given. */
   record SetAttributes(
@@ -236,7 +244,7 @@ public sealed interface Operation {
       Optional<Integer> mode,
       Optional<Long> modifiedMillis,
       long wallMillis)
-      implements Operation {}
+      implements FileOperation {}
 
   /** All that was deleted before this wall time is doomed. Without a call: by the master itself. */
   record EmptyTrash(Optional<ClientCall> call, long deletedBeforeMillis) implements Operation {}
@@ -267,11 +275,11 @@ public sealed interface Operation {
       boolean revoke,
       boolean seal,
       Optional<Seed> seed)
-      implements Operation {}
+      implements ChunkOperation {}
 
   /** Step 3: the seed of this version, once for ever, and whom it brings to its history. */
   record RecoverChange(ChunkHandle chunk, long version, Seed seed, List<Participant> targets)
-      implements Operation {
+      implements ChunkOperation {
     public RecoverChange {
       targets = List.copyOf(targets);
     }
@@ -289,7 +297,7 @@ public sealed interface Operation {
       List<Participant> members,
       long firstSerial,
       int minReplicas)
-      implements Operation {
+      implements ChunkOperation {
     public Activate {
       members = List.copyOf(members);
     }
@@ -308,19 +316,19 @@ public sealed interface Operation {
       long firstSerial,
       int minReplicas,
       long wallMillis)
-      implements Operation {
+      implements ChunkOperation {
     public SealChunk {
       members = List.copyOf(members);
     }
   }
 
   /** Gives a pending change up: its version stays allocated. */
-  record AbandonChange(ChunkHandle chunk, long version) implements Operation {}
+  record AbandonChange(ChunkHandle chunk, long version) implements ChunkOperation {}
 
   // ---------------------------------------------------------------- leases
 
   /** Asks the holder for its lease back; repeated in every response until it has ended. */
-  record RevokeLease(LeaseId lease) implements Operation {}
+  record RevokeLease(LeaseId lease) implements ChunkOperation {}
 
   /**
    * Released, or revocation acknowledged, by their holders, or never held by them. Unknown ones are
@@ -329,14 +337,14 @@ public sealed interface Operation {
    * @param term in which that was so: the next leader may have told a holder of its lease; 0: in
    *     any
    */
-  record EndLeases(long term, List<LeaseId> leases) implements Operation {
+  record EndLeases(long term, List<LeaseId> leases) implements ChunkOperation {
     public EndLeases {
       leases = List.copyOf(leases);
     }
   }
 
   /** A revocation ran out on the clock of the leader of this term. */
-  record ExpireRevocation(long term, LeaseId lease) implements Operation {}
+  record ExpireRevocation(long term, LeaseId lease) implements ChunkOperation {}
 
   // ---------------------------------------------------------------- replicas
 
@@ -348,7 +356,7 @@ public sealed interface Operation {
    *     whose change has no seed yet
    */
   record OrderReplica(long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces)
-      implements Operation {}
+      implements ChunkOperation {}
 
   /** A learner of a sealed chunk holds its logged length and checksum: it becomes a member. */
   record JoinReplica(
@@ -358,7 +366,7 @@ public sealed interface Operation {
       long incarnation,
       long lengthBytes,
       int checksum)
-      implements Operation {}
+      implements ChunkOperation {}
 
   /**
    * Takes out a learner, or a member of a sealed chunk; never the last one.
@@ -366,7 +374,7 @@ public sealed interface Operation {
    * @param term of the leader that knew others to be good: they may not be any more; 0: any
    */
   record RemoveReplica(long term, ChunkHandle chunk, ServerId server, ReplicaId replica)
-      implements Operation {}
+      implements ChunkOperation {}
 
   // ---------------------------------------------------------------- order only
 

@@ -7,7 +7,7 @@
  * <pre>
  * file    = magic version block* end
  * magic   = 8 bytes "LEASEFSC"
- * version = u32                       ; 2; 1 has no table of disks
+ * version = u32                       ; 3; 1 and 2 are still read
  * block   = length crc bytes          ; u32 in 1..65536, u32 CRC32C of the bytes, the bytes
  * end     = u32 0, crc, total         ; u32 CRC32C of total, u64 bytes in all blocks
  * content = part*                     ; the blocks' bytes put together
@@ -16,10 +16,11 @@
  * string  = number bytes              ; how many, then they
  * </pre>
  *
- * All fixed-width numbers are big-endian. The content is what {@code MetadataState.write} gives:
- * last applied ordinal, cluster id, generation, forgetting; servers, sessions, clients with their
- * results; files and folders (parents first), trash, doomed, openings, fences, unfinished puts;
- * chunks. For example a state after one FoundCluster("c1") at ordinal 1 begins {@code 02 04 63 31
+ * All fixed-width numbers are big-endian. The content comes from {@code MetadataState.snapshot}:
+ * last applied ordinal, cluster id, generation, forgotten clients; servers, sessions, disks,
+ * reservations, clients with their results; inodes by id, trash, pending deletions, open files,
+ * fencing tokens, unfinished puts; active chunks, disk numbers, pages of packed chunks, chunk
+ * counts. For example a state after one FoundCluster("c1") at ordinal 1 begins {@code 02 04 63 31
  * 00 00}.
  */
 @NullMarked

@@ -15,6 +15,7 @@ import io.leasefs.master.log.Operation.AbandonChange;
 import io.leasefs.master.log.Operation.Activate;
 import io.leasefs.master.log.Operation.BeginChange;
 import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.log.Operation.ChunkOperation;
 import io.leasefs.master.log.Operation.EndLeases;
 import io.leasefs.master.log.Operation.ExpireRevocation;
 import io.leasefs.master.log.Operation.JoinReplica;
@@ -55,6 +56,22 @@ final class ChunkChanges {
     this.namespace = namespace;
     this.chunks = chunks;
     this.sessions = sessions;
+  }
+
+  Value apply(ChunkOperation operation, long ordinal, long term) {
+    return switch (operation) {
+      case BeginChange o -> begin(o, ordinal);
+      case RecoverChange o -> recover(o);
+      case Activate o -> activate(o, ordinal);
+      case SealChunk o -> seal(o);
+      case AbandonChange o -> abandon(o);
+      case RevokeLease o -> revoke(o);
+      case EndLeases o -> end(o, term);
+      case ExpireRevocation o -> expire(o, term);
+      case OrderReplica o -> order(o, ordinal, term);
+      case JoinReplica o -> join(o);
+      case RemoveReplica o -> remove(o, term);
+    };
   }
 
   // ---------------------------------------------------------------- birth

@@ -15,6 +15,7 @@ import io.leasefs.master.log.Operation.CloseFile;
 import io.leasefs.master.log.Operation.CreateFile;
 import io.leasefs.master.log.Operation.Delete;
 import io.leasefs.master.log.Operation.EmptyTrash;
+import io.leasefs.master.log.Operation.FileOperation;
 import io.leasefs.master.log.Operation.Mkdir;
 import io.leasefs.master.log.Operation.OpenForWrite;
 import io.leasefs.master.log.Operation.PurgeFiles;
@@ -57,6 +58,20 @@ final class FileChanges {
     this.chunks = chunks;
     this.chunkChanges = chunkChanges;
     this.sessionChanges = sessionChanges;
+  }
+
+  Value apply(FileOperation operation, SessionId session, long ordinal, long term) {
+    return switch (operation) {
+      case CreateFile o -> create(o, session, ordinal, term);
+      case OpenForWrite o -> open(o, session, ordinal);
+      case AddChunk o -> addChunk(o, session, ordinal);
+      case CloseFile o -> close(o, session, ordinal);
+      case Mkdir o -> mkdir(o, ordinal);
+      case Rename o -> rename(o, ordinal);
+      case Delete o -> delete(o, ordinal);
+      case Restore o -> restore(o);
+      case SetAttributes o -> setAttributes(o);
+    };
   }
 
   // ---------------------------------------------------------------- writing

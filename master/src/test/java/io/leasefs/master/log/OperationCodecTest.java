@@ -24,7 +24,7 @@ class OperationCodecTest {
         seen.add(operation.getClass().getSimpleName());
       }
     }
-    assertThat(seen).hasSize(Operation.class.getPermittedSubclasses().length);
+    assertThat(seen).hasSize(RandomOperations.kinds(Operation.class).size());
   }
 
   @Test

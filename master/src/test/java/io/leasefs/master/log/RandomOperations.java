@@ -33,6 +33,7 @@ import io.leasefs.master.state.ServerEntry;
 import io.leasefs.master.state.SessionEntry;
 import io.leasefs.master.state.StateView;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -535,5 +536,12 @@ public final class RandomOperations {
             ? chunk.active().members().getLast()
             : chunk.learners().getFirst().member();
     return new Operation.RemoveReplica(term(), chunk.handle(), member.server(), member.replica());
+  }
+
+  /** The record classes that implement this sealed type. */
+  public static List<Class<?>> kinds(Class<?> type) {
+    return type.isRecord()
+        ? List.of(type)
+        : Arrays.stream(type.getPermittedSubclasses()).flatMap(sub -> kinds(sub).stream()).toList();
   }
 }

@@ -100,7 +100,7 @@ class RandomStateTest {
       }
     }
     Set<String> all = new TreeSet<>();
-    for (Class<?> kind : Operation.class.getPermittedSubclasses()) {
+    for (Class<?> kind : RandomOperations.kinds(Operation.class)) {
       all.add(kind.getSimpleName());
     }
     assertThat(applied).isEqualTo(all);
