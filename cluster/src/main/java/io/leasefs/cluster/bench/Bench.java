@@ -20,13 +20,14 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
  * The workloads: w1, w2 (sequential writes, 1 and 4 writers), r1, r2 (the same back), r3 (64 KiB
  * positional reads), a1, a4 (1 KiB append and flush, 1 and 4 files), s1 (small files), m1
- * (metadata). Everything lies below {@code /bench}, which is removed at the end. One thread; the
- * work itself runs on threads of its own.
+ * (metadata). Everything lies in a new directory, which is removed at the end. One thread; the work
+ * itself runs on threads of its own.
  */
 public final class Bench {
   /** Names of all, in a good order. */
@@ -39,7 +40,8 @@ public final class Bench {
   private static final int SMALL = 4 << 10;
   private static final int FOLDERS = 100;
   private static final int METADATA_THREADS = 8;
-  private static final String BASE = "/bench";
+
+  private final String base = "/bench-" + UUID.randomUUID();
 
   private final LeaseFs client;
   private final int mebibytes;
@@ -93,7 +95,7 @@ public final class Bench {
 
   /** Runs one workload; each result is told as it comes. */
   void run(String workload, Consumer<BenchResult> results) throws InterruptedException {
-    var _ = client.mkdir(BASE, true, 0755);
+    var _ = client.mkdir(base, true, 0755);
     switch (workload) {
       case "w1" -> results.accept(write(1));
       case "w2" -> results.accept(write(4));
@@ -114,8 +116,8 @@ public final class Bench {
 
   /** Removes what was written. */
   void clean() {
-    if (client.find(BASE).isPresent()) {
-      client.delete(BASE, true, true);
+    if (client.find(base).isPresent()) {
+      client.delete(base, true, true);
     }
   }
 
@@ -123,8 +125,8 @@ public final class Bench {
     return CreateOptions.DEFAULT.withReplication(replication);
   }
 
-  private static String sequential(int writers, int index) {
-    return BASE + "/seq" + writers + "." + index;
+  private String sequential(int writers, int index) {
+    return base + "/seq" + writers + "." + index;
   }
 
   private void removeIfThere(String path) {
@@ -234,7 +236,7 @@ public final class Bench {
 
   private BenchResult append(int count) throws InterruptedException {
     for (int i = 0; i < count; i++) {
-      removeIfThere(BASE + "/log" + i);
+      removeIfThere(base + "/log" + i);
     }
     return timed(
         "append1k+flush",
@@ -242,7 +244,7 @@ public final class Bench {
         operations,
         (long) APPEND * operations * count,
         worker -> {
-          FileWriter writer = client.create(BASE + "/log" + worker, options());
+          FileWriter writer = client.create(base + "/log" + worker, options());
           return new Task() {
             @Override
             public void run(int number) {
@@ -258,14 +260,14 @@ public final class Bench {
         });
   }
 
-  private static String path(int number) {
-    return BASE + "/meta/d" + number % FOLDERS + "/f" + number;
+  private String path(int number) {
+    return base + "/meta/d" + number % FOLDERS + "/f" + number;
   }
 
   private void makeFolders() {
-    removeIfThere(BASE + "/meta");
+    removeIfThere(base + "/meta");
     for (int i = 0; i < FOLDERS; i++) {
-      var _ = client.mkdir(BASE + "/meta/d" + i, true, 0755);
+      var _ = client.mkdir(base + "/meta/d" + i, true, 0755);
     }
   }
 
@@ -300,7 +302,7 @@ public final class Bench {
                 }
               };
             }));
-    removeIfThere(BASE + "/meta");
+    removeIfThere(base + "/meta");
   }
 
   private void metadata(Consumer<BenchResult> results) throws InterruptedException {
@@ -338,7 +340,7 @@ public final class Bench {
                 number -> {
                   Iterator<?> entries =
                       client.list(
-                          BASE + "/meta/d" + (number * METADATA_THREADS + worker) % FOLDERS);
+                          base + "/meta/d" + (number * METADATA_THREADS + worker) % FOLDERS);
                   entries.forEachRemaining(entry -> {});
                 }));
     results.accept(
@@ -361,7 +363,7 @@ public final class Bench {
             worker ->
                 number ->
                     client.delete(path(number * METADATA_THREADS + worker) + "r", false, true)));
-    removeIfThere(BASE + "/meta");
+    removeIfThere(base + "/meta");
   }
 
   /** What a worker does again and again. */

@@ -6,6 +6,8 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.bench.Bench;
+import io.leasefs.cluster.bench.ScaleBench;
+import io.leasefs.cluster.bench.SyntheticCluster;
 import io.leasefs.cluster.bench.TtlTable;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -15,21 +17,26 @@ import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code leasefs bench}. */
 @Command(
-    description = "Measure the cluster in use: rates, latencies, CPU seconds per GiB.",
+    description = "Measure throughput, latency, CPU time and scale.",
     footer = {
       "",
       "Workloads: w1 w2 (write, 1 and 4 writers), r1 r2 (read), r3 (64 KiB positional reads),",
-      "a1 a4 (1 KiB append and flush), s1 (4 KiB files), m1 (metadata). Default: all.",
+      "a1 a4 (1 KiB append and flush), s1 (4 KiB files), m1 (metadata). Default: all of these.",
+      "They use a new directory on the current cluster and remove it at the end.",
       "cpu is the whole machine's busy time: client, servers and kernel.",
-      "heap is what the client, and a chunkserver, allocated per byte of payload that it handled;",
-      "servers tell theirs with --mini only.",
-      "'ttl' is a table of its own: renewals and failover gaps for each T, on own clusters.",
+      "heap is the bytes allocated per payload byte; chunkservers report it with --mini only.",
+      "",
+      "Two more workloads run alone, on temporary clusters:",
+      "ttl    lease renewals and failover gaps for each of --ttls.",
+      "scale  memory, write rate, idle CPU and restart time with --files files of 4 KiB, then one",
+      "       master with synthetic chunkservers. The defaults need 14 GB of disk and 8 GB of RAM.",
       "",
       "Examples:",
       "  leasefs bench w1 r1",
@@ -39,6 +46,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class BenchCommand extends BaseCommand {
   private static final String TTL = "ttl";
+  private static final String SCALE = "scale";
   private static final int NODES = 4;
 
   @Option(
@@ -58,15 +66,26 @@ public final class BenchCommand extends BaseCommand {
   @Option(
       names = "--files",
       paramLabel = "N",
-      defaultValue = "10000",
-      description = "Small and empty files. Default: 10000.")
-  private int files = 10_000;
+      description = "Small and empty files. Default: 10000, or 1000000 for 'scale'.")
+  private Optional<Integer> files = Optional.empty();
+
+  @Option(
+      names = "--servers",
+      paramLabel = "N",
+      description = "Synthetic chunkservers for 'scale'. Default: 1000.")
+  private int servers = 1000;
+
+  @Option(
+      names = "--chunks",
+      paramLabel = "N",
+      description = "Synthetic chunks for 'scale'; 0 skips that part. Default: 10000000.")
+  private long chunks = 10_000_000;
 
   @Option(
       names = "--replication",
       paramLabel = "N",
       defaultValue = "0",
-      description = "Copies. Default: the cluster's.")
+      description = "Replicas. Default: the cluster's.")
   private int replication;
 
   @Option(names = "--warm-up", description = "Run each once before, not counted.")
@@ -83,21 +102,28 @@ public final class BenchCommand extends BaseCommand {
       description = "Lease times for 'ttl'. Default: 1s,3s,10s,30s.")
   private List<String> ttls = new ArrayList<>();
 
-  @Parameters(paramLabel = "WORKLOAD", arity = "0..*", description = "Which.")
+  @Parameters(paramLabel = "WORKLOAD", arity = "0..*", description = "Workloads to run.")
   private List<String> workloads = new ArrayList<>();
 
   @Override
   protected int run() throws Exception {
     for (String workload : workloads) {
-      if (!workload.equals(TTL) && !Bench.ALL.contains(workload)) {
+      boolean alone = workload.equals(TTL) || workload.equals(SCALE);
+      if (alone && workloads.size() > 1) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "'" + workload + "' goes with no other workload",
+            "run it alone");
+      }
+      if (!alone && !Bench.ALL.contains(workload)) {
         throw new LeaseFsException(
             ErrorCode.INVALID_ARGUMENT,
             "no workload named '" + workload + "'",
-            "one of: " + String.join(" ", Bench.ALL) + " " + TTL);
+            "one of: " + String.join(" ", Bench.ALL) + " " + TTL + " " + SCALE);
       }
     }
     atLeastOne("--operations", operations);
-    atLeastOne("--files", files);
+    files.ifPresent(count -> atLeastOne("--files", count));
     atLeastOne("--size in MiB", Quantities.parseSize(size) >> 20);
     if (replication < 0 || replication > 16) {
       throw new LeaseFsException(
@@ -105,6 +131,9 @@ public final class BenchCommand extends BaseCommand {
     }
     if (workloads.contains(TTL)) {
       return ttlTable();
+    }
+    if (workloads.contains(SCALE)) {
+      return scale();
     }
     if (!mini) {
       return measure(settings().masters(), () -> -1);
@@ -125,11 +154,18 @@ public final class BenchCommand extends BaseCommand {
     }
   }
 
-  private int ttlTable() throws IOException, InterruptedException {
-    if (workloads.size() > 1) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "'ttl' goes with no other workload", "run it alone");
+  private int scale() throws IOException, InterruptedException {
+    ScaleBench real = new ScaleBench(files.orElse(1_000_000), out()::event);
+    SyntheticCluster synthetic =
+        chunks == 0 ? null : new SyntheticCluster(servers, chunks, out()::event);
+    real.run();
+    if (synthetic != null) {
+      synthetic.run();
     }
+    return ExitCode.DONE;
+  }
+
+  private int ttlTable() throws IOException, InterruptedException {
     List<Long> times = ttls.stream().map(ttl -> LeaseTimes.parse("--ttls", ttl)).toList();
     TtlTable table = new TtlTable(this::note);
     if (!out().isJson()) {
@@ -149,7 +185,7 @@ public final class BenchCommand extends BaseCommand {
       throws InterruptedException {
     int mebibytes = (int) (Quantities.parseSize(size) >> 20);
     try (LeaseFs cluster = LeaseFs.connect(LeaseFsConfig.of(masters))) {
-      new Bench(cluster, mebibytes, operations, files, replication, serverHeap)
+      new Bench(cluster, mebibytes, operations, files.orElse(10_000), replication, serverHeap)
           .runAll(
               workloads.isEmpty() ? Bench.ALL : workloads,
               warmUp,
