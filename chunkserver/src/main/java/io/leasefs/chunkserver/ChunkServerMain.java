@@ -6,15 +6,15 @@ import io.leasefs.chunkserver.fault.Harm;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.WholeFile;
+import io.leasefs.chunkserver.volume.DataDirectories;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.config.Config;
 import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.config.DataSize;
+import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
-import io.leasefs.common.edge.DiskFullException;
-import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
@@ -50,6 +50,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,6 +73,12 @@ public final class ChunkServerMain {
       ConfigKey.text("rack", "where it stands: copies are spread over racks").withDefault("r1");
   private static final ConfigKey<List<ServerAddress>> MASTER =
       ConfigKey.addresses("master", "addresses of the masters, separated by commas");
+  private static final ConfigKey<List<Path>> EXTRA_DATA =
+      ConfigKey.of(
+              "extra-data",
+              "more data directories, one per disk, separated by commas",
+              ChunkServerMain::parsePaths)
+          .optional();
   private static final ConfigKey<DataSize> SCRUB_RATE =
       ConfigKey.size("scrub.rate", "read so much a second to find damage; 0: do not")
           .withDefault("4MiB");
@@ -112,6 +120,7 @@ public final class ChunkServerMain {
         NAME,
         RACK,
         ServerKeys.DATA,
+        EXTRA_DATA,
         MASTER,
         LISTEN,
         SCRUB_RATE,
@@ -135,15 +144,8 @@ public final class ChunkServerMain {
             ? Optional.of(new Faults(process.own().map(ToProcess::new)))
             : Optional.empty();
 
-    DataFolder folder =
-        DataFolder.open(
-            config.get(ServerKeys.DATA),
-            "chunkserver",
-            name.name(),
-            config.find(ServerKeys.CLUSTER_ID));
-    process.onStop("folder", folder);
-    Disk local = new LocalDisk(folder.path());
-    Disk disk = faults.isEmpty() ? local : new FaultyDisk(local, faults.get(), new Pause());
+    Map<Path, Directory> directories =
+        DataDirectories.openEach(dataPaths(config), path -> lock(process, name, path, faults));
 
     Clock clock = ServerKeys.clock(config, SystemClock.holder());
     TimerThread timer = new TimerThread("timer");
@@ -156,7 +158,32 @@ public final class ChunkServerMain {
     process.onStop("heartbeat thread", heartbeatThread);
     SecureChance chance = new SecureChance();
 
-    DiskFile eventFile = local.open("events.jsonl", true);
+    String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
+    ServerRecord record =
+        DataDirectories.open(names(directories.keySet()), _ -> serverRecord(directories.values()));
+    int openFiles = Math.ceilDiv(DescriptorBudget.openFiles(), directories.size());
+    Map<Directory, ChunkStore> stores =
+        DataDirectories.openEach(
+            directories.values(),
+            directory ->
+                openStore(
+                    process,
+                    new ChunkStore.Surroundings(
+                        directory.disk(),
+                        name,
+                        diskThreads,
+                        inParallel(diskThreads),
+                        timer,
+                        clock,
+                        chance,
+                        bootId,
+                        openFiles,
+                        PARALLEL_FORCES)));
+    VolumeSet volumes =
+        DataDirectories.open(
+            names(stores.keySet()), _ -> new VolumeSet(List.copyOf(stores.values()), chance));
+
+    DiskFile eventFile = stores.keySet().iterator().next().local().open("events.jsonl", true);
     process.onStop("events", eventFile);
     EventLog events =
         new EventLog(
@@ -165,25 +192,6 @@ public final class ChunkServerMain {
             clock::wallMillis,
             EventLog.DEFAULT_CAPACITY,
             new EventLines(eventFile));
-
-    String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-    ServerRecord record = whole(folder, () -> serverRecord(disk, folder));
-    ChunkStore.Surroundings surroundings =
-        new ChunkStore.Surroundings(
-            disk,
-            name,
-            diskThreads,
-            inParallel(diskThreads),
-            timer,
-            clock,
-            chance,
-            bootId,
-            DescriptorBudget.openFiles(),
-            PARALLEL_FORCES);
-    ChunkStore store = whole(folder, () -> ChunkStore.open(surroundings));
-    keepSpare(disk);
-    process.onStop("store", store::stopClean);
-    VolumeSet volumes = whole(folder, () -> new VolumeSet(List.of(store), chance));
 
     Channels heartbeatChannels = new Channels("heartbeat", 1);
     process.onStop("heartbeat channels", heartbeatChannels);
@@ -245,9 +253,60 @@ public final class ChunkServerMain {
     process.ready(facts);
   }
 
-  @FunctionalInterface
-  private interface Opening<T> {
-    T open() throws IOException;
+  /** A locked data directory; {@code disk} is {@code local} with any injected faults. */
+  private record Directory(DataFolder lock, Disk local, Disk disk) {
+    @Override
+    public String toString() {
+      return lock.path().toString();
+    }
+  }
+
+  private static List<Path> parsePaths(String text) {
+    return Stream.of(text.split(",", -1))
+        .filter(path -> !path.isBlank())
+        .map(path -> LocalPaths.parse(path.strip()))
+        .toList();
+  }
+
+  private static List<Path> dataPaths(Config config) {
+    List<Path> paths = new ArrayList<>(List.of(config.get(ServerKeys.DATA)));
+    for (Path extra : config.find(EXTRA_DATA).orElse(List.of())) {
+      for (Path other : paths) {
+        Path a = extra.toAbsolutePath().normalize();
+        Path b = other.toAbsolutePath().normalize();
+        if (a.startsWith(b) || b.startsWith(a)) {
+          throw new LeaseFsException(
+              ErrorCode.INVALID_ARGUMENT,
+              "the data directories " + other + " and " + extra + " overlap",
+              "name each directory once, and none inside another");
+        }
+      }
+      paths.add(extra);
+    }
+    return paths;
+  }
+
+  private static String names(Collection<?> directories) {
+    return String.join(", ", directories.stream().map(String::valueOf).toList());
+  }
+
+  private static Directory lock(
+      ServerProcess process, ServerId name, Path path, Optional<Faults> faults) throws IOException {
+    DataFolder lock =
+        DataFolder.open(
+            path, "chunkserver", name.name(), process.config().find(ServerKeys.CLUSTER_ID));
+    process.onStop("data directory", lock);
+    Disk local = new LocalDisk(lock.path());
+    return new Directory(
+        lock, local, faults.isEmpty() ? local : new FaultyDisk(local, faults.get(), new Pause()));
+  }
+
+  private static ChunkStore openStore(ServerProcess process, ChunkStore.Surroundings with)
+      throws IOException {
+    ChunkStore store = ChunkStore.open(with);
+    process.onStop("store", store::stopClean);
+    keepSpare(with.disk());
+    return store;
   }
 
   /** Room for the next start on a full disk; where there is none for it, nothing is wrong yet. */
@@ -259,51 +318,13 @@ public final class ChunkServerMain {
     }
   }
 
-  /**
-   * Where a file of the folder that cannot be made up is damaged, or one cannot be written that
-   * must be, it is said what to do.
-   */
-  private static <T> T whole(DataFolder folder, Opening<T> opening) throws IOException {
-    try {
-      return opening.open();
-    } catch (LeaseFsException e) {
-      if (e.code() != ErrorCode.CORRUPT) {
-        throw e;
-      }
-      throw new LeaseFsException(
-          ErrorCode.CORRUPT,
-          folder.path() + ": " + e.getMessage(),
-          "nothing was changed; restore the folder from a copy. Or move it away and start with an"
-              + " empty one: its chunks are copied from other servers, where 'leasefs fsck' says"
-              + " that they have them",
-          e);
-    } catch (DiskFullException e) {
-      throw new LeaseFsException(
-          ErrorCode.NO_SPACE,
-          folder.path() + ": no room to note that this server starts: " + e.getMessage(),
-          "nothing was lost; free some space and start it again",
-          e);
-    } catch (TransientDiskException e) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "cannot start: " + e.getMessage(),
-          "no data was lost; check the file's permissions and the limits of this process (ulimit -a)",
-          e);
-    } catch (IOException e) {
-      throw new LeaseFsException(
-          ErrorCode.INTERNAL,
-          folder.path() + ": the disk fails: " + e.getMessage(),
-          "mend or replace it; its chunks are copied from other servers, where 'leasefs fsck' says"
-              + " that they have them",
-          e);
-    }
-  }
-
   /** What this server remembers; a fresh one is told the cluster that its operator named. */
-  private static ServerRecord serverRecord(Disk disk, DataFolder folder) throws IOException {
-    ServerRecord record = ServerRecord.open(disk);
-    if (record.clusterId().isEmpty() && folder.cluster().isPresent()) {
-      record.storeCluster(folder.cluster().get());
+  private static ServerRecord serverRecord(Collection<Directory> directories) throws IOException {
+    ServerRecord record = ServerRecord.open(directories.stream().map(Directory::disk).toList());
+    for (Directory directory : directories) {
+      if (record.clusterId().isEmpty() && directory.lock().cluster().isPresent()) {
+        record.storeCluster(directory.lock().cluster().get());
+      }
     }
     return record;
   }

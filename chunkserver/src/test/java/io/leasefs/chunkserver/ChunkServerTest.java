@@ -16,7 +16,9 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.LeaseFsException;
@@ -206,6 +208,145 @@ class ChunkServerTest {
     assertThat(time.passUntil(end::isDone, 5_000)).as("read at " + id).isTrue();
     end.join();
     return bytes.toString(StandardCharsets.UTF_8);
+  }
+
+  /** Seals the chunk at two servers and waits until both have packed it. */
+  private Frame sealAndPack() {
+    master.grant(CS1, grant(1, 0, CS1, CS2));
+    time.pass(20);
+    Frame last = frame(1, MutationKind.APPEND, 0, "sealed;", true);
+    stream(CS1).send(last);
+    time.pass(4_000);
+    assertPacked(CS1);
+    assertPacked(CS2);
+    return last;
+  }
+
+  private SimulatedDisk diskOf(ServerId id) {
+    return (SimulatedDisk) Objects.requireNonNull(disks.get(id));
+  }
+
+  private void assertPacked(ServerId id) {
+    List<Object> cores = new ArrayList<>();
+    server(id).eachCore(cores::add);
+    assertThat(cores).isEmpty();
+    assertThat(diskOf(id).names()).noneMatch(name -> name.startsWith("chunks/"));
+    assertThat(server(id).standing().chunks()).isEqualTo(1);
+  }
+
+  @Test
+  void packedReplicaRepeatsItsAnswerAfterARestartAndStaysPacked() throws IOException {
+    Frame last = sealAndPack();
+    FrameAnswer first = answerTo(last);
+    kill(CS2);
+    start(CS2);
+    time.pass(50);
+    answers.clear();
+
+    stream(CS2).send(last);
+
+    assertThat(answerTo(last)).isInstanceOf(FrameAnswer.Applied.class).isEqualTo(first);
+    assertThat(read(CS2, 1, ReadMode.STALE_OK)).isEqualTo("sealed;");
+    assertPacked(CS2);
+  }
+
+  @Test
+  void packedReplicaIsReopenedForAppend() {
+    var _ = sealAndPack();
+    seal(2, CS1, CS2);
+    master.order(
+        CS1,
+        new Heartbeat.RecoverCommand(
+            SPEC,
+            2,
+            List.of(new Heartbeat.Target(member(CS2), new ServerAddress("cs2", 1))),
+            false,
+            true,
+            0));
+    master.grant(CS1, grant(2, started(2, 2).firstSerial(), CS1, CS2));
+    Frame more = append(2, "more");
+
+    stream(CS1).send(more);
+
+    assertThat(answerTo(more)).isInstanceOf(FrameAnswer.Applied.class);
+    assertThat(read(CS2, 2, ReadMode.DEFAULT)).isEqualTo("sealed;more");
+  }
+
+  @Test
+  void packedReplicaThatCannotBeReopenedOnAFullDiskStaysIntact() {
+    var _ = sealAndPack();
+    diskOf(CS2).setTotalBytes(diskOf(CS2).totalBytes() - diskOf(CS2).freeBytes());
+
+    seal(2, CS2);
+
+    assertThat(master.sealAnswers)
+        .allMatch(answer -> answer.certainty() == Heartbeat.Certainty.DAMAGED);
+    assertThat(awaitReport(Heartbeat.ReplicaState.DAMAGED, member(CS2).replica()).condemned())
+        .isFalse();
+    time.pass(2_000);
+    assertPacked(CS2);
+    assertThat(read(CS2, 1, ReadMode.STALE_OK)).isEqualTo("sealed;");
+  }
+
+  @Test
+  void corruptPackedReplicaIsReportedRepairedAndPackedAgain() throws IOException {
+    var _ = sealAndPack();
+    String pack = "packs/00000001.pack";
+    diskOf(CS2).flipBit(pack, diskOf(CS2).length(pack) - 1, 0);
+
+    var _ = server(CS2).inspect(CHUNK, true);
+    assertThat(awaitReport(Heartbeat.ReplicaState.DAMAGED, member(CS2).replica()).mendable())
+        .isTrue();
+    master.order(
+        CS2,
+        new Heartbeat.MendCommand(
+            CHUNK,
+            member(CS2),
+            List.of(new Heartbeat.Target(member(CS1), new ServerAddress("cs1", 1)))));
+    time.pass(5_000);
+
+    assertPacked(CS2);
+    assertThat(read(CS2, 1, ReadMode.STALE_OK)).isEqualTo("sealed;");
+  }
+
+  @Test
+  void copyOfASmallChunkGoesFromPackToPackWithItsState() {
+    var _ = sealAndPack();
+    ChunkServer.Copy source = server(CS1).copy(CHUNK).orElseThrow();
+
+    master.order(CS3, copyOrder(1, CS1, CS3, source.core().report().seal()));
+    time.pass(500);
+
+    assertPacked(CS1);
+    assertPacked(CS3);
+    assertThat(server(CS3).copy(CHUNK).orElseThrow().core().snapshot())
+        .isEqualTo(source.core().snapshot());
+    assertThat(read(CS3, 1, ReadMode.STALE_OK)).isEqualTo("sealed;");
+  }
+
+  @Test
+  void wholeChunkIsNeitherOverwrittenNorStoredAgainAfterItsDeletion() {
+    assertThat(storeWhole("first")).isCompleted();
+    assertThat(storeWhole("second")).isCompletedExceptionally();
+    assertThat(read(CS1, 1, ReadMode.STALE_OK)).isEqualTo("first");
+
+    master.order(CS1, new Heartbeat.DeleteCommand(CHUNK, new ReplicaId(CHUNK.value()), 1));
+    time.pass(2_000);
+
+    assertThat(storeWhole("first")).isCompletedExceptionally();
+    assertThat(diskOf(CS1).names()).noneMatch(name -> name.startsWith("packs/"));
+    assertThat(server(CS1).flightBytes()).isZero();
+  }
+
+  private CompletableFuture<Void> storeWhole(String text) {
+    ByteBuffer content = StandardCharsets.UTF_8.encode(text);
+    CompletableFuture<Void> stored =
+        server(CS1)
+            .storeChunks(
+                member(CS1).disk(),
+                List.of(new SmallFiles.Chunk(SPEC, Crc32c.of(content), content)));
+    time.pass(10);
+    return stored;
   }
 
   @Test

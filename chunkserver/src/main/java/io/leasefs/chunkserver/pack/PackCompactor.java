@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reclaims space by moving the live records out of packs that are at least half garbage. It works
- * in small steps so that writes are served in between. One thread at a time.
+ * Reclaims space by moving the live records out of packs that are at least a quarter garbage. It
+ * works in small steps so that writes are served in between. One thread at a time.
  */
 final class PackCompactor {
   private static final Logger LOG = LoggerFactory.getLogger(PackCompactor.class);

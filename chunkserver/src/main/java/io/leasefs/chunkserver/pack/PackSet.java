@@ -173,7 +173,7 @@ final class PackSet {
       }
       long garbage = pack.size() - pack.liveBytes();
       boolean sparse =
-          garbage >= pack.liveBytes() && (pack != active || garbage >= MIN_GARBAGE_BYTES);
+          garbage >= pack.size() / 4 && (pack != active || garbage >= MIN_GARBAGE_BYTES);
       if (pack.liveBytes() == 0) {
         remove(pack);
       } else if (sparse || pack.isFailed()) {

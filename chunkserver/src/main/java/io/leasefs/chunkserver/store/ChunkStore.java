@@ -21,7 +21,6 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.server.disk.Errno;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -179,6 +178,10 @@ public final class ChunkStore {
   /** Flushes everything and records a clean stop. All queues must be idle. */
   public void stopClean() throws IOException {
     packs.close();
+    if (health.failure().isPresent()) {
+      chunks().forEach(StoredChunk::close);
+      return;
+    }
     try {
       openFiles.forceAll();
     } catch (IOException e) {
@@ -316,9 +319,8 @@ public final class ChunkStore {
             (entries, failure) -> {
               if (failure == null) {
                 entries.forEach(packs::publish);
-              } else if (failure instanceof IOException e && Errno.EROFS.caused(e)) {
-                health.fail(String.valueOf(e.getMessage()));
               }
+              health.packWritten(failure);
               release(handles);
             })
         .thenApply(this::reports);

@@ -7,7 +7,9 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.server.disk.Errno;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,10 +18,18 @@ import org.slf4j.LoggerFactory;
 public final class DiskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(DiskHealth.class);
 
+  /**
+   * Each failed write is followed by one to a new pack; after so many in a row the disk is broken.
+   */
+  private static final int MAX_PACK_FAILURES = 16;
+
   private final Disk disk;
   private final DiskId id;
   private volatile @Nullable String failure;
   private volatile boolean nearlyFull;
+
+  /** Since the last success. Callers that shared a write report the same error. Guarded by this. */
+  private final Set<Throwable> packErrors = new HashSet<>();
 
   DiskHealth(Disk disk, DiskId id) {
     this.disk = disk;
@@ -66,6 +76,17 @@ public final class DiskHealth {
       fail(String.valueOf(cause.getMessage()));
     }
     requireDirectory(new ChunkNames(handle).folder());
+  }
+
+  /** Notes the outcome of a write to the pack store; null stands for success. */
+  synchronized void packWritten(@Nullable Throwable error) {
+    if (error == null) {
+      packErrors.clear();
+    } else if (!(error instanceof TransientDiskException)
+        && packErrors.add(error)
+        && packErrors.size() >= MAX_PACK_FAILURES) {
+      fail(String.valueOf(error.getMessage()));
+    }
   }
 
   private void requireDirectory(String name) {

@@ -1,0 +1,316 @@
+package io.leasefs.chunkserver.store;
+
+import static io.leasefs.chunkserver.store.Samples.assertHolds;
+import static io.leasefs.chunkserver.store.Samples.chunk;
+import static io.leasefs.chunkserver.store.Samples.chunks;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.chunkserver.replica.ReplicaAction;
+import io.leasefs.chunkserver.replica.ReplicaImage;
+import io.leasefs.common.edge.DiskFullException;
+import io.leasefs.common.model.ChunkHandle;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class SealedStoreTest {
+  private static final String PACK = "packs/00000001.pack";
+  private static final String INDEX = "packs/00000001.index";
+  private static final ChunkHandle FIRST = new ChunkHandle(1);
+
+  private StoreFixture fixture = new StoreFixture(1);
+  private ChunkStore store = fixture.open();
+
+  SealedStoreTest() throws IOException {}
+
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  private <T> T await(CompletableFuture<T> future) throws IOException {
+    fixture.runAll();
+    if (future.isCompletedExceptionally()) {
+      throw new IOException(future.exceptionNow());
+    }
+    return future.resultNow();
+  }
+
+  private void put(List<WholeChunk> batch, boolean force) throws IOException {
+    assertThat(await(store.storeWhole(batch, force))).hasSameSizeAs(batch);
+  }
+
+  private void maintain() {
+    for (int i = 0; i < 2; i++) {
+      store.maintain();
+      fixture.runAll();
+    }
+  }
+
+  private void restart(boolean powerCut) throws IOException {
+    if (powerCut) {
+      fixture.cutPower();
+    } else {
+      fixture.disk.killProcess();
+    }
+    store = fixture.open();
+  }
+
+  private void retire(StoredChunk chunk) throws IOException {
+    store.retire(chunk, await(store.pack(chunk, chunk.image())));
+  }
+
+  private void delete(List<WholeChunk> chunks) throws IOException {
+    for (WholeChunk chunk : chunks) {
+      store.delete(chunk.spec().handle());
+    }
+  }
+
+  private SealedReplica first() {
+    return requireNonNull(store.sealed(FIRST));
+  }
+
+  private List<String> recordOperations() {
+    List<String> operations = new ArrayList<>();
+    fixture.disk.setHook((operation, name) -> operations.add(operation + " " + name));
+    return operations;
+  }
+
+  /**
+   * Crashes at each disk operation of the work, and checks after the restart and after a power cut.
+   */
+  private void crashEverywhere(Step prepare, Step work, Step check) throws IOException {
+    boolean crashed = true;
+    for (int run = 0; crashed; run++) {
+      fixture = new StoreFixture(run);
+      store = fixture.open();
+      prepare.run();
+      fixture.disk.dieAfter(run / 6);
+      try {
+        work.run();
+      } catch (IOException e) {
+        assertThat(fixture.disk.isDead()).as(e.toString()).isTrue();
+      }
+      crashed = fixture.disk.isDead();
+      restart(run % 6 != 0);
+      check.run();
+      maintain();
+      restart(true);
+      check.run();
+    }
+  }
+
+  @Test
+  void concurrentBatchesShareOneWriteAndOneFsync() throws IOException {
+    List<String> operations = recordOperations();
+    var _ = store.storeWhole(chunks(1, 50, 100), true);
+    put(chunks(51, 100, 100), true);
+
+    assertThat(operations).containsOnlyOnce("WRITE " + PACK, "FORCE " + PACK);
+    restart(true);
+    assertHolds(store, chunks(1, 100, 100));
+  }
+
+  @Test
+  void startUpReadsOnlyTheIndexAndASmallChunkTakesOneRead() throws IOException {
+    put(chunks(1, 3_000, 10), false);
+    retire(Samples.install(store, chunk(5_000, 300_000), 1));
+    maintain();
+    List<String> operations = recordOperations();
+
+    restart(false);
+    assertHolds(store, chunks(1, 1, 10));
+
+    assertThat(operations)
+        .filteredOn(one -> one.startsWith("READ"))
+        .containsExactly("READ disk", "READ " + INDEX, "READ " + INDEX, "READ " + PACK);
+    assertThat(store.count()).isEqualTo(3_001);
+  }
+
+  @Test
+  void aBatchThatIsInterruptedLeavesWholeReplicasOrNone() throws IOException {
+    List<WholeChunk> late = chunks(4, 9, 1_500);
+    crashEverywhere(
+        () -> put(chunks(1, 3, 700), true),
+        () -> {
+          put(late, false);
+          maintain();
+        },
+        () -> {
+          assertHolds(store, chunks(1, 3, 700));
+          assertHolds(
+              store, late.stream().filter(one -> store.contains(one.spec().handle())).toList());
+        });
+  }
+
+  @Test
+  void packingAndReopeningSurviveACrashAtEveryStep() throws IOException {
+    for (int length : new int[] {0, 70_000, 270_000}) {
+      WholeChunk whole = chunk(1, length);
+      AtomicLong promised = new AtomicLong();
+      crashEverywhere(
+          () -> promised.set(Samples.install(store, whole, 4).image().promised()),
+          () -> {
+            retire(store.chunk(FIRST).orElseThrow());
+            StoredChunk reopened = store.activate(first());
+            reopened.queue().tell(fixture.events::add);
+            fixture.submit(reopened, new ReplicaAction.StorePromise(1, 5));
+            fixture.runAll();
+            promised.addAndGet(fixture.doneThrough());
+          },
+          () -> {
+            assertHolds(store, List.of(whole));
+            ReplicaImage image =
+                store.chunks().isEmpty() ? first().image() : store.chunks().getFirst().image();
+            assertThat(image.snapshot()).isEqualTo(whole.snapshot());
+            assertThat(image.promised()).isGreaterThanOrEqualTo(promised.get());
+            assertThat(store.count()).isEqualTo(1);
+          });
+    }
+  }
+
+  @Test
+  void compactionSurvivesACrashAtEveryStepAndRevivesNothing() throws IOException {
+    crashEverywhere(
+        () -> {
+          put(chunks(1, 20, 900), true);
+          restart(false);
+          delete(chunks(1, 2, 900));
+          maintain();
+        },
+        () -> {
+          delete(chunks(3, 15, 900));
+          maintain();
+        },
+        () -> {
+          assertHolds(store, chunks(16, 20, 900));
+          assertThat(store.contains(FIRST)).isFalse();
+        });
+    assertThat(fixture.disk.exists(PACK)).isFalse();
+  }
+
+  @Test
+  void spaceIsReclaimedAndAReaderFollowsEveryMove() throws IOException {
+    long free = fixture.disk.freeBytes();
+    StoredChunk open = Samples.install(store, chunk(1, 100_000), 1);
+    ReplicaContent reader = store.follow(open);
+    retire(open);
+    assertThat(Samples.read(reader)).isEqualTo(chunk(1, 100_000).content());
+
+    put(chunks(2, 20, 100_000), false);
+    delete(chunks(2, 20, 100_000));
+    maintain();
+    assertThat(free - fixture.disk.freeBytes()).isBetween(100_000L, 101_000L);
+    assertThat(reader.read(70_000, 9, Long.MAX_VALUE, ByteBuffer::allocate).payload())
+        .isEqualTo(chunk(1, 100_000).content().slice(70_000, 9));
+
+    var _ = store.activate(first());
+    maintain();
+    assertThat(fixture.disk.list("packs")).isEmpty();
+    assertThat(Samples.read(reader)).isEqualTo(chunk(1, 100_000).content());
+  }
+
+  @Test
+  void filesOfADeletedReplicaDoNotReplaceItsPackedSuccessor() throws IOException {
+    List<WholeChunk> successor = List.of(Samples.asReplica(chunk(1, 50), 9));
+    crashEverywhere(
+        () -> {
+          store.delete(Samples.install(store, chunk(1, 20), 1).handle());
+          put(successor, true);
+        },
+        this::maintain,
+        () -> assertHolds(store, successor));
+  }
+
+  @Test
+  void aCorruptOrMissingIndexIsRebuiltFromThePack() throws IOException {
+    put(chunks(1, 5, 100), false);
+    maintain();
+    byte[] index = fixture.disk.bytes(INDEX);
+
+    fixture.disk.flipBit(INDEX, 300, 1);
+    restart(false);
+    assertThat(fixture.disk.bytes(INDEX)).isEqualTo(index);
+
+    fixture.disk.delete(INDEX);
+    restart(false);
+    assertThat(fixture.disk.bytes(INDEX)).isEqualTo(index);
+    assertHolds(store, chunks(1, 5, 100));
+  }
+
+  @Test
+  void recordsAreWrittenAgainAfterAFailedFsync() throws IOException {
+    put(chunks(1, 5, 3_000), false);
+    fixture.disk.failForces(PACK, 1);
+    assertThatThrownBy(() -> put(chunks(6, 6, 10), true)).hasMessageContaining("Input/output");
+    assertThatThrownBy(first()::force).isInstanceOf(IOException.class);
+
+    maintain();
+    restart(true);
+
+    assertHolds(store, chunks(1, 5, 3_000));
+    assertThat(store.count()).isEqualTo(5);
+  }
+
+  @Test
+  void aFullDiskRefusesWritesButFreesSpaceOnDeletion() throws IOException {
+    put(chunks(1, 5, 3_000), false);
+    fixture.disk.setTotalBytes(fixture.disk.totalBytes() - fixture.disk.freeBytes());
+    for (int i = 0; i < 20; i++) {
+      assertThatThrownBy(() -> put(chunks(6, 7, 3_000), false))
+          .hasCauseInstanceOf(DiskFullException.class);
+    }
+    maintain();
+    assertHolds(store, chunks(1, 5, 3_000));
+
+    delete(chunks(1, 5, 3_000));
+    maintain();
+    put(chunks(6, 7, 3_000), true);
+
+    assertThat(fixture.disk.list("packs")).hasSize(2);
+  }
+
+  @Test
+  void aDiskOnWhichEveryPackFailsIsTakenOutOfService() {
+    fixture.disk.failForces(".pack", 100);
+    for (int i = 0; i < 16; i++) {
+      assertThat(store.health().failure()).isEmpty();
+      assertThatThrownBy(() -> put(chunks(1, 1, 10), true)).isInstanceOf(IOException.class);
+    }
+    assertThat(store.report(0).totalBytes()).isZero();
+  }
+
+  @Test
+  void theScrubberFindsCorruptStateAndContentInBothLayouts() throws IOException {
+    put(chunks(1, 3, 100), true);
+    fixture.disk.flipBit(PACK, 140, 0);
+    fixture.disk.flipBit(PACK, fixture.disk.length(PACK) - 1, 0);
+    retire(Samples.install(store, chunk(4, 300_000), 1));
+    fixture.disk.flipBit("chunks/04/4.data", 140_000, 0);
+    List<String> found = new ArrayList<>();
+    Scrubber scrubber =
+        new Scrubber(store, 1 << 20, 1, (_, one) -> found.add(one.chunk() + " " + one.blocks()));
+
+    while (scrubber.rounds() == 0) {
+      var _ = scrubber.step(0);
+    }
+
+    assertThat(found).containsExactly("0x1 []", "0x3 [0]", "0x4 [2]");
+  }
+
+  @Test
+  void aMissingDataFileIsNoticedAtStartUp() throws IOException {
+    retire(Samples.install(store, chunk(1, 300_000), 1));
+    fixture.disk.delete("chunks/01/1.data");
+    restart(false);
+    assertThat(store.isUnreadable(FIRST)).isTrue();
+
+    store.delete(FIRST);
+    assertThat(store.count()).isZero();
+  }
+}
