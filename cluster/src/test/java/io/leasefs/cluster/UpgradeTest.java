@@ -7,6 +7,8 @@ import com.google.common.primitives.Bytes;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.edge.Disk;
+import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.ServerChild;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
@@ -64,6 +67,8 @@ class UpgradeTest {
   void releasedDataIsReadableAndWritableAcrossACrash() throws IOException {
     try (MiniCluster cluster = MiniCluster.start(config())) {
       assertContents(cluster);
+      killDuringMigration(cluster);
+      assertContents(cluster);
       try (LeaseFs files = cluster.connect()) {
         assertThat(files.restore("/trashed").lengthBytes()).isEqualTo(21);
         for (String path : List.of("/tree/a/b/f1", "/tree/empty", "/tree/three-chunks", "/open")) {
@@ -78,6 +83,35 @@ class UpgradeTest {
       cluster.restartAll();
       assertContents(cluster);
     }
+  }
+
+  /** Kills everything as soon as a chunkserver starts to pack, then lets the migration finish. */
+  private void killDuringMigration(MiniCluster cluster) throws IOException {
+    Disk disk = new LocalDisk(cluster.folder().resolve("cs1"));
+    long deadline = System.nanoTime() + LIMIT.toNanos();
+    while (disk.list("packs").isEmpty()) {
+      pause(deadline, 1);
+    }
+    cluster.servers().forEach(ServerChild::kill);
+    cluster.restartAll();
+    // The chunk of the open file may keep its journal.
+    while (journals(disk) > 1) {
+      pause(deadline, 200);
+    }
+  }
+
+  private static long journals(Disk disk) throws IOException {
+    long count = 0;
+    for (String name : disk.list("chunks")) {
+      count +=
+          disk.list("chunks/" + name).stream().filter(file -> file.endsWith(".journal")).count();
+    }
+    return count;
+  }
+
+  private static void pause(long deadline, long millis) {
+    assertThat(System.nanoTime()).as("the migration makes progress").isLessThan(deadline);
+    LockSupport.parkNanos(millis * 1_000_000);
   }
 
   private MiniConfig config() {

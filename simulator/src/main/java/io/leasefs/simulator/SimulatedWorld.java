@@ -840,7 +840,9 @@ final class SimulatedWorld {
   void rotJournal(ChunkNode node) {
     List<String> names =
         node.disk.names().stream()
-            .filter(name -> name.endsWith(JOURNAL) && !rotten.containsKey(name))
+            // Only the scrubber is sure to find a corrupt pack.
+            .filter(name -> name.endsWith(JOURNAL) || (swarm.scrubs() && name.startsWith("packs/")))
+            .filter(name -> !rotten.containsKey(name))
             .toList();
     if (names.isEmpty()) {
       return;
