@@ -4,10 +4,12 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
@@ -373,5 +375,30 @@ final class FarChunkServer implements ChunkApi {
         "fault",
         CALL_NANOS,
         (ChunkApi chunks) -> chunks.fault(command, arguments));
+  }
+
+  @Override
+  public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> batch) {
+    return wires
+        .call(
+            from,
+            address,
+            ChunkApi.class,
+            "storeChunks",
+            CALL_NANOS,
+            (ChunkApi chunks) ->
+                chunks
+                    .storeChunks(
+                        disk,
+                        batch.stream()
+                            .map(
+                                one ->
+                                    new SmallFiles.Chunk(
+                                        one.spec(),
+                                        one.checksum(),
+                                        one.content().asReadOnlyBuffer()))
+                            .toList())
+                    .thenApply(stored -> true))
+        .thenAccept(stored -> {});
   }
 }

@@ -193,6 +193,15 @@ final class RecordBook {
     return record;
   }
 
+  /** The record was committed as the whole content of a small file. */
+  void acknowledgedAsWholeFile(Entry record) {
+    acknowledged++;
+    record.acknowledged = loop.now();
+    record.offset = 0;
+    history(record.file).placed(record.append, 0);
+    loop.remember(() -> "ACKNOWLEDGED " + record + " as a small file");
+  }
+
   void acknowledged(Entry record, AppendResult result) {
     acknowledged++;
     checkFence(record, "was acknowledged");

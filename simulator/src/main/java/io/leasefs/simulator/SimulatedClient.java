@@ -14,6 +14,7 @@ import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.CreateFile;
@@ -105,6 +106,7 @@ final class SimulatedClient {
   private final ClientEdges edges;
 
   private final ClientSession session;
+  private @Nullable SmallFileWorkload smallFiles;
   private @Nullable RawWriter rawWriter;
   private @Nullable RawReader rawReader;
 
@@ -149,7 +151,7 @@ final class SimulatedClient {
     this.layouts = world.checks().layouts;
     this.writer = writer;
     Random random = loop.random();
-    this.edges = new ClientEdges(life, life, life, world.network(life));
+    this.edges = new ClientEdges(life, life, life, new SmallFileRules(loop, world.network(life)));
     ClientId id = new ClientId(random.nextLong(), random.nextLong());
     this.router =
         new MasterRouter(world.masters(), id, edges, RetryPolicy.DEFAULT, WRITE_TIMEOUT_NANOS);
@@ -262,6 +264,18 @@ final class SimulatedClient {
     }
   }
 
+  /** Also writes small files from now on. */
+  void writeSmallFiles(Random random) {
+    WriteLimits limits =
+        new WriteLimits(
+            WriteLimits.DEFAULT.inFlightBytes(),
+            WriteLimits.DEFAULT.silentNanos(),
+            swarm.writesOn(),
+            WRITE_TIMEOUT_NANOS);
+    SmallFileClient files = new SmallFileClient(edges, router, session, openFiles, limits);
+    smallFiles = new SmallFileWorkload(life, swarm, book, router, openFiles, files, this, random);
+  }
+
   private void begin(Work work) {
     works.add(work);
     open(work);
@@ -328,6 +342,9 @@ final class SimulatedClient {
     }
     if (spares != null) {
       spares.turn();
+    }
+    if (smallFiles != null) {
+      smallFiles.turn();
     }
     if (loop.random().nextInt(readsOneIn) == 0 && reading == 0) {
       boolean strict = loop.random().nextInt(3) == 0 || !swarm.clocksInBound();
@@ -520,6 +537,7 @@ final class SimulatedClient {
     return closes == 0
         && works.stream().allMatch(work -> work.closed)
         && (spares == null || spares.isDone())
+        && (smallFiles == null || smallFiles.isDone())
         && (rawWriter == null || rawWriter.isDone());
   }
 
@@ -535,6 +553,9 @@ final class SimulatedClient {
     }
     if (spares != null) {
       text.append(spares);
+    }
+    if (smallFiles != null && !smallFiles.isDone()) {
+      text.append("small files; ");
     }
     if (rawWriter != null && !rawWriter.isDone()) {
       text.append(rawWriter);

@@ -70,6 +70,9 @@ public final class Simulation {
   /** In one seed of so many files are written to with mutations of all kinds. */
   private static final int RAW_ONE_IN = 6;
 
+  /** Clients also write small files in every seed that is a multiple of this. */
+  private static final int SMALL_FILES_ONE_IN = 4;
+
   /** Every so many seeds something comes late that in the others does not. */
   private static final int LATE_ONE_IN = 3;
 
@@ -456,6 +459,9 @@ public final class Simulation {
       files.add(FilePath.parse("/own-" + host.name()));
     }
     client.work(files);
+    if (seed % SMALL_FILES_ONE_IN == 0) {
+      client.writeSmallFiles(new Chance(seed * 1_000 + writers));
+    }
     if (!rawFiles.isEmpty()) {
       client.workRaw(
           List.copyOf(rawFiles.values()), rawFiles.get(host.name()), new Chance(raw.nextLong()));

@@ -109,7 +109,8 @@ public final class ClientService implements MasterApi {
               view.newestForgetting(),
               settings.terms().ttlNanos(),
               settings.chunkBytes(),
-              settings.replication());
+              settings.replication(),
+              true);
         });
   }
 
