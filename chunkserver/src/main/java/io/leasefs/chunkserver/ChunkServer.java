@@ -232,7 +232,7 @@ public final class ChunkServer implements ChunkApi {
             edges.disk,
             edges.clock,
             session::leaseEndNanos);
-    smallChunks = new SmallChunkReceiver(table, volumes, frames, this::tellMaster);
+    smallChunks = new SmallChunkReceiver(table, volumes, frames, edges.clock, this::tellMaster);
     retirer = new ReplicaRetirer(table, edges.disk, this::tellMaster);
     monitors =
         volumes.all().stream()

@@ -7,6 +7,7 @@ import io.leasefs.chunkserver.store.WholeChunk;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.DiskFullException;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Stores batches of small chunks that clients send whole. Any thread; does not block. */
@@ -24,13 +26,29 @@ final class SmallChunkReceiver {
   /** What a chunk in flight occupies beside its content. */
   private static final int OVERHEAD_BYTES = 1024;
 
+  /**
+   * This many batches a second are reported at once, so that a single new file shows its replicas.
+   * The rest wait for a heartbeat.
+   */
+  private static final int URGENT_BATCHES = 16;
+
   private final ReplicaTable table;
   private final VolumeSet volumes;
   private final FlightBudget budget;
   private final Consumer<News> news;
+  private final Clock clock;
+
+  // Guarded by this.
+  private long second;
+  private int batchesThisSecond;
 
   SmallChunkReceiver(
-      ReplicaTable table, VolumeSet volumes, FlightBudget budget, Consumer<News> news) {
+      ReplicaTable table,
+      VolumeSet volumes,
+      FlightBudget budget,
+      Clock clock,
+      Consumer<News> news) {
+    this.clock = clock;
     this.table = table;
     this.volumes = volumes;
     this.budget = budget;
@@ -52,7 +70,7 @@ final class SmallChunkReceiver {
                 (reports, failure) -> {
                   budget.release(bytes);
                   if (failure == null) {
-                    reports.forEach(report -> news.accept(new News.Born(report)));
+                    report(reports);
                     answer.complete(null);
                   } else {
                     answer.completeExceptionally(forClient(failure));
@@ -74,6 +92,25 @@ final class SmallChunkReceiver {
     } catch (IOException | LeaseFsException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  private void report(List<ReplicaReport> reports) {
+    boolean urgent = isUrgent(TimeUnit.NANOSECONDS.toSeconds(clock.nanos()));
+    for (int i = 0; i < reports.size(); i++) {
+      // An urgent last report takes the others with it.
+      news.accept(
+          urgent && i == reports.size() - 1
+              ? new News.Changed(reports.get(i))
+              : new News.Born(reports.get(i)));
+    }
+  }
+
+  private synchronized boolean isUrgent(long nowSeconds) {
+    if (nowSeconds != second) {
+      second = nowSeconds;
+      batchesThisSecond = 0;
+    }
+    return batchesThisSecond++ < URGENT_BATCHES;
   }
 
   private WholeChunk admit(SmallFiles.Chunk chunk) {

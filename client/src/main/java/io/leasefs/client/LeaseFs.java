@@ -187,12 +187,26 @@ public final class LeaseFs implements AutoCloseable {
 
   private FileWriter create(FilePath path, CreateOptions options, boolean endsSession) {
     if (!greeting().smallFiles()) {
-      return writer(opened(openFiles.create(request(path, options, true))), true, endsSession);
+      return createWithChunk(path, options, endsSession);
     }
     FileWriter writer =
         writer(opened(smallFiles.create(batchedRequest(path, options))), true, endsSession);
     writer.allowSmall(smallFiles);
     return writer;
+  }
+
+  /**
+   * Like {@link #create(String, CreateOptions)}, but allocates the first chunk and its lease at
+   * once. The first flush is faster and a lack of chunkservers is reported here; a small file costs
+   * much more.
+   */
+  public FileWriter createWithChunk(String path, CreateOptions options) {
+    checkCluster();
+    return createWithChunk(FilePath.parse(path), options, config.shortLived());
+  }
+
+  private FileWriter createWithChunk(FilePath path, CreateOptions options, boolean endsSession) {
+    return writer(opened(openFiles.create(request(path, options, true))), true, endsSession);
   }
 
   /** Returns a writer for many small files. Closing this client closes it too. */
