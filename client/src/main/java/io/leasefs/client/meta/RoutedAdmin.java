@@ -7,6 +7,7 @@ import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,9 @@ import java.util.function.Function;
 
 /** The operator's questions, at the leading master and asked again where that helps. */
 public final class RoutedAdmin implements AdminApi {
-  private final MasterRouter router;
+  private static final int LEASE_PAGE = 1_000;
+
+private final MasterRouter router;
   private final Executor callbacks;
 
   public RoutedAdmin(MasterRouter router, Executor callbacks) {
@@ -50,7 +53,17 @@ public final class RoutedAdmin implements AdminApi {
 
   @Override
   public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server) {
-    return ask("list of leases", 0, admin -> admin.leases(server));
+    return Futures.completeOn(callbacks, remainingLeases(server, new ArrayList<>())); }
+
+@Override public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server, ChunkHandle after, int limit) { return ask("list of leases", 0, admin -> admin.leases(server, after, limit)); }
+
+private CompletableFuture<List<LeaseStatus>> remainingLeases(Optional<ServerId> server, List<LeaseStatus> found) {
+int before = found.size();
+ChunkHandle after = before == 0 ? new ChunkHandle(0) : found.get(before - 1).chunk();
+return router.askAdmin("list of leases", 0, admin -> admin.leases(server, after, LEASE_PAGE)).thenCompose(page -> {
+// An older master ignores the cursor.
+page.stream().filter(lease -> lease.chunk().compareTo(after) > 0).forEach(found::add);
+return found.size() - before == LEASE_PAGE ? remainingLeases(server, found) : CompletableFuture.completedFuture(found); });
   }
 
   @Override

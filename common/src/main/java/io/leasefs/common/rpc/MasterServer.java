@@ -485,10 +485,9 @@ public final class MasterServer extends RpcService {
           reply,
           "Leases",
           () ->
-              admin.leases(
-                  request.hasServer()
-                      ? Optional.of(new ServerId(request.getServer()))
-                      : Optional.empty()),
+              {
+Optional<ServerId> server = request.hasServer() ? Optional.of(new ServerId(request.getServer())) : Optional.empty();
+return request.hasLimit() ? admin.leases(server, new ChunkHandle(request.getAfter()), request.getLimit()) : admin.leases(server); },
           leases ->
               LeasesResponse.newBuilder().addAllLeases(each(leases, MasterCodec::toProto)).build());
     }

@@ -428,7 +428,11 @@ public final class RemoteMaster implements MasterApi, AdminApi, ClusterApi {
 
   @Override
   public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server) {
-    LeasesRequest.Builder request = LeasesRequest.newBuilder();
+    return leases(server, LeasesRequest.newBuilder()); }
+
+@Override public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server, ChunkHandle after, int limit) { return leases(server, LeasesRequest.newBuilder().setAfter(after.value()).setLimit(limit)); }
+
+private CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server, LeasesRequest.Builder request) {
     server.ifPresent(value -> request.setServer(value.name()));
     return calls.unary(
         AdminServiceGrpc.getLeasesMethod(),

@@ -364,11 +364,11 @@ public final class Reconfiguration {
       return waiting(
           commands,
           new Waiting(
-              "only "
+              "more replicas: only "
                   + able.size()
                   + " of at least "
                   + settings.minReplicas()
-                  + " copies can be reached; a copy is being made or awaited",
+                  + " are reachable",
               first(silent),
               Long.MAX_VALUE));
     }
@@ -376,7 +376,7 @@ public final class Reconfiguration {
     if (!awaited.isEmpty() && now < until) {
       return waiting(
           commands,
-          new Waiting("answers to the seal of version " + version, first(awaited), until));
+          new Waiting("members to confirm version " + version, first(awaited), until));
     }
     return proposal(
         commands,
@@ -399,12 +399,12 @@ public final class Reconfiguration {
       List<Answered> certain, List<Answered> uncertain, List<ServerId> silent, long committed) {
     String what;
     if (!certain.isEmpty()) {
-      what = "a copy that holds everything committed (serial " + committed + ")";
+      what = "a replica with everything committed (serial " + committed + ")";
     } else if (!uncertain.isEmpty()) {
       what =
           silent.isEmpty()
-              ? "a copy that holds everything committed (serial " + committed + ")"
-              : "every member to answer: the copies reached so far went through a power cut and may"
+              ? "a replica with everything committed (serial " + committed + ")"
+              : "every member to answer: the replicas reached so far lost power and may"
                   + " lack acknowledged bytes";
     } else {
       what = "an undamaged member to answer";
@@ -478,7 +478,7 @@ public final class Reconfiguration {
         || (!awaited.isEmpty() && now < until)) {
       return waiting(
           commands,
-          new Waiting("answers to the seal of version " + version, first(awaited), until));
+          new Waiting("members to confirm version " + version, first(awaited), until));
     }
     return proposal(commands, recover(chunk, seed, able, pending, servers, settings));
   }
@@ -620,7 +620,7 @@ public final class Reconfiguration {
       return waiting(
           commands,
           new Waiting(
-              "copies to take over the history of " + seed.server(), first(awaited), limit));
+              "replicas to catch up with " + seed.server(), first(awaited), limit));
     }
     if (enoughSince == null) {
       enoughSince = now;
@@ -630,7 +630,7 @@ public final class Reconfiguration {
       return waiting(
           commands,
           new Waiting(
-              "copies to take over the history of " + seed.server(),
+              "replicas to catch up with " + seed.server(),
               first(awaited),
               enoughSince + patience(pending)));
     }

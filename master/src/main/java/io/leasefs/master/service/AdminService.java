@@ -16,9 +16,9 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.DrainServer;
 import io.leasefs.master.log.Operation.RemoveServer;
 import io.leasefs.master.log.OperationResult.Rejected;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.server.events.EventLog;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -110,17 +110,14 @@ public final class AdminService implements AdminApi {
   }
 
   @Override
-  public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server) {
-    return loop.ask(
-        leader -> {
-          List<LeaseStatus> leases = new ArrayList<>();
-          for (ChunkHandle chunk : leader.context().read(view -> view.leases())) {
-            ChunkInspector.lease(leader.context(), chunk)
-                .filter(lease -> server.isEmpty() || lease.holder().equals(server.get()))
-                .ifPresent(leases::add);
-          }
-          return leases;
-        });
+  public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server) { return listLeases(server, new ChunkHandle(0), Integer.MAX_VALUE); }
+
+  @Override public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server, ChunkHandle after, int limit) { return listLeases(server, after, pageSize(limit)); }
+
+  private CompletableFuture<List<LeaseStatus>> listLeases(Optional<ServerId> server, ChunkHandle after, int limit) {
+    return loop.ask(leader -> leader.context().read(StateView::leases).stream().filter(chunk -> chunk.compareTo(after) > 0)
+      .flatMap(chunk -> ChunkInspector.lease(leader.context(), chunk).stream())
+      .filter(lease -> server.isEmpty() || lease.holder().equals(server.get())).limit(limit).toList());
   }
 
   @Override

@@ -4,6 +4,7 @@ import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.common.api.AdminApi.LeaseStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
@@ -11,6 +12,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.leader.World.FakeServer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -82,7 +84,15 @@ class OverloadTest {
     assertThat(world.state.chunkCount()).isZero();
   }
 
-  private CompletableFuture<FileStatus> mkdir(String path) {
+  @Test
+void leasesAreListedInPages() {
+List<ChunkHandle> chunks = new ArrayList<>();
+for (int i = 0; i < 4; i++) { chunks.add(world.create("/" + i, 3).last().orElseThrow().handle()); }
+
+assertThat(world.get(world.operator.leases(Optional.empty(), chunks.getFirst(), 2))).extracting(LeaseStatus::chunk).isEqualTo(chunks.subList(1, 3));
+}
+
+private CompletableFuture<FileStatus> mkdir(String path) {
     return world.client.mkdir(world.request(), FilePath.parse(path), false, 0755);
   }
 }

@@ -212,7 +212,7 @@ class ReconfigurationTest {
     sealed("y", 4, 5);
     Plan alone = plan(begun(ChangeReason.PRIMARY_LOST), 10 * PATIENCE);
     assertThat(alone.proposal()).isEmpty();
-    assertThat(alone.waiting().orElseThrow().what()).contains("a copy is being made");
+    assertThat(alone.waiting().orElseThrow().what()).contains("more replicas");
 
     sealed("p", 4, 9);
     RecoverChange recover = recover(plan(begun(ChangeReason.PRIMARY_LOST), 10 * PATIENCE));
