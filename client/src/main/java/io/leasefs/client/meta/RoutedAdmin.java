@@ -18,7 +18,7 @@ import java.util.function.Function;
 public final class RoutedAdmin implements AdminApi {
   private static final int LEASE_PAGE = 1_000;
 
-private final MasterRouter router;
+  private final MasterRouter router;
   private final Executor callbacks;
 
   public RoutedAdmin(MasterRouter router, Executor callbacks) {
@@ -53,17 +53,29 @@ private final MasterRouter router;
 
   @Override
   public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server) {
-    return Futures.completeOn(callbacks, remainingLeases(server, new ArrayList<>())); }
+    return Futures.completeOn(callbacks, remainingLeases(server, new ArrayList<>()));
+  }
 
-@Override public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server, ChunkHandle after, int limit) { return ask("list of leases", 0, admin -> admin.leases(server, after, limit)); }
+  @Override
+  public CompletableFuture<List<LeaseStatus>> leases(
+      Optional<ServerId> server, ChunkHandle after, int limit) {
+    return ask("list of leases", 0, admin -> admin.leases(server, after, limit));
+  }
 
-private CompletableFuture<List<LeaseStatus>> remainingLeases(Optional<ServerId> server, List<LeaseStatus> found) {
-int before = found.size();
-ChunkHandle after = before == 0 ? new ChunkHandle(0) : found.get(before - 1).chunk();
-return router.askAdmin("list of leases", 0, admin -> admin.leases(server, after, LEASE_PAGE)).thenCompose(page -> {
-// An older master ignores the cursor.
-page.stream().filter(lease -> lease.chunk().compareTo(after) > 0).forEach(found::add);
-return found.size() - before == LEASE_PAGE ? remainingLeases(server, found) : CompletableFuture.completedFuture(found); });
+  private CompletableFuture<List<LeaseStatus>> remainingLeases(
+      Optional<ServerId> server, List<LeaseStatus> found) {
+    int before = found.size();
+    ChunkHandle after = before == 0 ? new ChunkHandle(0) : found.get(before - 1).chunk();
+    return router
+        .askAdmin("list of leases", 0, admin -> admin.leases(server, after, LEASE_PAGE))
+        .thenCompose(
+            page -> {
+              // An older master ignores the cursor.
+              page.stream().filter(lease -> lease.chunk().compareTo(after) > 0).forEach(found::add);
+              return found.size() - before == LEASE_PAGE
+                  ? remainingLeases(server, found)
+                  : CompletableFuture.completedFuture(found);
+            });
   }
 
   @Override

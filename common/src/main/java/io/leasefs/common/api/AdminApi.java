@@ -88,8 +88,14 @@ public interface AdminApi {
   /** Chunk leases, of one server where given. */
   CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server);
 
-/** Up to {@code limit} leases of chunks above {@code after}, ascending. An older master returns all. */
-default CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server, ChunkHandle after, int limit) { return leases(server); }
+  /**
+   * Up to {@code limit} leases of chunks above {@code after}, ascending. An older master returns
+   * all.
+   */
+  default CompletableFuture<List<LeaseStatus>> leases(
+      Optional<ServerId> server, ChunkHandle after, int limit) {
+    return leases(server);
+  }
 
   /** One chunk lease as the grantor sees it. */
   record LeaseStatus(

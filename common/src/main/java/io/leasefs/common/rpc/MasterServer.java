@@ -484,10 +484,15 @@ public final class MasterServer extends RpcService {
       UnaryReply.send(
           reply,
           "Leases",
-          () ->
-              {
-Optional<ServerId> server = request.hasServer() ? Optional.of(new ServerId(request.getServer())) : Optional.empty();
-return request.hasLimit() ? admin.leases(server, new ChunkHandle(request.getAfter()), request.getLimit()) : admin.leases(server); },
+          () -> {
+            Optional<ServerId> server =
+                request.hasServer()
+                    ? Optional.of(new ServerId(request.getServer()))
+                    : Optional.empty();
+            return request.hasLimit()
+                ? admin.leases(server, new ChunkHandle(request.getAfter()), request.getLimit())
+                : admin.leases(server);
+          },
           leases ->
               LeasesResponse.newBuilder().addAllLeases(each(leases, MasterCodec::toProto)).build());
     }

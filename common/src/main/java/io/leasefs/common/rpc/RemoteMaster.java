@@ -428,11 +428,17 @@ public final class RemoteMaster implements MasterApi, AdminApi, ClusterApi {
 
   @Override
   public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server) {
-    return leases(server, LeasesRequest.newBuilder()); }
+    return leases(server, LeasesRequest.newBuilder());
+  }
 
-@Override public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server, ChunkHandle after, int limit) { return leases(server, LeasesRequest.newBuilder().setAfter(after.value()).setLimit(limit)); }
+  @Override
+  public CompletableFuture<List<LeaseStatus>> leases(
+      Optional<ServerId> server, ChunkHandle after, int limit) {
+    return leases(server, LeasesRequest.newBuilder().setAfter(after.value()).setLimit(limit));
+  }
 
-private CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server, LeasesRequest.Builder request) {
+  private CompletableFuture<List<LeaseStatus>> leases(
+      Optional<ServerId> server, LeasesRequest.Builder request) {
     server.ifPresent(value -> request.setServer(value.name()));
     return calls.unary(
         AdminServiceGrpc.getLeasesMethod(),

@@ -375,8 +375,7 @@ public final class Reconfiguration {
     long until = usableSince + patience(pending);
     if (!awaited.isEmpty() && now < until) {
       return waiting(
-          commands,
-          new Waiting("members to confirm version " + version, first(awaited), until));
+          commands, new Waiting("members to confirm version " + version, first(awaited), until));
     }
     return proposal(
         commands,
@@ -477,8 +476,7 @@ public final class Reconfiguration {
         || able.size() < settings.minReplicas()
         || (!awaited.isEmpty() && now < until)) {
       return waiting(
-          commands,
-          new Waiting("members to confirm version " + version, first(awaited), until));
+          commands, new Waiting("members to confirm version " + version, first(awaited), until));
     }
     return proposal(commands, recover(chunk, seed, able, pending, servers, settings));
   }
@@ -619,8 +617,7 @@ public final class Reconfiguration {
       }
       return waiting(
           commands,
-          new Waiting(
-              "replicas to catch up with " + seed.server(), first(awaited), limit));
+          new Waiting("replicas to catch up with " + seed.server(), first(awaited), limit));
     }
     if (enoughSince == null) {
       enoughSince = now;

@@ -110,14 +110,26 @@ public final class AdminService implements AdminApi {
   }
 
   @Override
-  public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server) { return listLeases(server, new ChunkHandle(0), Integer.MAX_VALUE); }
+  public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server) {
+    return listLeases(server, new ChunkHandle(0), Integer.MAX_VALUE);
+  }
 
-  @Override public CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server, ChunkHandle after, int limit) { return listLeases(server, after, pageSize(limit)); }
+  @Override
+  public CompletableFuture<List<LeaseStatus>> leases(
+      Optional<ServerId> server, ChunkHandle after, int limit) {
+    return listLeases(server, after, pageSize(limit));
+  }
 
-  private CompletableFuture<List<LeaseStatus>> listLeases(Optional<ServerId> server, ChunkHandle after, int limit) {
-    return loop.ask(leader -> leader.context().read(StateView::leases).stream().filter(chunk -> chunk.compareTo(after) > 0)
-      .flatMap(chunk -> ChunkInspector.lease(leader.context(), chunk).stream())
-      .filter(lease -> server.isEmpty() || lease.holder().equals(server.get())).limit(limit).toList());
+  private CompletableFuture<List<LeaseStatus>> listLeases(
+      Optional<ServerId> server, ChunkHandle after, int limit) {
+    return loop.ask(
+        leader ->
+            leader.context().read(StateView::leases).stream()
+                .filter(chunk -> chunk.compareTo(after) > 0)
+                .flatMap(chunk -> ChunkInspector.lease(leader.context(), chunk).stream())
+                .filter(lease -> server.isEmpty() || lease.holder().equals(server.get()))
+                .limit(limit)
+                .toList());
   }
 
   @Override

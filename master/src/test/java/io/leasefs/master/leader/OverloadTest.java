@@ -85,14 +85,18 @@ class OverloadTest {
   }
 
   @Test
-void leasesAreListedInPages() {
-List<ChunkHandle> chunks = new ArrayList<>();
-for (int i = 0; i < 4; i++) { chunks.add(world.create("/" + i, 3).last().orElseThrow().handle()); }
+  void leasesAreListedInPages() {
+    List<ChunkHandle> chunks = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      chunks.add(world.create("/" + i, 3).last().orElseThrow().handle());
+    }
 
-assertThat(world.get(world.operator.leases(Optional.empty(), chunks.getFirst(), 2))).extracting(LeaseStatus::chunk).isEqualTo(chunks.subList(1, 3));
-}
+    assertThat(world.get(world.operator.leases(Optional.empty(), chunks.getFirst(), 2)))
+        .extracting(LeaseStatus::chunk)
+        .isEqualTo(chunks.subList(1, 3));
+  }
 
-private CompletableFuture<FileStatus> mkdir(String path) {
+  private CompletableFuture<FileStatus> mkdir(String path) {
     return world.client.mkdir(world.request(), FilePath.parse(path), false, 0755);
   }
 }
