@@ -27,6 +27,8 @@ public final class DiskHealth {
   private final DiskId id;
   private volatile @Nullable String failure;
   private volatile boolean nearlyFull;
+  private volatile long freeBytes;
+  private volatile long totalBytes;
 
   /** Since the last success. Callers that shared a write report the same error. Guarded by this. */
   private final Set<Throwable> packErrors = new HashSet<>();
@@ -53,19 +55,25 @@ public final class DiskHealth {
     }
   }
 
-  /** Examines the disk, which may block. */
+  /** Examines the disk, which may block. A size of 0 tells the master that it has failed. */
   DiskReport report(boolean stalled) {
     requireDirectory(ChunkNames.folder(255));
-    DiskReport report = new DiskReport(id, 0, 0, true, true);
     try {
       if (failure == null) {
-        long free = disk.freeBytes();
-        report =
-            new DiskReport(id, free, disk.totalBytes(), free < ChunkStore.RESERVE_BYTES, stalled);
+        freeBytes = disk.freeBytes();
+        totalBytes = disk.totalBytes();
       }
     } catch (IOException e) {
-      LOG.error("free space cannot be determined disk={} error={}", id, e.getMessage());
+      LOG.warn(
+          "free space cannot be determined; using the last value disk={} error={}",
+          id,
+          e.getMessage());
     }
+    DiskReport report =
+        failure == null
+            ? new DiskReport(
+                id, freeBytes, totalBytes, freeBytes < ChunkStore.RESERVE_BYTES, stalled)
+            : new DiskReport(id, 0, 0, true, true);
     nearlyFull = report.full();
     return report;
   }
