@@ -62,15 +62,15 @@ record BadUsage(String message, String hint, boolean similar) {
     boolean option = word.length() > 1 && word.startsWith("-");
     if (option) {
       spec.options().forEach(each -> known.addAll(List.of(each.names())));
-      message = "no such option: " + word;
+      message = "unknown option: " + word;
     } else if (spec.subcommands().isEmpty()) {
       return new BadUsage(
-          "'" + word + "' is one word too many", "see '" + command + " --help'", false);
+          "'" + word + "' is an unexpected argument", "see '" + command + " --help'", false);
     } else if (word.equals("help") && spec.parent() != null) {
-      return new BadUsage("no such verb: help", command + " --help", true);
+      return new BadUsage("unknown command: help", command + " --help", true);
     } else {
       known.addAll(spec.parent() == null ? commands : spec.subcommands().keySet());
-      message = "no such verb: " + word;
+      message = "unknown command: " + word;
     }
     List<String> meant = similar(word, known);
     return meant.isEmpty()
@@ -88,7 +88,7 @@ record BadUsage(String message, String hint, boolean similar) {
     List<ArgSpec> arguments = error.getMissing();
     String text = firstLine(error);
     if (text.contains("(specify one of these)")) {
-      return "one of these is needed: "
+      return "one of these is required: "
           + text.substring(text.indexOf(": (") + 3).replace(" | ", ", ").replace(")", "");
     }
     ArgSpec first =
@@ -100,11 +100,11 @@ record BadUsage(String message, String hint, boolean similar) {
       return text.startsWith("Missing required option")
           ? arguments.stream()
               .map(each -> name(each) + " " + each.paramLabel())
-              .collect(Collectors.joining(", ", "", " is needed"))
+              .collect(Collectors.joining(", ", "", " is required"))
           : name(first) + ": its " + first.paramLabel() + " is missing";
     }
     if (first.arity().min() > 1) {
-      return first.paramLabel() + ": at least " + first.arity().min() + " are needed";
+      return "a source and a destination are required";
     }
     return arguments.stream().map(ArgSpec::paramLabel).collect(Collectors.joining(" and "))
         + (arguments.size() > 1 ? " are missing" : " is missing");
@@ -131,7 +131,7 @@ record BadUsage(String message, String hint, boolean similar) {
       boolean digits = value.matches("[+-]?\\d+");
       return "'" + value + (digits ? "' is too large a number" : "' is not a whole number");
     }
-    return "'" + value + "' cannot be";
+    return "'" + value + "' is not valid";
   }
 
   private static String name(ArgSpec argument) {

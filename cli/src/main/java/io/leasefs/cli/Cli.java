@@ -2,18 +2,20 @@ package io.leasefs.cli;
 
 import io.leasefs.cli.command.ErrorReport;
 import io.leasefs.cli.command.ExitCode;
-import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.command.Streams;
+import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.StandardOutput;
+import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
@@ -23,6 +25,10 @@ import picocli.CommandLine.ParameterException;
  * start stays short; help and completion load all.
  */
 public final class Cli {
+  /** The global options whose value is the next argument. */
+  private static final Pattern TAKES_VALUE =
+      Pattern.compile("-[qv]*[mo]|--(master|context|output|timeout|deadline|progress)");
+
   private final CommandCatalogue catalogue;
   private final Streams streams;
 
@@ -61,14 +67,16 @@ public final class Cli {
 
   /** The known command among the arguments, if only that one has to be loaded. */
   private @Nullable String firstCommand(String[] arguments) {
-    for (String argument : arguments) {
-      if (argument.equals("help") || argument.equals("--help") || argument.equals("completion")) {
+    for (int i = 0; i < arguments.length; i++) {
+      String word = arguments[i];
+      if (!word.startsWith("-")) {
+        return catalogue.knows(word) && !word.equals("completion") ? word : null;
+      }
+      if (word.equals("--help") || word.matches("-[qv]*h.*")) {
         return null;
       }
-    }
-    for (String argument : arguments) {
-      if (catalogue.knows(argument)) {
-        return argument;
+      if (TAKES_VALUE.matcher(word).matches()) {
+        i++;
       }
     }
     return null;
@@ -82,10 +90,17 @@ public final class Cli {
         .setErr(err)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setAbbreviatedOptionsAllowed(false)
+        .setExpandAtFiles(false)
+        .registerConverter(Path.class, this::optionPath)
         .setUsageHelpAutoWidth(false)
         .setParameterExceptionHandler(this::badUsage)
         .setExecutionExceptionHandler(
             (error, at, parsed) -> failed(error, at.getCommandSpec().qualifiedName(), parsed));
+  }
+
+  /** The shell does not expand the tilde in {@code --data=~/lab}. */
+  private Path optionPath(String typed) {
+    return streams.directory().resolve(LocalPaths.parse(typed));
   }
 
   private int badUsage(ParameterException error, String[] arguments) {
@@ -101,7 +116,10 @@ public final class Cli {
     }
     streams
         .err()
-        .println("leasefs: " + (command.isEmpty() ? "" : command + ": ") + usage.message());
+        .println(
+            "leasefs: "
+                + (command.isEmpty() ? "" : command + ": ")
+                + Printable.of(usage.message()));
     streams
         .err()
         .println(usage.similar() ? "Did you mean: " + usage.hint() + "?" : "hint: " + usage.hint());
@@ -111,7 +129,7 @@ public final class Cli {
   /** The command line could not be read, so that it is looked at word by word. */
   private boolean wantsJson(String[] arguments) {
     String wanted = streams.environment().getOrDefault("LEASEFS_OUTPUT", "");
-    for (int i = 0; i < arguments.length; i++) {
+    for (int i = 0; i < arguments.length && !arguments[i].equals("--"); i++) {
       if (arguments[i].equals("--json")) {
         return true;
       }
@@ -140,34 +158,9 @@ public final class Cli {
     if (root.options.trace && !StandardOutput.isFailure(error)) {
       error.printStackTrace(streams.err());
     }
-    LeaseFsException told = told(error);
+    LeaseFsException told = ErrorReport.explain(error);
     new ErrorReport(told, command).print(streams.err(), json);
     return told.code().exitCode();
-  }
-
-  private static LeaseFsException told(Throwable error) {
-    if (error instanceof LeaseFsException known) {
-      return known;
-    }
-    if (error instanceof java.io.UncheckedIOException
-        && error.getCause() instanceof java.io.IOException local) {
-      return LocalFailure.of(local);
-    }
-    if (error instanceof java.io.IOException local) {
-      return LocalFailure.of(local);
-    }
-    if (error instanceof InvalidPathException invalid) {
-      return new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "'" + invalid.getInput().replace("\0", "\\0") + "' is no path of a local file",
-          "check the name",
-          error);
-    }
-    return new LeaseFsException(
-        ErrorCode.INTERNAL,
-        "a bug: " + error,
-        "run it again with --trace and report what it prints",
-        error);
   }
 
   @Override

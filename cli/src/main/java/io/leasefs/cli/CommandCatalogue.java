@@ -16,17 +16,11 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 public final class CommandCatalogue {
   /** The groups of the help page, in its order. */
   public enum Group {
-    FILES("FILES"),
-    LEASES("LEASES & LOCKS"),
-    CLUSTER("CLUSTER"),
-    SERVICES("SERVICES"),
-    TOOLS("TOOLS");
-
-    private final String title;
-
-    Group(String title) {
-      this.title = title;
-    }
+    FILES,
+    LEASES,
+    CLUSTER,
+    SERVICES,
+    TOOLS
   }
 
   private record Entry(Group group, String className) {}
@@ -41,12 +35,14 @@ public final class CommandCatalogue {
         List.of(
             "namespace.Ls",
             "namespace.Tree",
+            "namespace.Find",
             "namespace.Stat",
             "content.Cat",
             "content.Head",
             "content.Tail",
             "transfer.Put",
             "transfer.Get",
+            "transfer.Sync",
             "content.Append",
             "content.Record",
             "transfer.Cp",
@@ -56,10 +52,13 @@ public final class CommandCatalogue {
             "namespace.Mkdir",
             "namespace.Rmdir",
             "namespace.Touch",
+            "namespace.Chmod",
             "namespace.Setrep",
             "namespace.Du",
             "admin.Df",
             "chunk.Checksum",
+            "content.Md5sum",
+            "content.Sha256sum",
             "namespace.Test"));
     catalogue.ours(Group.LEASES, List.of("chunk.Lease", "chunk.Why"));
     catalogue.ours(
@@ -180,7 +179,7 @@ public final class CommandCatalogue {
       }
     }
     if (rows.length() > 0) {
-      text.append('\n').append(group.title).append('\n').append(rows);
+      text.append('\n').append(group).append('\n').append(rows);
     }
   }
 }

@@ -12,13 +12,14 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs completion bash|zsh|fish}. */
 @Command(
-    description = "Print the completion script of a shell.",
-    footer = {
-      "",
-      "Examples:",
-      "  source <(leasefs completion bash)",
-      "  leasefs completion fish > ~/.config/fish/completions/leasefs.fish"
-    })
+    description = "Print a shell completion script.",
+    footer =
+        """
+
+        Examples:
+          source <(leasefs completion bash)
+          leasefs completion fish > leasefs.fish   # for ~/.config/fish/completions
+        """)
 final class CompletionCommand extends BaseCommand {
   /** Shells that are known. */
   enum Shell {

@@ -14,18 +14,22 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** {@code leasefs help}. */
 @Command(
-    description = "Show the page of help of a command, or the overview.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs help put",
-      "  leasefs help options",
-      "  leasefs help lease timeline"
-    })
+    description = "Show the help of a command, or the list of commands.",
+    footer =
+        """
+
+        Examples:
+          leasefs help put
+          leasefs help options
+          leasefs help lease timeline
+        """)
 final class HelpCommand implements Runnable {
   @Spec @Nullable CommandSpec spec;
 
-  @Parameters(paramLabel = "COMMAND", arity = "0..*", description = "Default: all, an overview.")
+  @Parameters(
+      paramLabel = "COMMAND",
+      arity = "0..*",
+      description = "A command, or 'options' for the global options.")
   private List<String> words = new ArrayList<>();
 
   @Override

@@ -110,7 +110,7 @@ final class HelpPage {
     List<String> lines = new ArrayList<>();
     StringBuilder paragraph = new StringBuilder();
     boolean examples = false;
-    for (String line : footer) {
+    for (String line : String.join("\n", footer).lines().toList()) {
       examples |= line.equals(EXAMPLES);
       if (examples) {
         fill(paragraph, lines);

@@ -15,14 +15,14 @@ import picocli.CommandLine.Spec;
     name = "leasefs",
     sortOptions = false,
     synopsisSubcommandLabel = "COMMAND",
-    description = "A distributed file system whose heart is the lease.",
+    description = "A distributed file system with replicated chunks and lease-based writes.",
     footer = {
-      "See 'leasefs help COMMAND' for one of them, with examples and exit codes.",
+      "See 'leasefs help COMMAND' for options, examples and exit codes.",
       "",
       "Examples:",
-      "  leasefs mini                     # a cluster on this machine, until Ctrl-C",
-      "  leasefs put report.pdf /docs/    # in another terminal",
-      "  leasefs demo failover            # a primary is killed, nothing is lost"
+      "  leasefs mini                     # a cluster on this machine",
+      "  date | leasefs put - /today      # in another terminal",
+      "  leasefs demo failover            # kill a primary during writes"
     })
 final class RootCommand implements Runnable, Invocation {
   @Option(names = "--version", description = "Show the version of this program.")

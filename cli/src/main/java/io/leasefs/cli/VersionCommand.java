@@ -12,13 +12,14 @@ import picocli.CommandLine.Option;
 
 /** {@code leasefs version}. */
 @Command(
-    description = "Version of this program, and of the cluster if asked.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs version",
-      "  leasefs version --check-cluster    # exit 10 where the two differ"
-    })
+    description = "Show the version of this program and of the cluster.",
+    footer =
+        """
+
+        Examples:
+          leasefs version
+          leasefs version --check-cluster    # exit 10 where the two differ
+        """)
 public final class VersionCommand extends BaseCommand {
   @Option(names = "--check-cluster", description = "Ask the master for its version too.")
   private boolean checkCluster;

@@ -11,17 +11,17 @@ import picocli.CommandLine.Option;
 
 /** {@code leasefs df}. */
 @Command(
-    description = "Show the free space of the chunkservers' disks.",
-    footer = {
-      "",
-      "Used is whatever lies on the disk. Chunkservers that share a disk show it each. What"
-          + " LeaseFS",
-      "itself stores is shown by 'leasefs du -s /'.",
-      "",
-      "Examples:",
-      "  leasefs df -h",
-      "  leasefs df --json"
-    })
+    description = "Show the disk space of each chunkserver.",
+    footer =
+        """
+
+        DISK USED includes files of other programs, and a disk shared by several chunkservers
+        is shown for each. For the data in LeaseFS, see 'leasefs du -s /'.
+
+        Examples:
+          leasefs df -h
+          leasefs df --json
+        """)
 final class DfCommand extends BaseCommand {
   @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
   private boolean human;
@@ -39,9 +39,9 @@ final class DfCommand extends BaseCommand {
               "usedBytes", used,
               "freeBytes", node.freeBytes()),
           node.server().name(),
-          size(node.totalBytes()),
-          size(used),
-          size(node.freeBytes()),
+          node.totalBytes() == 0 ? "-" : size(node.totalBytes()),
+          node.totalBytes() == 0 ? "-" : size(used),
+          node.totalBytes() == 0 ? "-" : size(node.freeBytes()),
           node.totalBytes() == 0 ? "-" : 100 * used / node.totalBytes() + "%");
     }
     listing.finish();

@@ -14,23 +14,27 @@ import picocli.CommandLine.Option;
 
 /** {@code leasefs events}. */
 @Command(
-    description = "Show what happened to leases, replicas and servers.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs events --since 10m",
-      "  leasefs events -f --kind LEASE_GRANTED --kind LEASE_EXPIRED"
-    })
+    description = "Show recent events of leases, replicas and servers.",
+    footer =
+        """
+
+        Examples:
+          leasefs events --since 10m
+          leasefs events -f --kind LEASE_GRANTED   # until Ctrl-C
+        """)
 final class EventsCommand extends BaseCommand {
   private static final int PAGE = 500;
   private static final long FOLLOW_NANOS = 10_000_000_000L;
 
   @Option(
       names = {"-f", "--follow"},
-      description = "Go on as they happen.")
+      description = "Keep printing new events.")
   private boolean follow;
 
-  @Option(names = "--since", paramLabel = "AGO", description = "Only those younger than this.")
+  @Option(
+      names = "--since",
+      paramLabel = "AGO",
+      description = "Only events newer than this, such as 10m.")
   private @Nullable String since;
 
   @Option(

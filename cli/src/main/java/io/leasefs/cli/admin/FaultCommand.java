@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs fault ls|cut|delay|heal|kill|freeze|slow-disk|full-disk}. */
 @Command(
-    description = "Have chunkservers fail on purpose, where they were started to allow it.",
+    description = "Inject faults into chunkservers, for testing.",
     subcommands = {
       FaultCommand.Ls.class,
       FaultCommand.Cut.class,
@@ -28,20 +28,24 @@ import picocli.CommandLine.Parameters;
       FaultCommand.SlowDisk.class,
       FaultCommand.FullDisk.class
     },
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs fault cut cs2 master --yes",
-      "  leasefs fault ls",
-      "  leasefs fault heal"
-    })
+    footer =
+        """
+
+        The servers must run with --allow-faults or LEASEFS_ALLOW_FAULTS=true. Those of
+        'leasefs mini' do.
+
+        Examples:
+          leasefs fault cut cs2 master --yes
+          leasefs fault ls
+          leasefs fault heal
+        """)
 final class FaultCommand extends CommandGroup {
   private static final String PARTY = "Name of another node, or: master, clients.";
   private static final String WAY = "in, out or both, as the node sees it. Default: both.";
 
   /** What all orders to one node share. */
   abstract static class Order extends BaseCommand {
-    @Option(names = "--dry-run", description = "Only say what would be done.")
+    @Option(names = "--dry-run", description = "Only show what would be done.")
     private boolean dryRun;
 
     @Parameters(index = "0", paramLabel = "NODE", description = "Name of the node.")
@@ -59,10 +63,12 @@ final class FaultCommand extends CommandGroup {
       String order = (command() + " " + String.join(" ", arguments())).strip();
       if (dryRun) {
         out()
-            .answer(Json.object("node", name, "would", order), "would tell " + name + ": " + order);
+            .answer(
+                Json.object("node", name, "would", order),
+                "would inject into " + name + ": " + order);
         return ExitCode.DONE;
       }
-      confirm("tell " + name + ": " + order);
+      confirm("inject into " + name + ": " + order);
       List<String> on = await(client().chunkServer(node.address()).fault(command(), arguments()));
       out().answer(Json.object("node", name, "told", order, "faults", on), "");
       return ExitCode.DONE;
@@ -111,8 +117,14 @@ final class FaultCommand extends CommandGroup {
 
   @Command(
       name = "ls",
-      description = "List the faults that are on.",
-      footer = {"", "Examples:", "  leasefs fault ls", "  leasefs fault ls cs2 --json"})
+      description = "List the active faults.",
+      footer =
+          """
+
+          Examples:
+            leasefs fault ls
+            leasefs fault ls cs2 --json
+          """)
   static final class Ls extends BaseCommand {
     @Parameters(paramLabel = "NODE", arity = "0..*", description = "Names. Default: all nodes.")
     private List<String> names = List.of();
@@ -126,8 +138,14 @@ final class FaultCommand extends CommandGroup {
 
   @Command(
       name = "heal",
-      description = "End all faults.",
-      footer = {"", "Examples:", "  leasefs fault heal", "  leasefs fault heal cs2 --json"})
+      description = "Clear all injected faults.",
+      footer =
+          """
+
+          Examples:
+            leasefs fault heal
+            leasefs fault heal cs2 --json
+          """)
   static final class Heal extends BaseCommand {
     @Parameters(paramLabel = "NODE", arity = "0..*", description = "Names. Default: all nodes.")
     private List<String> names = List.of();
@@ -141,19 +159,19 @@ final class FaultCommand extends CommandGroup {
 
   @Command(
       name = "cut",
-      description = "Lose all messages between a node and somebody.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs fault cut cs2 master --yes",
-        "  leasefs fault cut cs2 cs3 out --yes",
-        "  leasefs fault cut cs2 clients in --yes"
-      })
+      description = "Drop all messages between a node and a peer.",
+      footer =
+          """
+
+          Examples:
+            leasefs fault cut cs2 cs3 out --yes
+            leasefs fault heal
+          """)
   static final class Cut extends Order {
-    @Parameters(index = "1", paramLabel = "PARTY", description = PARTY)
+    @Parameters(index = "1", paramLabel = "PEER", description = PARTY)
     private String party = "";
 
-    @Parameters(index = "2", arity = "0..1", paramLabel = "WAY", description = WAY)
+    @Parameters(index = "2", arity = "0..1", paramLabel = "DIRECTION", description = WAY)
     private String way = "both";
 
     @Override
@@ -169,16 +187,17 @@ final class FaultCommand extends CommandGroup {
 
   @Command(
       name = "delay",
-      description = "Have all messages between a node and somebody take longer.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs fault delay cs2 master 500ms --yes",
-        "  leasefs fault delay cs2 cs3 50ms out --yes",
-        "  leasefs fault heal cs2"
-      })
+      description = "Delay all messages between a node and a peer.",
+      footer =
+          """
+
+          Examples:
+            leasefs fault delay cs2 master 500ms --yes
+            leasefs fault delay cs2 cs3 50ms out --yes
+            leasefs fault heal cs2
+          """)
   static final class Delay extends Order {
-    @Parameters(index = "1", paramLabel = "PARTY", description = PARTY)
+    @Parameters(index = "1", paramLabel = "PEER", description = PARTY)
     private String party = "";
 
     @Parameters(
@@ -187,7 +206,7 @@ final class FaultCommand extends CommandGroup {
         description = "Such as 200ms, for each message; 0ms ends it.")
     private String duration = "";
 
-    @Parameters(index = "3", arity = "0..1", paramLabel = "WAY", description = WAY)
+    @Parameters(index = "3", arity = "0..1", paramLabel = "DIRECTION", description = WAY)
     private String way = "both";
 
     @Override
@@ -207,13 +226,14 @@ final class FaultCommand extends CommandGroup {
 
   @Command(
       name = "kill",
-      description = "End a chunkserver as SIGKILL does.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs fault kill cs2 --yes",
-        "  leasefs fault kill cs2 --dry-run"
-      })
+      description = "Terminate a chunkserver as SIGKILL does.",
+      footer =
+          """
+
+          Examples:
+            leasefs fault kill cs2 --dry-run
+            leasefs fault kill cs2 --yes
+          """)
   static final class Kill extends Order {
     @Override
     String command() {
@@ -234,13 +254,14 @@ final class FaultCommand extends CommandGroup {
 
   @Command(
       name = "freeze",
-      description = "Have a chunkserver stand still as a whole, and go on after a while.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs fault freeze cs2 12s --yes",
-        "  leasefs fault freeze cs2 500ms --yes"
-      })
+      description = "Suspend a chunkserver's process for a time.",
+      footer =
+          """
+
+          Examples:
+            leasefs fault freeze cs2 12s --dry-run
+            leasefs fault freeze cs2 500ms --yes
+          """)
   static final class Freeze extends Timed {
     @Override
     String command() {
@@ -250,13 +271,14 @@ final class FaultCommand extends CommandGroup {
 
   @Command(
       name = "slow-disk",
-      description = "Have each write and flush of a chunkserver's disk take longer.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs fault slow-disk cs2 200ms --yes",
-        "  leasefs fault heal cs2"
-      })
+      description = "Delay every disk write and flush of a chunkserver.",
+      footer =
+          """
+
+          Examples:
+            leasefs fault slow-disk cs2 200ms --yes
+            leasefs fault heal cs2
+          """)
   static final class SlowDisk extends Timed {
     @Override
     String command() {
@@ -266,8 +288,14 @@ final class FaultCommand extends CommandGroup {
 
   @Command(
       name = "full-disk",
-      description = "Have a chunkserver's disk refuse all writes, as if it were full.",
-      footer = {"", "Examples:", "  leasefs fault full-disk cs2 --yes", "  leasefs fault heal cs2"})
+      description = "Fail a chunkserver's writes as if its disk were full.",
+      footer =
+          """
+
+          Examples:
+            leasefs fault full-disk cs2 --yes
+            leasefs fault heal cs2
+          """)
   static final class FullDisk extends Order {
     @Override
     String command() {

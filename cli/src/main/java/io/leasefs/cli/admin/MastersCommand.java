@@ -9,49 +9,49 @@ import picocli.CommandLine.Option;
 
 /** {@code leasefs masters raise-generation}. */
 @Command(
-    description = "The masters and their log.",
+    description = "Recover a master that was restored from an old backup.",
     subcommands = {MastersCommand.RaiseGeneration.class},
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs masters raise-generation --dry-run",
-      "  leasefs masters raise-generation --yes"
-    })
+    footer =
+        """
+
+        Examples:
+          leasefs masters raise-generation --dry-run
+          leasefs masters raise-generation --dry-run --json
+        """)
 final class MastersCommand extends CommandGroup {
   @Command(
       name = "raise-generation",
-      description =
-          "Go on with a log that is short of what its servers have heard of, where there is no"
-              + " newer one. What only the missing part knew is not in the file system any more;"
-              + " its copies stay on the servers, in quarantine.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs masters raise-generation --dry-run   # what is missing",
-        "  leasefs masters raise-generation --yes"
-      })
+      description = "Accept the loss of recent metadata and resume service.",
+      footer =
+          """
+
+          A master whose log is older than what the chunkservers have seen refuses changes. If
+          there is no newer backup, run this command with --yes. Changes made after the backup
+          are lost, and their replicas are quarantined.
+
+          Examples:
+            leasefs masters raise-generation --dry-run
+            leasefs masters raise-generation --dry-run --json
+          """)
   static final class RaiseGeneration extends BaseCommand {
-    @Option(names = "--dry-run", description = "Only say what is missing.")
+    @Option(names = "--dry-run", description = "Only show what is missing.")
     private boolean dryRun;
 
     @Override
     protected int run() {
       if (dryRun) {
         await(client().admin().status()); // of a log that is short the answer is the refusal
-        out()
-            .answer(
-                Json.object("wouldRaise", false),
-                "the log is short of nothing that a chunkserver has heard of");
+        out().answer(Json.object("wouldRaise", false), "no log rollback detected");
         return ExitCode.DONE;
       }
-      confirm("go on without what is missing in the masters' log");
+      confirm("accept the loss of the missing metadata changes");
       int generation = await(client().admin().raiseGeneration());
       out()
           .answer(
               Json.object("generation", generation),
-              "the cluster goes on in generation "
+              "the cluster resumed in generation "
                   + generation
-                  + "; see what is not in the log any more with 'leasefs quarantine ls'");
+                  + "; list orphaned replicas with 'leasefs quarantine ls'");
       return ExitCode.DONE;
     }
   }

@@ -13,6 +13,7 @@ import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerId;
+import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -21,7 +22,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs node ls|get|drain|undrain|rm}. */
 @Command(
-    description = "Chunkservers: look, empty, take back, forget.",
+    description = "List, drain and remove chunkservers.",
     subcommands = {
       NodeCommand.Ls.class,
       NodeCommand.Get.class,
@@ -29,7 +30,13 @@ import picocli.CommandLine.Parameters;
       NodeCommand.Undrain.class,
       NodeCommand.Rm.class
     },
-    footer = {"", "Examples:", "  leasefs node ls", "  leasefs node drain cs2 --wait"})
+    footer =
+        """
+
+        Examples:
+          leasefs node ls
+          leasefs node get cs1
+        """)
 final class NodeCommand extends CommandGroup {
   private static Map<String, Object> json(NodeStatus node) {
     return Json.object(
@@ -50,6 +57,12 @@ final class NodeCommand extends CommandGroup {
         "disks", node.disks().stream().map(Object::toString).toList());
   }
 
+  private static String state(NodeStatus node) {
+    return node.state() == NodeState.SILENT
+        ? "unresponsive"
+        : node.state().name().toLowerCase(Locale.ROOT);
+  }
+
   static NodeStatus find(BaseCommand command, String name) {
     ServerId id = new ServerId(name);
     for (NodeStatus node : command.await(command.client().admin().nodes())) {
@@ -64,7 +77,16 @@ final class NodeCommand extends CommandGroup {
   @Command(
       name = "ls",
       description = "List the chunkservers.",
-      footer = {"", "Examples:", "  leasefs node ls", "  leasefs node ls -o wide"})
+      footer =
+          """
+
+          A node is 'live', 'unresponsive' (missing heartbeats; 'silent' in JSON), 'draining',
+          'drained' or 'dead'.
+
+          Examples:
+            leasefs node ls
+            leasefs node ls -o wide
+          """)
   static final class Ls extends BaseCommand {
     @Override
     protected int run() {
@@ -86,12 +108,12 @@ final class NodeCommand extends CommandGroup {
             node.server().name(),
             json(node),
             node.server().name(),
-            node.state().name().toLowerCase(Locale.ROOT),
+            state(node),
             node.address().toString(),
             node.rack(),
             Long.toString(node.leases()),
             Long.toString(node.replicas()),
-            Quantities.human(node.freeBytes()),
+            node.totalBytes() == 0 ? "-" : Quantities.human(node.freeBytes()),
             node.silentNanos() < 0 ? "never" : Quantities.duration(node.silentNanos()) + " ago",
             node.session().toString(),
             Long.toString(node.incarnation()));
@@ -111,23 +133,30 @@ final class NodeCommand extends CommandGroup {
 
     @Override
     protected int run() {
-      Map<String, Object> object = json(find(this, name));
-      out().answer(object, HumanValues.lines(object));
+      NodeStatus node = find(this, name);
+      Map<String, Object> shown = new LinkedHashMap<>();
+      json(node)
+          .forEach(
+              (key, value) ->
+                  shown.put(key.equals("silentNanos") ? "heartbeatAgeNanos" : key, value));
+      shown.put("state", state(node));
+      out().answer(json(node), HumanValues.lines(shown));
       return ExitCode.DONE;
     }
   }
 
   @Command(
       name = "drain",
-      description = "Move leases and copies away from a chunkserver; it takes no new ones.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs node drain cs2",
-        "  leasefs node drain cs2 --wait --timeout 10m"
-      })
+      description = "Move all leases and replicas off a chunkserver.",
+      footer =
+          """
+
+          Examples:
+            leasefs node drain cs2 --wait --timeout 10m
+            leasefs node undrain cs2
+          """)
   static final class Drain extends BaseCommand {
-    @Option(names = "--wait", description = "Until nothing is left on it.")
+    @Option(names = "--wait", description = "Wait until the node is empty.")
     private boolean wait;
 
     @Parameters(paramLabel = "NODE", description = "Name of the node.")
@@ -142,7 +171,7 @@ final class NodeCommand extends CommandGroup {
             .until(
                 () -> find(this, name).state() == NodeState.DRAINED,
                 () -> ", " + left(find(this, name)),
-                "'leasefs why PATH' tells what a file's copies wait for; it goes on meanwhile");
+                "'leasefs why PATH' explains a delay; draining continues");
       }
       AdminApi.NodeStatus node = find(this, name);
       out()
@@ -153,7 +182,7 @@ final class NodeCommand extends CommandGroup {
                   : name
                       + " is being drained, "
                       + left(node)
-                      + ": 'leasefs node ls' shows how far it is");
+                      + ": 'leasefs node ls' shows the progress");
       return ExitCode.DONE;
     }
 
@@ -164,8 +193,14 @@ final class NodeCommand extends CommandGroup {
 
   @Command(
       name = "undrain",
-      description = "Take a drained chunkserver back.",
-      footer = {"", "Examples:", "  leasefs node undrain cs2", "  leasefs node undrain cs2 --json"})
+      description = "Return a drained chunkserver to service.",
+      footer =
+          """
+
+          Examples:
+            leasefs node drain cs2
+            leasefs node undrain cs2
+          """)
   static final class Undrain extends BaseCommand {
     @Parameters(paramLabel = "NODE", description = "Name of the node.")
     private String name = "";
@@ -174,17 +209,24 @@ final class NodeCommand extends CommandGroup {
     protected int run() {
       find(this, name);
       await(client().admin().drain(new ServerId(name), true));
-      out().answer(json(find(this, name)), name + " takes chunks again");
+      out().answer(json(find(this, name)), name + " is back in service");
       return ExitCode.DONE;
     }
   }
 
   @Command(
       name = "rm",
-      description = "Forget a dead or drained chunkserver.",
-      footer = {"", "Examples:", "  leasefs node rm cs2 --yes", "  leasefs node rm cs2 --dry-run"})
+      description = "Remove a dead or drained chunkserver from the cluster.",
+      footer =
+          """
+
+          Examples:
+            leasefs node drain cs4 --wait
+            leasefs node rm cs4 --dry-run
+            leasefs node rm cs4 --yes
+          """)
   static final class Rm extends BaseCommand {
-    @Option(names = "--dry-run", description = "Only say what would be done.")
+    @Option(names = "--dry-run", description = "Only show what would be done.")
     private boolean dryRun;
 
     @Parameters(paramLabel = "NODE", description = "Name of the node.")
@@ -197,22 +239,21 @@ final class NodeCommand extends CommandGroup {
         out()
             .answer(
                 Json.object("wouldRemove", name, "replicas", node.replicas()),
-                "would forget "
+                "would remove "
                     + name
                     + ", which has "
                     + Quantities.count(node.replicas(), "replica", "replicas"));
         return ExitCode.DONE;
       }
-      confirm("forget node " + name);
+      confirm("remove node " + name);
       try {
         await(client().admin().removeNode(node.server()));
       } catch (LeaseFsException e) {
         throw e.hint() == null && node.state() != NodeState.DEAD
-            ? e.hinting(
-                "empty it first: 'leasefs node drain " + name + " --wait', or stop it for good")
+            ? e.hinting("drain it first: 'leasefs node drain " + name + " --wait', or shut it down")
             : e;
       }
-      out().answer(Json.object("removed", name), name + " is forgotten");
+      out().answer(Json.object("removed", name), name + " was removed");
       return ExitCode.DONE;
     }
   }

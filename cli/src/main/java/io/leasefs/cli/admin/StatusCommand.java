@@ -4,27 +4,36 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.EventRows;
 import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.model.ClusterEvent;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code leasefs status}. */
 @Command(
-    description = "Show the whole cluster in one look.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs status",
-      "  leasefs status -w               # again every two seconds",
-      "  leasefs status --check --json   # exit 10 unless healthy"
-    })
+    description = "Show the health of the cluster.",
+    footer =
+        """
+
+        The health is 'healthy', 'starting' (chunkservers are still reporting their replicas),
+        'degraded' (a server is down or chunks are under-replicated) or 'damaged' (replicas
+        are corrupt or chunks are unavailable).
+
+        Examples:
+          leasefs status
+          leasefs status --json
+          leasefs status -w   # until Ctrl-C
+        """)
 final class StatusCommand extends BaseCommand {
   private static final long PAUSE_MILLIS = 2000;
 
-  @Option(names = "-w", description = "Again every two seconds.")
+  @Option(names = "-w", description = "Repeat every two seconds.")
   private boolean watch;
 
   @Option(names = "--check", description = "Exit 10 unless the cluster is healthy.")
@@ -87,40 +96,63 @@ final class StatusCommand extends BaseCommand {
         "lastReassignment", status.lastReassignment().map(EventRows::json).orElse(null));
   }
 
-  private static String text(ClusterStatus s, String health) {
-    return String.format(
-        "cluster  %s  %s   version %s   up %s%n"
-            + "master   %s (term %d)  log index %d%n"
-            + "nodes    %d live%s, %d draining, %d dead   their disks: %s used of %s%n"
-            + "files    %d    folders %d    chunks %d    trash %d%n"
-            + "replicas %d    under-replicated %d  stale %d  damaged %d  unavailable %d%n"
-            + "leases   %d held%s%s%s",
-        s.clusterId(),
-        health,
-        s.version(),
-        Quantities.duration(s.upMillis() * 1_000_000),
-        s.leader(),
-        s.term(),
-        s.logIndex(),
-        s.nodesLive(),
-        s.nodesSilent() == 0 ? "" : ", " + s.nodesSilent() + " silent",
-        s.nodesDraining(),
-        s.nodesDead(),
-        Quantities.human(s.usedBytes()),
-        Quantities.human(s.totalBytes()),
-        s.files(),
-        s.folders(),
-        s.chunks(),
-        s.trashEntries(),
-        s.replicas(),
-        s.underReplicated(),
-        s.stale(),
-        s.damaged(),
-        s.unavailable(),
-        s.leasesHeld(),
-        s.lastReassignment().map(StatusCommand::reassignment).orElse(""),
-        quarantined(s.quarantined()),
-        next(health));
+  private String text(ClusterStatus s, String health) {
+    List<String> lines = new ArrayList<>();
+    lines.add(String.format("cluster  %s  %s%s", s.clusterId(), health, causes(s)));
+    lines.add(
+        String.format(
+            "master   %s, version %s, up %s",
+            s.leader(), s.version(), Quantities.duration(s.upMillis() * 1_000_000)));
+    lines.add(
+        String.format(
+            "nodes    %d live, %d unresponsive, %d draining, %d dead",
+            s.nodesLive(), s.nodesSilent(), s.nodesDraining(), s.nodesDead()));
+    lines.add(
+        String.format(
+            "space    %s free, summed over nodes (a shared disk counts for each)",
+            Quantities.human(s.totalBytes() - s.usedBytes())));
+    lines.add(
+        String.format(
+            "files    %d in %s, %d in the trash",
+            s.files(),
+            Quantities.count(s.folders(), "directory", "directories"),
+            s.trashEntries()));
+    lines.add(
+        String.format(
+            "chunks   %d: %d under-replicated, %d unavailable",
+            s.chunks(), s.underReplicated(), s.unavailable()));
+    lines.add(
+        String.format("replicas %d: %d stale, %d corrupt", s.replicas(), s.stale(), s.damaged()));
+    lines.add(
+        "leases   "
+            + s.leasesHeld()
+            + " held"
+            + s.lastReassignment().map(StatusCommand::reassignment).orElse(""));
+    if (verbose() || out().format() == OutputFormat.WIDE) {
+      lines.add("raft     term " + s.term() + ", log index " + s.logIndex());
+    }
+    return String.join("\n", lines) + quarantined(s.quarantined()) + next(health);
+  }
+
+  /** Why the cluster is not healthy, in parentheses; empty if it is. */
+  private static String causes(ClusterStatus s) {
+    StringJoiner causes = new StringJoiner(", ", " (", ")").setEmptyValue("");
+    if (s.unavailable() > 0) {
+      causes.add("unavailable chunks");
+    }
+    if (s.damaged() > 0) {
+      causes.add("corrupt replicas");
+    }
+    if (!s.reportsIn()) {
+      causes.add("waiting for replica reports");
+    }
+    if (s.nodesDead() + s.nodesSilent() > 0) {
+      causes.add("nodes down");
+    }
+    if (s.underReplicated() > 0) {
+      causes.add("under-replicated chunks");
+    }
+    return causes.toString();
   }
 
   private static String quarantined(long copies) {
@@ -128,8 +160,8 @@ final class StatusCommand extends BaseCommand {
         ? ""
         : System.lineSeparator()
             + "quarantine "
-            + Quantities.count(copies, "copy", "copies")
-            + " that the log does not count: see 'leasefs quarantine ls'";
+            + Quantities.count(copies, "replica", "replicas")
+            + " unknown to the master: see 'leasefs quarantine ls'";
   }
 
   /** What to look at next, on a line of its own. */
@@ -139,7 +171,7 @@ final class StatusCommand extends BaseCommand {
           System.lineSeparator()
               + health
               + ": see 'leasefs fsck' for files, 'leasefs node ls' for servers,"
-              + " 'leasefs why PATH' for what it waits for";
+              + " 'leasefs why PATH' for one file";
       default -> "";
     };
   }

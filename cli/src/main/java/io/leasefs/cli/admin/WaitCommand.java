@@ -13,14 +13,14 @@ import picocli.CommandLine.Option;
 
 /** {@code leasefs wait}. */
 @Command(
-    description = "Wait until the cluster is as wanted: exit 0, or 10 when the time is over.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs wait --for nodes=4 --timeout 60s",
-      "  leasefs wait --for healthy",
-      "  leasefs wait --for chunk=0x51c:3   # three members"
-    })
+    description = "Wait for a condition: exit 0 when met, 10 on timeout.",
+    footer =
+        """
+
+        Examples:
+          leasefs wait --for nodes=4 --timeout 60s
+          leasefs wait --for healthy
+        """)
 final class WaitCommand extends BaseCommand {
   @Option(
       names = "--for",
@@ -78,7 +78,7 @@ final class WaitCommand extends BaseCommand {
         }
         int members =
             await(client().admin().chunk(chunk)).layout().configuration().members().size();
-        now = "it has " + Quantities.count(members, "member", "members");
+        now = "it has " + Quantities.count(members, "replica", "replicas");
         yield members >= wanted;
       }
       default -> throw unknown();

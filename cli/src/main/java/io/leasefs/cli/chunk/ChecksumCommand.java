@@ -26,15 +26,17 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs checksum}. */
 @Command(
-    description = "Print the CRC32C of a file, without reading it.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs checksum /a.bin",
-      "  leasefs checksum --replicas /a.bin   # also read every copy from its disk"
-    })
+    description = "Print the stored CRC32C of files without reading them.",
+    footer =
+        """
+
+        Examples:
+          echo hello | leasefs put -f - /hello.txt
+          leasefs checksum /hello.txt
+          leasefs checksum --replicas /hello.txt
+        """)
 final class ChecksumCommand extends BaseCommand {
-  @Option(names = "--replicas", description = "Read and compare every copy.")
+  @Option(names = "--replicas", description = "Also read and verify every replica.")
   private boolean replicas;
 
   @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files.")
@@ -62,7 +64,7 @@ final class ChecksumCommand extends BaseCommand {
                                 new LeaseFsException(
                                     ErrorCode.BUSY,
                                     path + ": is being written, so it has no checksum yet",
-                                    "ask again when it is closed"));
+                                    "try again when it is closed"));
                 crc = Crc32c.combine(crc, seal.checksum(), seal.lengthBytes());
                 length += seal.lengthBytes();
                 if (replicas) {
@@ -84,7 +86,7 @@ final class ChecksumCommand extends BaseCommand {
   private FileLayout settled(FilePath path) {
     FileLayout[] layout = {client().layout(path.text())};
     if (!isSealed(layout[0]) && client().stat(path.text()).openWriters() == 0) {
-      boolean unused =
+      var _ =
           waiting(path + " to be sealed")
               .within(
                   () -> {

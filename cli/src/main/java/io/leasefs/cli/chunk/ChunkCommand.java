@@ -34,9 +34,18 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs chunk ls|get|verify}. */
 @Command(
-    description = "Chunks of a file and their replicas.",
+    description = "Inspect and verify the chunks of a file.",
     subcommands = {ChunkCommand.Ls.class, ChunkCommand.Get.class, ChunkCommand.Verify.class},
-    footer = {"", "Examples:", "  leasefs chunk ls /logs/web.log", "  leasefs chunk get 0x51c"})
+    footer =
+        """
+
+        Files are stored in chunks, like blocks in HDFS. Name a chunk by its handle, such as
+        0x51c, or as PATH#INDEX. A sealed chunk is complete and has no writer.
+
+        Examples:
+          echo hello | leasefs put -f - /hello.txt
+          leasefs chunk ls /hello.txt
+        """)
 final class ChunkCommand extends CommandGroup {
   static Map<String, Object> json(ChunkStatus status) {
     ChunkLayout layout = status.layout();
@@ -83,13 +92,16 @@ final class ChunkCommand extends CommandGroup {
 
   @Command(
       name = "ls",
-      description = "List the chunks of a file.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs chunk ls /logs/web.log",
-        "  leasefs chunk ls -h /a --json"
-      })
+      description = "List the chunks of a file and their replicas.",
+      footer =
+          """
+
+          For a file that 'put' is still uploading, only the chunks being written are shown.
+
+          Examples:
+            echo hello | leasefs put -f - /hello.txt
+            leasefs chunk ls -h /hello.txt
+          """)
   static final class Ls extends BaseCommand {
     @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
     private boolean human;
@@ -101,8 +113,9 @@ final class ChunkCommand extends CommandGroup {
     protected int run() {
       Listing listing =
           out().listing(">#", "CHUNK", ">VERSION", ">SIZE", "PRIMARY", ">LEASE LEFT", "REPLICAS");
-      for (ChunkLayout layout : client().layout(path).chunks()) {
-        ChunkStatus status = await(client().admin().chunk(layout.handle()));
+      for (ChunkHandle handle : ChunkNames.ofFile(client(), path)) {
+        ChunkStatus status = await(client().admin().chunk(handle));
+        ChunkLayout layout = status.layout();
         String primary = primary(status);
         listing.add(
             layout.handle().toString(),
@@ -144,13 +157,14 @@ final class ChunkCommand extends CommandGroup {
 
   @Command(
       name = "get",
-      description = "Show all that the master knows of one chunk.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs chunk get 0x51c",
-        "  leasefs chunk get /logs/web.log#2"
-      })
+      description = "Show the state of one chunk.",
+      footer =
+          """
+
+          Examples:
+            echo hello | leasefs put -f - /hello.txt
+            leasefs chunk get /hello.txt#0
+          """)
   static final class Get extends BaseCommand {
     @Parameters(paramLabel = "CHUNK", description = "Handle, or PATH#INDEX.")
     private String chunk = "";
@@ -178,15 +192,19 @@ final class ChunkCommand extends CommandGroup {
 
   @Command(
       name = "verify",
-      description = "Read every replica's bytes from its disk and compare them.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs chunk verify 0x51c",
-        "  leasefs chunk verify /logs/web.log --replica cs2   # all chunks, one node's copies"
-      })
+      description = "Read every replica from disk and verify its checksums.",
+      footer =
+          """
+
+          Examples:
+            echo hello | leasefs put -f - /hello.txt
+            leasefs chunk verify /hello.txt
+          """)
   static final class Verify extends BaseCommand {
-    @Option(names = "--replica", paramLabel = "NODE", description = "Only the copy on this node.")
+    @Option(
+        names = "--replica",
+        paramLabel = "NODE",
+        description = "Only the replica on this node.")
     private @Nullable String replica;
 
     @Parameters(paramLabel = "CHUNK", description = "Handle, PATH#INDEX, or PATH for all chunks.")

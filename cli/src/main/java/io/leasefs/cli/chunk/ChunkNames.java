@@ -1,11 +1,16 @@
 package io.leasefs.cli.chunk;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.FilePath;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Finds chunks by what a user types: {@code 0x51c}, {@code /path#2} or {@code /path}. */
 final class ChunkNames {
@@ -16,9 +21,10 @@ final class ChunkNames {
     if (!text.startsWith("/")) {
       return ChunkHandle.parse(text);
     }
-    int mark = text.lastIndexOf('#');
+    int mark = indexMark(client, text);
     String path = mark > 0 ? text.substring(0, mark) : text;
-    List<ChunkLayout> chunks = client.layout(path).chunks();
+
+    List<ChunkHandle> chunks = mark > 0 ? stored(client, path) : ofFile(client, path);
     int index = mark > 0 ? index(text, mark) : chunks.size() - 1;
     if (index < 0 || index >= chunks.size()) {
       throw new LeaseFsException(
@@ -26,15 +32,69 @@ final class ChunkNames {
           path + ": has no chunk " + Math.max(index, 0) + ", it has " + chunks.size(),
           "see them with 'leasefs chunk ls " + path + "'");
     }
-    return chunks.get(index).handle();
+    return chunks.get(index);
   }
 
   /** All chunks meant: of a path all of the file's. */
   static List<ChunkHandle> all(LeaseFs client, String text) {
-    if (text.startsWith("/") && text.lastIndexOf('#') < 0) {
-      return client.layout(text).chunks().stream().map(ChunkLayout::handle).toList();
+    if (text.startsWith("/") && indexMark(client, text) < 0) {
+      return ofFile(client, text);
     }
     return List.of(one(client, text));
+  }
+
+  /** The chunks of a file, or the leased chunks of an upload that will get this name. */
+  static List<ChunkHandle> ofFile(LeaseFs client, String path) {
+    try {
+      return stored(client, path);
+    } catch (LeaseFsException e) {
+      List<ChunkHandle> uploading =
+          e.code() == ErrorCode.NOT_FOUND ? ofUpload(client, FilePath.parse(path)) : List.of();
+      if (uploading.isEmpty()) {
+        throw e;
+      }
+      return uploading;
+    }
+  }
+
+  private static List<ChunkHandle> stored(LeaseFs client, String path) {
+    return client.layout(path).chunks().stream().map(ChunkLayout::handle).toList();
+  }
+
+  private static List<ChunkHandle> ofUpload(LeaseFs client, FilePath target) {
+    Pattern hidden =
+        Pattern.compile(
+            Pattern.quote(FilePath.HIDDEN_PREFIX) + "[0-9a-f]+-" + Pattern.quote(target.name()));
+    return LeaseFs.join(client.admin().leases(Optional.empty())).stream()
+        .filter(
+            lease ->
+                lease
+                    .path()
+                    .filter(
+                        path ->
+                            path.parent().equals(target.parent())
+                                && hidden.matcher(path.name()).matches())
+                    .isPresent())
+        .sorted(Comparator.comparingLong(AdminApi.LeaseStatus::index))
+        .map(AdminApi.LeaseStatus::chunk)
+        .toList();
+  }
+
+  /** Where the index begins, or -1. A file with this very name takes precedence. */
+  private static int indexMark(LeaseFs client, String text) {
+    int mark = text.lastIndexOf('#');
+    if (mark < text.lastIndexOf('/')) {
+      return -1;
+    }
+    try {
+      var _ = client.list(text, "", 1);
+      return -1;
+    } catch (LeaseFsException e) {
+      if (e.code() != ErrorCode.NOT_FOUND && e.code() != ErrorCode.INVALID_PATH) {
+        throw e;
+      }
+      return mark;
+    }
   }
 
   private static int index(String text, int mark) {

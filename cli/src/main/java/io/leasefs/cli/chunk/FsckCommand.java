@@ -18,15 +18,17 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs fsck}. */
 @Command(
-    description =
-        "Check what is known of every copy below a path; nothing is changed, and no data is read:"
-            + " 'leasefs chunk verify PATH' does that.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs fsck",
-      "  leasefs fsck /logs --json   # exit 10 on findings"
-    })
+    description = "Report missing, corrupt and under-replicated chunks.",
+    footer =
+        """
+
+        Uses the master's records and changes nothing. Exits with 10 if it finds a problem. To
+        read the data itself, use 'leasefs chunk verify'.
+
+        Examples:
+          leasefs fsck
+          leasefs fsck / --json
+        """)
 final class FsckCommand extends BaseCommand {
   private static final int PAGE = 1000;
 
@@ -68,7 +70,7 @@ final class FsckCommand extends BaseCommand {
     quarantined(QuarantineCommand.all(this)).forEach(this::note);
     note(
         listing.size() == 0
-            ? "all is well below " + top
+            ? "no problems found in " + top
             : Quantities.count(listing.size(), "finding", "findings"));
     return bad ? ExitCode.CHECK_FAILED : ExitCode.DONE;
   }
@@ -78,16 +80,16 @@ final class FsckCommand extends BaseCommand {
     long ahead = copies.stream().filter(copy -> copy.reason() == QuarantineReason.AHEAD).count();
     List<String> lines = new ArrayList<>();
     if (copies.size() > ahead) {
-      lines.add(quarantined(copies.size() - ahead, "of no file here"));
+      lines.add(quarantined(copies.size() - ahead, "belonging to no known file"));
     }
     if (ahead > 0) {
-      lines.add(quarantined(ahead, "ahead of what is known of the chunk"));
+      lines.add(quarantined(ahead, "newer than the master's record"));
     }
     return lines;
   }
 
   private static String quarantined(long copies, String why) {
-    return Quantities.count(copies, "copy is", "copies are")
+    return Quantities.count(copies, "replica is", "replicas are")
         + " in quarantine, "
         + why
         + ": see 'leasefs quarantine ls'";

@@ -28,20 +28,23 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs lease ls|get|watch|timeline}. */
 @Command(
-    description = "Chunk leases: who is primary of what, until when.",
+    description = "Show chunk leases and their history.",
     subcommands = {
       LeaseCommand.Ls.class,
       LeaseCommand.Get.class,
       LeaseCommand.Watch.class,
       LeaseCommand.Timeline.class
     },
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs lease ls",
-      "  leasefs lease get /logs/web.log",
-      "  leasefs lease timeline /logs/web.log --since 90s"
-    })
+    footer =
+        """
+
+        A lease makes one chunkserver the primary of a chunk for a limited time. The primary
+        orders all writes to it. Only chunks that are being written have a lease.
+
+        Examples:
+          leasefs lease ls
+          leasefs lease watch   # until Ctrl-C
+        """)
 final class LeaseCommand extends CommandGroup {
   static Map<String, Object> json(LeaseStatus lease) {
     return Json.object(
@@ -66,13 +69,13 @@ final class LeaseCommand extends CommandGroup {
         "  leasefs lease ls --node cs2 --expiring 5s"
       })
   static final class Ls extends BaseCommand {
-    @Option(names = "--node", paramLabel = "NODE", description = "Only those of this node.")
+    @Option(names = "--node", paramLabel = "NODE", description = "Only leases held by this node.")
     private @Nullable String node;
 
     @Option(
         names = "--expiring",
         paramLabel = "DURATION",
-        description = "Only those that run out within this unless renewed.")
+        description = "Only leases that expire within this time unless renewed.")
     private @Nullable String expiring;
 
     @Override
@@ -102,13 +105,16 @@ final class LeaseCommand extends CommandGroup {
 
   @Command(
       name = "get",
-      description = "Show the lease of one chunk.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs lease get /logs/web.log     # of the file's last chunk",
-        "  leasefs lease get 0x51c --json"
-      })
+      description = "Show the lease of a chunk that is being written.",
+      footer =
+          """
+
+          Examples:
+            exec 5> >(leasefs append --create - /live.log)   # keeps the file open
+            echo hello >&5; until leasefs test -s /live.log; do sleep 0.2; done
+            leasefs lease get /live.log
+            exec 5>&-; wait $!
+          """)
   static final class Get extends BaseCommand {
     @Parameters(paramLabel = "CHUNK", description = "Handle, PATH#INDEX, or PATH.")
     private String chunk = "";
@@ -126,14 +132,14 @@ final class LeaseCommand extends CommandGroup {
                           ErrorCode.NOT_FOUND,
                           chunk + ": chunk " + handle + " has no primary now",
                           status.layout().seal().isPresent()
-                              ? "it is sealed: nobody writes to it"
+                              ? "only chunks that are being written have a lease"
                               : "see 'leasefs why " + chunk + "'"));
       out()
           .answer(
               json(lease),
               String.format(
-                  "chunk %s  version %d  primary %s  token %d%n"
-                      + "the master's promise ends in %s unless renewed%s",
+                  "chunk %s  version %d  primary %s  fencing token %d%n"
+                      + "the lease expires in %s unless renewed%s",
                   handle,
                   lease.version(),
                   lease.holder(),
@@ -146,17 +152,18 @@ final class LeaseCommand extends CommandGroup {
 
   @Command(
       name = "watch",
-      description = "Follow what happens to leases.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs lease watch --all",
-        "  leasefs lease watch /logs/web.log"
-      })
+      description = "Print lease events as they happen.",
+      footer =
+          """
+
+          Examples:
+            leasefs lease watch          # until Ctrl-C
+            leasefs lease watch --json   # until Ctrl-C
+          """)
   static final class Watch extends BaseCommand {
     private static final long FOLLOW_NANOS = 10_000_000_000L;
 
-    @Option(names = "--all", description = "Of all chunks (the default without a chunk).")
+    @Option(names = "--all", description = "Watch all chunks (the default without a chunk).")
     private boolean all;
 
     @Parameters(paramLabel = "CHUNK", arity = "0..1", description = "Handle, PATH#INDEX, or PATH.")
@@ -191,18 +198,18 @@ final class LeaseCommand extends CommandGroup {
 
   @Command(
       name = "timeline",
-      description = {
-        "Draw who was primary of a chunk, or of a file's chunks, when, and the gaps.",
-        "Where a primary was lost and its writers went on in the next chunk, the gap is from when"
-            + " it was last heard of to the next chunk's primary."
-      },
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs lease timeline /logs/web.log --since 90s",
-        "  leasefs lease timeline /logs/web.log#2",
-        "  leasefs lease timeline 0x51c --width 60"
-      })
+      description = "Draw the primaries of a file's chunks over time.",
+      footer =
+          """
+
+          After a failure, the gap runs from the old primary's last heartbeat to the next lease.
+          The master keeps a limited history, which starts anew when it restarts.
+
+          Examples:
+            seq 3 | leasefs record --create --per-line - /events
+            leasefs lease timeline /events --since 90s
+            leasefs lease timeline /events#0 --width 60
+          """)
   static final class Timeline extends BaseCommand {
     @Option(
         names = "--since",
@@ -234,6 +241,14 @@ final class LeaseCommand extends CommandGroup {
       List<ClusterEvent> events = new ArrayList<>();
       long after = 0;
       List<ClusterEvent> page = page(after);
+      long sinceMillis = Quantities.parseDuration(since) / 1_000_000;
+      if (!page.isEmpty()
+          && page.getFirst().wallMillis() > System.currentTimeMillis() - sinceMillis) {
+        note(
+            "the master's history begins at "
+                + Quantities.instant(page.getFirst().wallMillis())
+                + "; earlier events are in events.jsonl in its data directory");
+      }
       while (!page.isEmpty()) {
         after = page.get(page.size() - 1).number();
         for (ClusterEvent event : page) {
@@ -244,11 +259,7 @@ final class LeaseCommand extends CommandGroup {
         page = page(after);
       }
       LeaseTimeline timeline =
-          LeaseTimeline.of(
-              handles,
-              events,
-              System.currentTimeMillis(),
-              Quantities.parseDuration(since) / 1_000_000);
+          LeaseTimeline.of(handles, events, System.currentTimeMillis(), sinceMillis);
       out().answer(timeline.json(), timeline.draw(Math.max(20, width)));
       return ExitCode.DONE;
     }

@@ -25,8 +25,7 @@ final class LeaseTimeline {
    *
    * @param endMillis empty while it goes on
    * @param how EXPIRED, RELEASED, REVOKED, SEALED, NEXT_VERSION (of the same holder), or empty
-   * @param lostMillis when it was last heard of, if it was lost and its writers went on in the next
-   *     chunk; else empty
+   * @param lostMillis its last heartbeat, if the primary failed; else empty
    */
   record Tenure(
       ChunkHandle chunk,
@@ -112,6 +111,7 @@ final class LeaseTimeline {
       List<Tenure> tenures, ClusterEvent event, Map<ServerId, Long> heardMillis) {
     int last = tenures.size() - 1;
     if (event.kind() == EventKind.LEASE_GRANTED && event.subject().isPresent()) {
+      heardMillis.remove(event.subject().get());
       // Where the holder stays, its tenure at the version before is over without a gap.
       if (last >= 0
           && tenures.get(last).holder().equals(event.subject().get())
@@ -128,6 +128,13 @@ final class LeaseTimeline {
               "",
               Optional.empty()));
     } else if (last >= 0 && tenures.get(last).endMillis().isEmpty()) {
+      Tenure held = tenures.get(last);
+      Long silentSince = heardMillis.get(held.holder());
+      if (silentSince != null
+          && (event.kind() == EventKind.LEASE_EXPIRED
+              || "PRIMARY_LOST".equals(event.fields().get("reason")))) {
+        tenures.set(last, held.lost(Math.max(silentSince, held.fromMillis())));
+      }
       if (isEnd(event.kind())) {
         String how = event.kind().name().replace("LEASE_", "").replace("CHUNK_", "");
         tenures.set(last, tenures.get(last).ended(event.wallMillis(), how));
@@ -183,10 +190,7 @@ final class LeaseTimeline {
     if (before.how().equals(NEXT_VERSION) || (!sameChunk && before.lostMillis().isEmpty())) {
       return Optional.empty();
     }
-    long from =
-        sameChunk
-            ? before.endMillis().orElse(after.fromMillis())
-            : before.lostMillis().orElseThrow();
+    long from = before.lostMillis().or(before::endMillis).orElse(after.fromMillis());
     return Optional.of(
         new Gap(from, Math.max(0, after.fromMillis() - from), before.how().equals("RELEASED")));
   }
@@ -216,7 +220,7 @@ final class LeaseTimeline {
   String draw(int width) {
     if (tenures.isEmpty()) {
       return (chunks.size() == 1 ? "chunk " + chunks.get(0) : chunks.size() + " chunks")
-          + ": no lease in this time";
+          + ": no lease is recorded in this period";
     }
     boolean several = tenures.stream().map(Tenure::chunk).distinct().count() > 1;
     int labels =
@@ -254,7 +258,7 @@ final class LeaseTimeline {
               end(tenure)));
     }
     for (ClusterEvent mark : marks) {
-      text.append(EventRows.line(mark)).append('\n');
+      text.append(EventSentences.of(mark)).append('\n');
     }
     return text.toString().stripTrailing();
   }

@@ -22,14 +22,18 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs quarantine ls|rm}. */
 @Command(
-    description = "Copies on the servers that the log does not count and that are not deleted.",
+    description = "Manage replicas that the master has no record of.",
     subcommands = {QuarantineCommand.Ls.class, QuarantineCommand.Rm.class},
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs quarantine ls",
-      "  leasefs quarantine rm 0x51c --replica cs2 --yes"
-    })
+    footer =
+        """
+
+        Such replicas appear after a master is restored from an old backup. They are set aside
+        so that their data can be recovered.
+
+        Examples:
+          leasefs quarantine ls
+          leasefs quarantine ls --json
+        """)
 final class QuarantineCommand extends CommandGroup {
   private static final int PAGE = 1000;
 
@@ -60,12 +64,19 @@ final class QuarantineCommand extends CommandGroup {
 
   @Command(
       name = "ls",
-      description = {
-        "List them. Reasons: 'lost', the log has no such chunk, and lost a part; 'ahead', the copy"
-            + " has a version that the log does not know; both are kept until you remove them."
-            + " 'unknown', the log has no such chunk: deleted when the time is over."
-      },
-      footer = {"", "Examples:", "  leasefs quarantine ls", "  leasefs quarantine ls --json"})
+      description = "List the quarantined replicas.",
+      footer =
+          """
+
+          Reason 'lost': the chunk was created in a part of the master's log that is missing.
+          'ahead': the replica is newer than the master's record. Both are kept until you remove
+          them. 'unknown': the master has no such chunk; the replica is deleted after the time
+          shown.
+
+          Examples:
+            leasefs quarantine ls
+            leasefs quarantine ls --json
+          """)
   static final class Ls extends BaseCommand {
     @Override
     protected int run() {
@@ -93,21 +104,24 @@ final class QuarantineCommand extends CommandGroup {
 
   @Command(
       name = "rm",
-      description = "Delete copies in quarantine for ever.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs quarantine rm 0x51c --yes",
-        "  leasefs quarantine rm --all --dry-run"
-      })
+      description = "Permanently delete quarantined replicas.",
+      footer =
+          """
+
+          Exits with 3 if no replica matches.
+
+          Examples:
+            leasefs quarantine rm --all --dry-run || test $? = 3
+            leasefs quarantine rm 0x51c --replica cs2 --yes || test $? = 3
+          """)
   static final class Rm extends BaseCommand {
-    @Option(names = "--replica", paramLabel = "NODE", description = "Only copies on this node.")
+    @Option(names = "--replica", paramLabel = "NODE", description = "Only replicas on this node.")
     private @Nullable String node;
 
-    @Option(names = "--all", description = "Of all chunks.")
+    @Option(names = "--all", description = "Delete the quarantined replicas of all chunks.")
     private boolean all;
 
-    @Option(names = "--dry-run", description = "Only say what would be deleted.")
+    @Option(names = "--dry-run", description = "Only show what would be deleted.")
     private boolean dryRun;
 
     @Parameters(paramLabel = "CHUNK", arity = "0..1", description = "Handle of the chunk.")
@@ -133,11 +147,11 @@ final class QuarantineCommand extends CommandGroup {
       if (chosen.isEmpty()) {
         throw new LeaseFsException(
             ErrorCode.NOT_FOUND,
-            "no such copy in quarantine",
+            "no such replica in quarantine",
             "see them with 'leasefs quarantine ls'");
       }
       String what =
-          Quantities.count(chosen.size(), "copy", "copies")
+          Quantities.count(chosen.size(), "replica", "replicas")
               + ", "
               + Quantities.count(bytes, "byte", "bytes");
       if (dryRun) {
@@ -147,14 +161,14 @@ final class QuarantineCommand extends CommandGroup {
                 "would delete " + what);
         return ExitCode.DONE;
       }
-      confirm("delete " + what + " for ever");
+      confirm("delete " + what + " permanently");
       for (QuarantinedCopy copy : chosen) {
         await(client().admin().deleteQuarantined(copy.name(), copy.replica()));
       }
       out()
           .answer(
               Json.object("ordered", chosen.size(), "lengthBytes", bytes),
-              "ordered to be deleted: " + what);
+              "scheduled for deletion: " + what);
       return ExitCode.DONE;
     }
   }

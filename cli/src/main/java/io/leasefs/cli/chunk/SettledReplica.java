@@ -20,7 +20,7 @@ final class SettledReplica {
     ChunkHandle handle = chunk.handle();
     long wanted = chunk.seal().isPresent() ? chunk.seal().get().lengthBytes() : 0;
     ReplicaStatus[] found = new ReplicaStatus[1];
-    boolean unused =
+    var _ =
         new Waiting("copy of " + handle + " at " + location.member().server(), LIMIT_NANOS)
             .within(
                 () -> {

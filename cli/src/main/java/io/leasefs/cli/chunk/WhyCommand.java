@@ -13,8 +13,15 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs why}. */
 @Command(
-    description = "Say what keeps a file or chunk waiting: whose promise, until when.",
-    footer = {"", "Examples:", "  leasefs why /logs/web.log", "  leasefs why 0x51c --json"})
+    description = "Explain why a file or chunk is blocked or under-replicated.",
+    footer =
+        """
+
+        Examples:
+          echo hello | leasefs put -f - /hello.txt
+          leasefs why /hello.txt
+          leasefs why /hello.txt#0 --json
+        """)
 final class WhyCommand extends BaseCommand {
   @Parameters(paramLabel = "CHUNK", description = "Handle, PATH#INDEX, or PATH for all its chunks.")
   private String chunk = "";
@@ -43,9 +50,9 @@ final class WhyCommand extends BaseCommand {
     if (listing.size() == 0 && !out().isJson()) {
       out()
           .line(
-              "nothing waits: "
+              "nothing is blocked: "
                   + Quantities.count(handles.size(), "chunk", "chunks")
-                  + " can be read and written, and all copies are where they should be");
+                  + " can be read and written, and replication is complete");
     }
     return ExitCode.DONE;
   }

@@ -1,26 +1,27 @@
 package io.leasefs.cli.command;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
+import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.output.StandardOutput;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
@@ -31,26 +32,74 @@ public abstract class BaseCommand implements Callable<Integer> {
 
   private @Nullable Output output;
   private @Nullable LeaseFs client;
+  private @Nullable Settings settings;
   private long timeoutNanos;
+  private @Nullable Cancellation cancellation;
 
   /** Does the work; the answer is the exit code. */
   protected abstract int run() throws Exception;
 
   @Override
-  public final Integer call() throws Exception {
-    try { // wrong settings are told before anything is done
-      output = new Output(streams().out(), format(), colour());
-      timeoutNanos = settings().timeoutNanos();
-      long deadline = settings().deadlineNanos();
-      return deadline == 0 ? run() : runWithin(deadline);
-    } catch (LeaseFsException e) {
-      throw withOutcome(
-          MasterRouter.isUnanswered(e) ? settings().contextHint().map(e::hinting).orElse(e) : e);
-    } finally {
+  public final Integer call() {
+    // Invalid settings are reported before anything is done.
+    output = new Output(streams().out(), format(), colour(), streams().outIsTerminal());
+    timeoutNanos = settings().timeoutNanos();
+    long deadline = settings().deadlineNanos();
+    try (Cancellation current = new Cancellation()) {
+      cancellation = current;
+      if (deadline > 0) {
+        current.after(deadline);
+      }
+      if (handlesSignals()) {
+        current.onSignals();
+      }
+      return runUntil(current);
+    }
+  }
+
+  private int runUntil(Cancellation current) {
+    try {
+      int exit = run();
       if (client != null) {
         client.close();
       }
+      return exit;
+    } catch (StandardOutput.ClosedPipeException e) {
+      abandonClient();
+      throw e;
+    } catch (Exception e) {
+      LeaseFsException cause = current.reason().orElseGet(() -> ErrorReport.explain(e));
+      LeaseFsException failure =
+          withOutcome(
+              MasterRouter.isUnanswered(cause)
+                  ? settings().contextHint().map(cause::hinting).orElse(cause)
+                  : cause);
+      if (current.isSignalled()) {
+        report(failure);
+        return ExitCode.INTERRUPTED;
+      }
+      abandonClient();
+      throw failure;
     }
+  }
+
+  /** Closes the client after a failure, without waiting for unfinished writes to time out. */
+  private void abandonClient() {
+    if (client != null) {
+      Thread.currentThread().interrupt();
+      try {
+        client.close();
+      } catch (LeaseFsException e) {
+        // The command's own failure is the one to report.
+      } finally {
+        boolean _ = Thread.interrupted();
+      }
+    }
+  }
+
+  /** Whether SIGINT and SIGTERM interrupt {@link #run}, so that it can clean up and report. */
+  protected boolean handlesSignals() {
+    return false;
   }
 
   /** The failure as it is told: a command that cannot simply be run again adds what it has done. */
@@ -58,42 +107,28 @@ public abstract class BaseCommand implements Callable<Integer> {
     return failure;
   }
 
-  /** Runs; whatever it waits for is interrupted when the time for the whole command is over. */
-  private int runWithin(long nanos) throws Exception {
-    Thread runner = Thread.currentThread();
-    CountDownLatch done = new CountDownLatch(1);
-    AtomicBoolean late = new AtomicBoolean();
-    Thread watch =
-        new Thread(
-            () -> {
-              try {
-                if (!done.await(nanos, TimeUnit.NANOSECONDS)) {
-                  late.set(true);
-                  runner.interrupt();
-                }
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              }
-            },
-            "deadline");
-    watch.setDaemon(true);
-    watch.start();
-    try {
-      return run();
-    } catch (Exception e) {
-      if (!late.get()) {
-        throw e;
-      }
+  /** A local path as the user typed it. */
+  protected Path localPath(String typed) {
+    if (typed.isEmpty() || typed.contains("\uFFFD")) {
       throw new LeaseFsException(
-          ErrorCode.TIMED_OUT,
-          "not done within " + Quantities.duration(nanos) + ", the --deadline",
-          "run it again, or pass a longer --deadline",
-          e);
-    } finally {
-      done.countDown();
-      Uninterruptibles.joinUninterruptibly(watch); // it interrupts no more
-      boolean unused = Thread.interrupted(); // the client is still to be closed
+          ErrorCode.INVALID_PATH,
+          "'" + typed + "' is not a valid local path",
+          "a path must be UTF-8 and not empty");
     }
+    return streams().directory().resolve(typed);
+  }
+
+  /** Opens a local file, pipe or device, or standard input for "-". */
+  protected InputStream openInput(String typed) throws IOException {
+    if (typed.equals("-")) {
+      return new InterruptibleInput(streams().in());
+    }
+    Path path = localPath(typed);
+    if (Files.isDirectory(path)) {
+      throw new LeaseFsException(
+          ErrorCode.IS_A_DIRECTORY, typed + ": is a local directory", "name a file");
+    }
+    return new InterruptibleInput(Files.newInputStream(path));
   }
 
   private Invocation root() {
@@ -137,7 +172,10 @@ public abstract class BaseCommand implements Callable<Integer> {
 
   /** Where each setting comes from. */
   protected Settings settings() {
-    return new Settings(options(), streams().environment());
+    if (settings == null) {
+      settings = new Settings(options(), streams().environment());
+    }
+    return settings;
   }
 
   /** The longest wait without progress, nanoseconds; 0 = none. */
@@ -175,12 +213,13 @@ public abstract class BaseCommand implements Callable<Integer> {
     } catch (ExecutionException e) {
       throw e.getCause() instanceof LeaseFsException known
           ? known
-          : new LeaseFsException(ErrorCode.INTERNAL, "a bug: " + e.getCause(), null, e.getCause());
+          : new LeaseFsException(
+              ErrorCode.INTERNAL, "internal error: " + e.getCause(), null, e.getCause());
     } catch (TimeoutException e) {
       throw new LeaseFsException(
           ErrorCode.TIMED_OUT,
           "no answer within " + Quantities.duration(timeoutNanos()),
-          "ask again, or pass a longer --timeout");
+          "try again, or pass a longer --timeout");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new LeaseFsException(ErrorCode.TIMED_OUT, "interrupted while waiting for an answer");
@@ -195,13 +234,13 @@ public abstract class BaseCommand implements Callable<Integer> {
   /** A line for the person, not for the next program, nor beside JSON. */
   protected void note(String line) {
     if (!quiet() && (!out().isJson() || streams().errIsTerminal())) {
-      streams().err().println(line);
+      streams().err().println(Printable.of(line));
     }
   }
 
   /** A line that is said even when quiet. */
   protected void warn(String line) {
-    streams().err().println("leasefs: " + commandName() + ": " + line);
+    streams().err().println("leasefs: " + commandName() + ": " + Printable.of(line));
   }
 
   /** Progress on standard error. */
@@ -213,7 +252,7 @@ public abstract class BaseCommand implements Callable<Integer> {
             : options().progress,
         streams().errIsTerminal(),
         verbose(),
-        what,
+        Printable.of(what),
         totalBytes);
   }
 
@@ -230,10 +269,10 @@ public abstract class BaseCommand implements Callable<Integer> {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, what + ": not confirmed", "add --yes to do it");
     }
-    streams().err().print(what + "? [y/N] ");
+    streams().err().print(Printable.of(what) + "? [y/N] ");
     streams().err().flush();
     try {
-      int answer = streams().in().read();
+      int answer = InterruptibleInput.readByte(streams().in());
       for (int rest = answer; rest != '\n' && rest >= 0; ) {
         rest = streams().in().read();
       }
@@ -257,16 +296,16 @@ public abstract class BaseCommand implements Callable<Integer> {
     if (copies > live) {
       note(
           "leasefs: warning: "
-              + Quantities.count(copies, "copy is", "copies are")
-              + " wanted, "
+              + Quantities.count(copies, "replica is", "replicas are")
+              + " requested, but only "
               + Quantities.count(live, "server is", "servers are")
-              + " there");
+              + " live");
     }
   }
 
   /** Work on one of several paths. */
-  protected interface PathWork {
-    void on(FilePath path) throws Exception;
+  protected interface PathWork<P> {
+    void on(P path) throws Exception;
   }
 
   /**
@@ -274,25 +313,30 @@ public abstract class BaseCommand implements Callable<Integer> {
    *
    * @return 0, or the one path's exit code, or 1 where some of several failed
    */
-  protected int each(List<String> paths, PathWork work) throws Exception {
+  protected int each(List<String> paths, PathWork<FilePath> work) throws Exception {
+    return eachArgument(paths, path -> work.on(FilePath.parse(path)));
+  }
+
+  /** Like {@link #each}, for arguments that are not paths of the cluster. */
+  protected int eachArgument(List<String> paths, PathWork<String> work) throws Exception {
     if (paths.size() == 1) {
-      work.on(FilePath.parse(paths.get(0)));
+      work.on(paths.get(0));
       return ExitCode.DONE;
     }
     int failed = 0;
-    List<ServerAddress> unused = settings().masters(); // no cluster: told once
+    var _ = settings().masters(); // no cluster: told once
     for (String path : paths) {
       try {
-        work.on(FilePath.parse(path));
-      } catch (LeaseFsException e) {
-        if (e.code() == ErrorCode.UNREACHABLE || MasterRouter.isUnanswered(e)) {
-          throw e; // the others would wait in vain, too
+        work.on(path);
+      } catch (LeaseFsException | IOException e) {
+        LeaseFsException failure = ErrorReport.explain(e);
+        if (failure.code() == ErrorCode.UNREACHABLE
+            || MasterRouter.isUnanswered(failure)
+            || Objects.requireNonNull(cancellation).reason().isPresent()) {
+          throw failure; // The remaining paths would fail too.
         }
         failed++;
-        report(e);
-      } catch (IOException e) {
-        failed++;
-        report(LocalFailure.of(e));
+        report(withOutcome(failure));
       }
     }
     return failed == 0 ? ExitCode.DONE : ExitCode.FAILED;

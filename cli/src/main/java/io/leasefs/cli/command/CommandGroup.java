@@ -15,7 +15,7 @@ public abstract class CommandGroup implements Runnable {
     CommandSpec here = Objects.requireNonNull(spec);
     throw new ParameterException(
         here.commandLine(),
-        "say what to do: "
+        "missing subcommand: "
             + here.qualifiedName()
             + " "
             + String.join("|", here.subcommands().keySet()));

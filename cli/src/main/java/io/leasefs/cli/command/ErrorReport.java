@@ -4,12 +4,17 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.file.InvalidPathException;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** An error as the user sees it: one clear line, and what to do. */
 public final class ErrorReport {
-  private static final String NOTHING_THERE = ": no such file or folder";
+  private static final String NOTHING_THERE = ": no such file or ";
   private static final String NO_PARENT = ": parent directory does not exist";
 
   private final LeaseFsException error;
@@ -18,6 +23,35 @@ public final class ErrorReport {
   public ErrorReport(LeaseFsException error, String command) {
     this.error = error;
     this.command = command;
+  }
+
+  /** Any failure of a command, with a message and an exit code. */
+  public static LeaseFsException explain(Throwable error) {
+    if ((error instanceof ExecutionException || error instanceof CompletionException)
+        && error.getCause() != null) {
+      return explain(error.getCause());
+    }
+    if (error instanceof LeaseFsException known) {
+      return known;
+    }
+    if (error instanceof UncheckedIOException && error.getCause() instanceof IOException local) {
+      return LocalFailure.of(local);
+    }
+    if (error instanceof IOException local) {
+      return LocalFailure.of(local);
+    }
+    if (error instanceof InvalidPathException invalid) {
+      return new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "'" + invalid.getInput().replace("\0", "\\0") + "' is not a valid local path",
+          "check the name",
+          error);
+    }
+    return new LeaseFsException(
+        ErrorCode.INTERNAL,
+        "internal error: " + error,
+        "run it again with --trace and report what it prints",
+        error);
   }
 
   public void print(PrintStream err, boolean json) {
@@ -51,14 +85,17 @@ public final class ErrorReport {
     int end = message.indexOf(NO_PARENT);
     int slash = message.lastIndexOf('/', Math.max(0, end));
     if (error.hint() == null && error.code() == ErrorCode.NOT_FOUND && end > 0 && slash > 0) {
-      return "create it with 'leasefs mkdir -p " + message.substring(0, slash) + "'";
+      return "create it with 'leasefs mkdir -p "
+          + Printable.shellWord(message.substring(0, slash))
+          + "'";
     }
     String path = path();
-    if (error.hint() == null && path != null && message.equals(path + NOTHING_THERE)) {
+    if (error.hint() == null && path != null && message.startsWith(path + NOTHING_THERE)) {
       boolean pattern = path.indexOf('*') >= 0 || path.indexOf('?') >= 0;
       String folder = path.substring(0, Math.max(1, path.lastIndexOf('/')));
-      return (pattern ? "patterns are not expanded: '" : "'")
-          + ("leasefs ls -1 " + folder + "' tells what is there");
+      return pattern
+          ? "patterns are not expanded; use 'leasefs find --name PATTERN'"
+          : "see 'leasefs ls " + Printable.shellWord(folder) + "'";
     }
     return error.hint() == null ? usualHint(error.code()) : error.hint();
   }
@@ -73,17 +110,17 @@ public final class ErrorReport {
   /** Servers refuse in few words: what to do about it is the same for all such refusals. */
   private static @Nullable String usualHint(ErrorCode code) {
     return switch (code) {
-      case FENCED -> "somebody has opened it with a newer token: open it anew";
+      case FENCED -> "another writer holds a newer fencing token; open the file again";
       case NO_SPACE -> "free some space or add chunkservers; see 'leasefs node ls'";
       case TOO_FEW_SERVERS -> "start more chunkservers; see 'leasefs node ls'";
-      case CORRUPT -> "see which copies are bad with 'leasefs fsck'";
+      case CORRUPT -> "see which replicas are bad with 'leasefs fsck'";
       case LOG_SHORT ->
-          "put the newest copy of the master's folder back; where there is none,"
-              + " 'leasefs masters raise-generation' goes on without what is missing";
-      case OUTCOME_UNKNOWN -> "it may have taken effect: look before you do it again";
+          "restore the newest backup of the master's directory; if there is none,"
+              + " 'leasefs masters raise-generation' accepts the loss";
+      case OUTCOME_UNKNOWN -> "it may have taken effect: check before retrying";
       case STARTING, NOT_LEADER, BUSY -> "try again in a moment";
       case UNREACHABLE, TIMED_OUT, NOT_PRIMARY, STALE_VERSION, UNKNOWN_SESSION ->
-          "it is safe to try again; 'leasefs status' and 'leasefs why' tell what it waits for";
+          "it is safe to try again; 'leasefs status' and 'leasefs why PATH' show the cause";
       case NOT_FOUND,
           ALREADY_EXISTS,
           PERMISSION,

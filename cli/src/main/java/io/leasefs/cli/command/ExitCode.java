@@ -1,5 +1,7 @@
 package io.leasefs.cli.command;
 
+import java.util.List;
+
 /** Exit codes of the command line that do not come from an {@code ErrorCode}: a contract. */
 public final class ExitCode {
   public static final int DONE = 0;
@@ -21,22 +23,22 @@ public final class ExitCode {
   public static final int TERMINATED = 143;
 
   /** For the help pages. */
-  public static final String[] LIST = {
-    "0:done",
-    "1:failed; or some of several paths failed, the others were done",
-    "2:wrong usage or configuration",
-    "3:not found",
-    "4:exists already, not empty, is or is not a directory",
-    "5:not permitted",
-    "6:cluster unreachable or time limit hit: safe to retry",
-    "7:data is damaged or lost",
-    "8:fenced: lease or lock lost",
-    "9:no space or too few servers",
-    "10:a check says no",
-    "130:interrupted",
-    "141:pipe closed",
-    "143:terminated"
-  };
+  public static final List<String> LIST =
+      List.of(
+          "0:success",
+          "1:failed, or failed for some of several paths",
+          "2:invalid usage or configuration",
+          "3:not found",
+          "4:exists already, not empty, is or is not a directory",
+          "5:not permitted",
+          "6:cluster unreachable or timed out: safe to retry",
+          "7:data is corrupt or lost",
+          "8:fenced by a writer with a newer token",
+          "9:no space or too few servers",
+          "10:a test or check was negative",
+          "130:interrupted",
+          "141:pipe closed",
+          "143:terminated");
 
   private ExitCode() {}
 }

@@ -15,14 +15,14 @@ public final class GlobalOptions {
       paramLabel = "HOST:PORT",
       split = ",",
       scope = ScopeType.INHERIT,
-      description = "Masters to ask. Default: $LEASEFS_MASTER, then the context.")
+      description = "Master addresses. Default: $LEASEFS_MASTER, then the context.")
   List<String> masters = new ArrayList<>();
 
   @Option(
       names = "--context",
       paramLabel = "NAME",
       scope = ScopeType.INHERIT,
-      description = "Cluster by its name in the configuration file.")
+      description = "Use this saved cluster; see 'leasefs context'.")
   @Nullable String context;
 
   @Option(
@@ -47,7 +47,7 @@ public final class GlobalOptions {
   @Option(
       names = {"-v", "--verbose"},
       scope = ScopeType.INHERIT,
-      description = "More on what was tried; twice: still more.")
+      description = "Print more detail.")
   boolean[] verbose = new boolean[0];
 
   @Option(
@@ -74,10 +74,7 @@ public final class GlobalOptions {
   @Option(names = "--no-color", scope = ScopeType.INHERIT, description = "No colour.")
   boolean noColor;
 
-  @Option(
-      names = "--yes",
-      scope = ScopeType.INHERIT,
-      description = "Do not ask before something is destroyed.")
+  @Option(names = "--yes", scope = ScopeType.INHERIT, description = "Do not ask for confirmation.")
   boolean yes;
 
   @Option(

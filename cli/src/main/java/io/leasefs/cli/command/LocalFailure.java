@@ -16,7 +16,7 @@ import java.nio.file.Path;
 public final class LocalFailure {
   private LocalFailure() {}
 
-  /** The one that stands where a folder should be: the path itself, or one above it. */
+  /** The one that stands where a directory should be: the path itself, or one above it. */
   private static String fileOf(String path) {
     Path at = Path.of(path).toAbsolutePath();
     while (at.getParent() != null && !Files.exists(at)) {
@@ -41,7 +41,7 @@ public final class LocalFailure {
     if (error instanceof AccessDeniedException denied) {
       return new LeaseFsException(
           ErrorCode.PERMISSION,
-          denied.getFile() + ": access to the local file is denied",
+          denied.getFile() + ": permission denied on the local file system",
           "check its owner and mode",
           error);
     }
@@ -56,15 +56,15 @@ public final class LocalFailure {
         && (error instanceof NotDirectoryException || "Not a directory".equals(file.getReason()))) {
       return new LeaseFsException(
           ErrorCode.NOT_A_DIRECTORY,
-          fileOf(file.getFile()) + ": is a local file, not a folder",
-          "name a folder",
+          fileOf(file.getFile()) + ": is a local file, not a directory",
+          "name a directory",
           error);
     }
     if (String.valueOf(error.getMessage()).endsWith("Is a directory")) {
       return new LeaseFsException(
           ErrorCode.IS_A_DIRECTORY,
-          (error instanceof FileSystemException file ? file.getFile() : "what is to be read")
-              + ": is a local folder",
+          (error instanceof FileSystemException file ? file.getFile() : "the input")
+              + ": is a local directory",
           "name a file",
           error);
     }
@@ -72,6 +72,6 @@ public final class LocalFailure {
         error instanceof FileSystemException file && file.getReason() != null
             ? file.getFile() + ": " + file.getReason()
             : String.valueOf(error.getMessage());
-    return new LeaseFsException(ErrorCode.INTERNAL, "a local file or stream: " + why, null, error);
+    return new LeaseFsException(ErrorCode.INTERNAL, "local I/O error: " + why, null, error);
   }
 }

@@ -8,17 +8,21 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of one run: flag, then variable, then context, then default; each with its source.
+ * The settings of one run: flag, then variable, then config.yaml, then default; each with its
+ * source.
  */
 public final class Settings {
   static final String MASTER = "master";
@@ -35,6 +39,7 @@ public final class Settings {
 
   private final GlobalOptions options;
   private final Map<String, String> environment;
+  private @Nullable ContextFile snapshot;
 
   Settings(GlobalOptions options, Map<String, String> environment) {
     this.options = options;
@@ -55,7 +60,7 @@ public final class Settings {
       return new Sourced(set, variable);
     }
     if (key.equals(CONTEXT)) {
-      ContextFile file = contexts();
+      ContextFile file = snapshot();
       if (file.inUse().isPresent()) {
         return new Sourced(file.inUse().get(), file.path().toString());
       }
@@ -67,17 +72,23 @@ public final class Settings {
             String.join(",", context(name.text()).masters()), "context " + name.text());
       }
     }
-    return new Sourced(java.util.Objects.requireNonNull(DEFAULTS.get(key)), "default");
+    if (Files.isReadable(ContextFile.locate(environment))) {
+      ContextFile.Setting setting = snapshot().settings().get(key);
+      if (setting != null) {
+        return new Sourced(setting.text(), snapshot().path() + ":" + setting.line());
+      }
+    }
+    return new Sourced(Objects.requireNonNull(DEFAULTS.get(key)), "default");
   }
 
   private ContextFile.Context context(String name) {
-    ContextFile file = contexts();
+    ContextFile file = snapshot();
     ContextFile.Context context = file.contexts().get(name);
     if (context == null) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           "no context named '" + name + "' in " + file.path(),
-          "see them with 'leasefs context ls'; a mini-cluster takes its own away when it ends");
+          "see them with 'leasefs context ls'; a mini-cluster removes its context when it stops");
     }
     return context;
   }
@@ -97,7 +108,7 @@ public final class Settings {
       return Optional.empty();
     }
     String name = value(CONTEXT).text();
-    ContextFile file = contexts();
+    ContextFile file = snapshot();
     String folder = context(name).folder();
     return Optional.of(
         "context '"
@@ -111,7 +122,7 @@ public final class Settings {
             + "'");
   }
 
-  private @org.jspecify.annotations.Nullable String flag(String key) {
+  private @Nullable String flag(String key) {
     return switch (key) {
       case MASTER -> options.masters.isEmpty() ? null : String.join(",", options.masters);
       case CONTEXT -> options.context;
@@ -122,12 +133,19 @@ public final class Settings {
     };
   }
 
+  private ContextFile snapshot() {
+    if (snapshot == null) {
+      snapshot = contexts();
+    }
+    return snapshot;
+  }
+
   /** The file of contexts as it is now. */
   public ContextFile contexts() {
     return ContextFile.read(ContextFile.locate(environment));
   }
 
-  /** The folder of the mini-cluster that the context in use names, if it does. */
+  /** The directory of the mini-cluster that the context in use names, if it does. */
   public Optional<String> miniFolder() {
     String name = value(CONTEXT).text();
     return Optional.ofNullable(contexts().contexts().get(name))
@@ -176,7 +194,7 @@ public final class Settings {
   public List<ServerAddress> masters() {
     String text = value(MASTER).text();
     if (text.isEmpty()) {
-      ContextFile file = contexts();
+      ContextFile file = snapshot();
       if (!file.contexts().isEmpty()) {
         throw new LeaseFsException(
             ErrorCode.INVALID_ARGUMENT,
@@ -186,8 +204,9 @@ public final class Settings {
       }
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "no master is known",
-          "start a cluster with 'leasefs mini', or pass -m HOST:PORT, or set LEASEFS_MASTER");
+          "no cluster is configured",
+          "start a cluster with 'leasefs mini', run 'leasefs context add NAME HOST:PORT',"
+              + " or pass -m HOST:PORT");
     }
     return read(
         MASTER,

@@ -4,6 +4,7 @@ import io.leasefs.cli.output.StandardOutput;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.util.Map;
 
 /**
@@ -13,6 +14,7 @@ import java.util.Map;
  * @param err progress, warnings, summaries, errors
  * @param outIsTerminal true where a person reads {@code out}
  * @param errIsTerminal true where a person reads {@code err}
+ * @param directory what relative local paths are resolved against
  */
 public record Streams(
     InputStream in,
@@ -21,7 +23,19 @@ public record Streams(
     boolean inIsTerminal,
     boolean outIsTerminal,
     boolean errIsTerminal,
-    Map<String, String> environment) {
+    Map<String, String> environment,
+    Path directory) {
+  /** Streams in the working directory of this process. */
+  public Streams(
+      InputStream in,
+      OutputStream out,
+      PrintStream err,
+      boolean inIsTerminal,
+      boolean outIsTerminal,
+      boolean errIsTerminal,
+      Map<String, String> environment) {
+    this(in, out, err, inIsTerminal, outIsTerminal, errIsTerminal, environment, Path.of(""));
+  }
 
   /** Those of this process; the launcher says in LEASEFS_TERMINAL which ones are terminals. */
   public static Streams ofProcess() {

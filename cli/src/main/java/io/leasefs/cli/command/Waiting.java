@@ -21,7 +21,7 @@ public final class Waiting {
 
   /** Returns when so; fails with TIMED_OUT, saying what it waited for. */
   public void until(BooleanSupplier so) {
-    until(so, () -> "", "ask again, or see 'leasefs status'");
+    until(so, () -> "", "try again, or see 'leasefs status'");
   }
 
   /**
@@ -32,7 +32,7 @@ public final class Waiting {
   public void until(BooleanSupplier so, Supplier<String> soFar, String hint) {
     if (!within(so)) {
       throw new LeaseFsException(
-          ErrorCode.TIMED_OUT, "waited in vain for " + what + soFar.get(), hint);
+          ErrorCode.TIMED_OUT, "timed out waiting for " + what + soFar.get(), hint);
     }
   }
 

@@ -11,16 +11,31 @@ import picocli.CommandLine.Option;
 
 /** {@code leasefs config view}. */
 @Command(
-    description = "Settings of the command line.",
+    description = "Show the settings of the command line.",
     subcommands = ConfigCommand.View.class,
-    footer = {"", "Examples:", "  leasefs config view", "  leasefs config view --sources"})
+    footer =
+        """
+
+        A setting comes from its option, then from the environment (LEASEFS_MASTER,
+        LEASEFS_CONTEXT, LEASEFS_TIMEOUT, LEASEFS_DEADLINE, LEASEFS_OUTPUT), then from the
+        configuration file: $LEASEFS_CONFIG, or leasefs/config.yaml in $XDG_CONFIG_HOME or
+        ~/.config.
+
+        The file's keys are current, previous, timeout, deadline, output and contexts. Each
+        context has masters, and optionally cluster (the expected id) and folder (the data of
+        a mini-cluster).
+
+        Examples:
+          leasefs config view
+          leasefs config view --sources
+        """)
 final class ConfigCommand extends CommandGroup {
   @Command(
       name = "view",
       description = "Print each setting and its value.",
       footer = {"", "Examples:", "  leasefs config view", "  leasefs config view --sources"})
   static final class View extends BaseCommand {
-    @Option(names = "--sources", description = "Say where each value came from.")
+    @Option(names = "--sources", description = "Show where each value came from.")
     private boolean sources;
 
     @Override

@@ -6,16 +6,36 @@ import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Printable;
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code leasefs context ls|use|rm}. */
 @Command(
-    description = "Known clusters: list, choose, forget.",
-    subcommands = {ContextCommand.Ls.class, ContextCommand.Use.class, ContextCommand.Rm.class},
-    footer = {"", "Examples:", "  leasefs context ls", "  leasefs context use mini"})
+    description = "Save cluster addresses under names and switch between them.",
+    subcommands = {
+      ContextCommand.Ls.class,
+      ContextCommand.Add.class,
+      ContextCommand.Use.class,
+      ContextCommand.Rm.class
+    },
+    footer =
+        """
+
+        Examples:
+          leasefs context add compose 127.0.0.1:9800
+          leasefs context ls
+        """)
 final class ContextCommand extends CommandGroup {
   @Command(
       name = "ls",
@@ -25,7 +45,7 @@ final class ContextCommand extends CommandGroup {
     @Override
     protected int run() {
       ContextFile file = settings().contexts();
-      Listing listing = out().listing("IN USE", "NAME", "MASTERS", "CLUSTER", "FOLDER");
+      Listing listing = out().listing("IN USE", "NAME", "MASTERS", "CLUSTER", "DIRECTORY");
       file.contexts()
           .forEach(
               (name, context) -> {
@@ -55,9 +75,81 @@ final class ContextCommand extends CommandGroup {
   }
 
   @Command(
+      name = "add",
+      description = "Save the address of a cluster under a name.",
+      footer =
+          """
+
+          The cluster is not contacted. The first context becomes the current one.
+
+          Examples:
+            leasefs context add compose 127.0.0.1:9800 --use
+            leasefs context add prod master.example.com:9800
+          """)
+  static final class Add extends BaseCommand {
+    @Option(names = "--use", description = "Also make it the current context.")
+    private boolean use;
+
+    @Option(names = "-f", description = "Replace a context of the same name.")
+    private boolean force;
+
+    @Option(
+        names = "--cluster-id",
+        paramLabel = "ID",
+        description = "Refuse any other cluster at these addresses.")
+    private @Nullable String clusterId;
+
+    @Parameters(index = "0", paramLabel = "NAME", description = "Name of the context.")
+    private String name = "";
+
+    @Parameters(
+        index = "1..*",
+        arity = "1..*",
+        split = ",",
+        hideParamSyntax = true,
+        paramLabel = "HOST:PORT",
+        description = "Addresses of the masters.")
+    private List<String> masters = new ArrayList<>();
+
+    @Override
+    protected int run() throws IOException {
+      if (name.isBlank() || !Printable.of(name).equals(name)) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "not a context name: '" + name + "'",
+            "use a name such as prod");
+      }
+      List<String> addresses =
+          LeaseFsConfig.of(String.join(",", masters)).masters().stream()
+              .map(ServerAddress::toString)
+              .toList();
+      ContextFile file = settings().contexts();
+      if (file.contexts().containsKey(name) && !force) {
+        throw new LeaseFsException(
+            ErrorCode.ALREADY_EXISTS,
+            "context '" + name + "' exists already",
+            "replace it with -f");
+      }
+      String current = use ? name : file.inUse().orElse(name);
+      file.with(name, new ContextFile.Context(addresses, "", Optional.ofNullable(clusterId)), false)
+          .using(current)
+          .write();
+      out().answer(Json.object("added", name, "masters", addresses, "current", current), "");
+      note("added context '" + name + "'; the current context is '" + current + "'");
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
       name = "use",
-      description = "Use this cluster from now on.",
-      footer = {"", "Examples:", "  leasefs context use mini", "  leasefs context use prod"})
+      description = "Choose the cluster for later commands.",
+      footer =
+          """
+
+          Examples:
+            leasefs context add -f compose 127.0.0.1:9800
+            leasefs context use compose
+          """)
   static final class Use extends BaseCommand {
     @Parameters(paramLabel = "NAME", description = "Name of the context.")
     private String name = "";
@@ -72,8 +164,14 @@ final class ContextCommand extends CommandGroup {
 
   @Command(
       name = "rm",
-      description = "Forget a cluster; nothing in it is touched.",
-      footer = {"", "Examples:", "  leasefs context rm mini", "  leasefs context rm old"})
+      description = "Remove a context without changing its cluster.",
+      footer =
+          """
+
+          Examples:
+            leasefs context add old 127.0.0.1:9800
+            leasefs context rm old
+          """)
   static final class Rm extends BaseCommand {
     @Parameters(paramLabel = "NAME", description = "Name of the context.")
     private String name = "";

@@ -6,7 +6,7 @@ import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.content.Fates.Fate;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Progress;
-import io.leasefs.cli.transfer.Puts;
+import io.leasefs.cli.transfer.Contents;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.common.error.ErrorCode;
@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -24,23 +23,29 @@ import picocli.CommandLine.Parameters;
 /** {@code leasefs append}. */
 @Command(
     description = "Append a local file or standard input to a file.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs append more.log /logs/web.log",
-      "  tail -f web.log | leasefs append - /logs/web.log"
-    })
+    footer =
+        """
+
+        After a failure, the error says which bytes of the input are in the file.
+
+        Examples:
+          echo first | leasefs append --create - /web.log
+          echo second > more.log && leasefs append more.log /web.log
+        """)
 final class AppendCommand extends BaseCommand {
   /** What a slow input has brought waits so long at most. */
   private static final long FLUSH_GAP_NANOS = 100_000_000;
 
-  @Option(names = "--create", description = "Make the file where there is none.")
+  @Option(names = "--create", description = "Create the file if it does not exist.")
   private boolean create;
 
-  @Parameters(index = "0", paramLabel = "SRC", description = "Local file, or '-'.")
+  @Parameters(
+      index = "0",
+      paramLabel = "SRC",
+      description = "Local file, or '-' for standard input.")
   private String source = "";
 
-  @Parameters(index = "1", paramLabel = "DST", description = "A file of the cluster.")
+  @Parameters(index = "1", paramLabel = "DST", description = "File in the cluster.")
   private String target = "";
 
   private @Nullable FileWriter opened;
@@ -48,12 +53,13 @@ final class AppendCommand extends BaseCommand {
   @Override
   protected int run() {
     boolean piped = source.equals("-");
-    try (InputStream in = piped ? streams().in() : Files.newInputStream(Path.of(source));
-        Progress progress = progress("append " + target, piped ? -1 : Files.size(Path.of(source)));
+    try (InputStream in = openInput(source);
+        Progress progress =
+            progress("append " + target, piped ? -1 : Files.size(localPath(source)));
         FileWriter writer = open()) {
       opened = writer;
       InputStream flushing = new PausingInput(in, FLUSH_GAP_NANOS, writer::flush);
-      long written = Puts.copy(flushing, writer, progress::add);
+      long written = Contents.copy(flushing, writer, progress::add);
       writer.flush();
       progress.finish("");
       if (out().isJson()) {
@@ -77,6 +83,11 @@ final class AppendCommand extends BaseCommand {
     fates.add(Fate.IN, opened.acknowledged());
     fates.add(Fate.UNKNOWN, opened.inDoubt());
     return fates.toldWith(failure);
+  }
+
+  @Override
+  protected boolean handlesSignals() {
+    return true;
   }
 
   private FileWriter open() {

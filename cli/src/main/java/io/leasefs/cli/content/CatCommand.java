@@ -15,25 +15,31 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs cat}. */
 @Command(
-    description = "Write files to standard output, one after another.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs cat /logs/a.log /logs/b.log",
-      "  leasefs cat --offset 1MiB --length 4KiB /big.bin | xxd"
-    })
+    description = "Print files to standard output.",
+    footer =
+        """
+
+        Examples:
+          echo hello | leasefs put -f - /hello.txt
+          leasefs cat /hello.txt
+          leasefs cat --offset 1 --length 3 /hello.txt
+        """)
 final class CatCommand extends BaseCommand {
-  @Option(names = "--offset", paramLabel = "N", defaultValue = "0", description = "First byte.")
+  @Option(
+      names = "--offset",
+      paramLabel = "N",
+      defaultValue = "0",
+      description = "Start at this byte.")
   private String offset = "0";
 
-  @Option(names = "--length", paramLabel = "N", description = "So many bytes at the most.")
+  @Option(names = "--length", paramLabel = "N", description = "Print at most this many bytes.")
   private String length = "";
 
   @Option(
       names = "--read",
       paramLabel = "MODE",
       defaultValue = "DEFAULT",
-      description = "How fresh, one of: ${COMPLETION-CANDIDATES}.")
+      description = "Read consistency, one of: ${COMPLETION-CANDIDATES}.")
   private ReadMode mode = ReadMode.DEFAULT;
 
   @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files.")
@@ -53,7 +59,7 @@ final class CatCommand extends BaseCommand {
         paths,
         path -> {
           try (FileReader reader = client().open(path.text(), mode)) {
-            Contents.copy(reader, from, most, out().stream(), n -> {});
+            Contents.copy(reader, from, most, out().stream(), _ -> {});
           }
           out().flush();
         });

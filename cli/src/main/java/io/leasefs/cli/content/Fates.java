@@ -62,8 +62,8 @@ final class Fates {
     return new LeaseFsException(
         invitesRetry ? ErrorCode.INTERNAL : failure.code(),
         String.valueOf(failure.getMessage()) + told,
-        (unknown ? "when the cluster is well, look in the file for the unknown ones; " : "")
-            + "send only what is not in the file, or it is there twice",
+        (unknown ? "check the file for the unknown part once the cluster is healthy; " : "")
+            + "resend only what is missing, to avoid duplicates",
         failure);
   }
 }

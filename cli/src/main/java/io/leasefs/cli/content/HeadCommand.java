@@ -15,13 +15,15 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs head}. */
 @Command(
-    description = "Write the beginning of a file.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs head -n 20 /logs/web.log",
-      "  leasefs head -c 4KiB /a.bin"
-    })
+    description = "Print the beginning of a file.",
+    footer =
+        """
+
+        Examples:
+          seq 100 | leasefs put -f - /numbers
+          leasefs head -n 20 /numbers
+          leasefs head -c 4KiB /numbers
+        """)
 final class HeadCommand extends BaseCommand {
   @Option(names = "-n", paramLabel = "N", defaultValue = "10", description = "Lines. Default: 10.")
   private long lines = 10;
@@ -36,12 +38,12 @@ final class HeadCommand extends BaseCommand {
   protected int run() throws Exception {
     if (lines < 0) {
       throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "-n: " + lines + " is below 0", "say how many lines");
+          ErrorCode.INVALID_ARGUMENT, "-n: " + lines + " is below 0", "give a number of lines");
     }
     try (FileReader reader = client().open(path)) {
       OutputStream out = out().stream();
       if (bytes != null) {
-        Contents.copy(reader, 0, Quantities.parseSize(bytes), out, n -> {});
+        Contents.copy(reader, 0, Quantities.parseSize(bytes), out, _ -> {});
         return ExitCode.DONE;
       }
       byte[] piece = new byte[1 << 16];

@@ -12,15 +12,12 @@ import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
-import io.leasefs.common.model.FileStatus;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -31,26 +28,33 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs record}. */
 @Command(
-    description = "Append records, each whole and exactly once, and print where they are.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs record event.json /logs/events",
-      "  printf 'a\\nb\\n' | leasefs record --per-line - /logs/events"
-    })
+    description = "Append records atomically and print their offsets.",
+    footer =
+        """
+
+        Each record, of at most 1 MiB, is stored whole and exactly once, even with concurrent
+        writers. Bytes are stored unchanged: no newline is added or converted.
+
+        Examples:
+          echo started | leasefs record --create - /events
+          seq 3 | leasefs record --per-line - /events
+        """)
 final class RecordCommand extends BaseCommand {
   private static final int UNDER_WAY = 64;
 
-  @Option(names = "--per-line", description = "Each line, with its end, is a record.")
+  @Option(names = "--per-line", description = "Append each line, with its newline, as a record.")
   private boolean perLine;
 
-  @Option(names = "--create", description = "Make the file where there is none.")
+  @Option(names = "--create", description = "Create the file if it does not exist.")
   private boolean create;
 
-  @Parameters(index = "0", paramLabel = "SRC", description = "Local file, or '-'.")
+  @Parameters(
+      index = "0",
+      paramLabel = "SRC",
+      description = "Local file, or '-' for standard input.")
   private String source = "";
 
-  @Parameters(index = "1", paramLabel = "DST", description = "A file of the cluster.")
+  @Parameters(index = "1", paramLabel = "DST", description = "File in the cluster.")
   private String target = "";
 
   private record Sent(int length, CompletableFuture<AppendResult> result) {}
@@ -63,8 +67,7 @@ final class RecordCommand extends BaseCommand {
 
   @Override
   protected int run() {
-    try (InputStream in =
-            source.equals("-") ? streams().in() : Files.newInputStream(Path.of(source));
+    try (InputStream in = openInput(source);
         RecordAppender appender = open()) {
       try {
         send(new BufferedInputStream(new PausingInput(in, 0, this::settle)), appender);
@@ -85,6 +88,11 @@ final class RecordCommand extends BaseCommand {
   protected LeaseFsException withOutcome(LeaseFsException why) {
     fates.add(Fate.UNKNOWN, underWay.size()); // left where standard output has failed
     return fates.count() == 0 ? why : fates.toldWith(why);
+  }
+
+  @Override
+  protected boolean handlesSignals() {
+    return true;
   }
 
   private void send(InputStream in, RecordAppender appender) throws IOException {
@@ -121,8 +129,7 @@ final class RecordCommand extends BaseCommand {
     } catch (LeaseFsException e) {
       if (create && e.code() == ErrorCode.NOT_FOUND) {
         // without a chunk: the first record makes it
-        FileStatus unused =
-            client().touch(target, CreateOptions.DEFAULT, System.currentTimeMillis());
+        var _ = client().touch(target, CreateOptions.DEFAULT, System.currentTimeMillis());
         return client().recordAppender(target);
       }
       throw e;
@@ -144,6 +151,9 @@ final class RecordCommand extends BaseCommand {
       if (b == '\n' || line.size() > RecordAppender.MAX_RECORD_BYTES) {
         break;
       }
+    }
+    if (b < 0 && line.size() > 0) {
+      note("leasefs: warning: the last line has no newline; the next record will continue it");
     }
     return line.size() == 0 ? null : line.toByteArray();
   }

@@ -7,6 +7,8 @@ import io.leasefs.cli.transfer.Contents;
 import io.leasefs.client.FileReader;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -14,13 +16,18 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs tail}. */
 @Command(
-    description = "Write the end of a file, and follow it if asked.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs tail -n 50 /logs/web.log",
-      "  leasefs tail -f /logs/web.log      # until Ctrl-C"
-    })
+    description = "Print the end of a file, and optionally follow it.",
+    footer =
+        """
+
+        With -f, the name is followed: a file that replaces the old one is printed from its
+        beginning, and a removed file is waited for.
+
+        Examples:
+          seq 100 | leasefs put -f - /numbers
+          leasefs tail -n 50 /numbers
+          leasefs tail -f /numbers   # until Ctrl-C
+        """)
 final class TailCommand extends BaseCommand {
   private static final long LOOK_MILLIS = 200;
 
@@ -32,7 +39,7 @@ final class TailCommand extends BaseCommand {
 
   @Option(
       names = {"-f", "--follow"},
-      description = "Go on as it grows.")
+      description = "Keep printing as the file grows.")
   private boolean follow;
 
   @Parameters(paramLabel = "PATH", description = "A file.")
@@ -42,25 +49,51 @@ final class TailCommand extends BaseCommand {
   protected int run() throws Exception {
     if (lines < 0) {
       throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "-n: " + lines + " is below 0", "say how many lines");
+          ErrorCode.INVALID_ARGUMENT, "-n: " + lines + " is below 0", "give a number of lines");
     }
     long at;
+    FileId file;
     try (FileReader reader = client().open(path)) {
+      file = reader.file();
       long start =
           bytes != null
               ? Math.max(0, reader.length() - Quantities.parseSize(bytes))
               : lines == 0 ? reader.length() : Contents.startOfLastLines(reader, lines);
-      at = start + Contents.copy(reader, start, Long.MAX_VALUE, out().stream(), n -> {});
+      at = start + Contents.copy(reader, start, Long.MAX_VALUE, out().stream(), _ -> {});
     }
-    while (follow) {
+    if (follow) {
+      follow(file, at);
+    }
+    return ExitCode.DONE;
+  }
+
+  /** Follows the name, as {@code tail -F} does. */
+  private void follow(FileId first, long start) throws IOException, InterruptedException {
+    FileId file = first;
+    long at = start;
+    boolean missing = false;
+    while (true) {
       out().flush();
       Thread.sleep(LOOK_MILLIS);
       try (FileReader reader = client().open(path)) {
-        if (reader.length() > at) {
-          at += Contents.copy(reader, at, Long.MAX_VALUE, out().stream(), n -> {});
+        missing = false;
+        if (!reader.file().equals(file)) {
+          warn(path + ": was replaced; following the new file");
+          file = reader.file();
+          at = 0;
         }
+        if (reader.length() > at) {
+          at += Contents.copy(reader, at, Long.MAX_VALUE, out().stream(), _ -> {});
+        }
+      } catch (LeaseFsException e) {
+        if (e.code() != ErrorCode.NOT_FOUND) {
+          throw e;
+        }
+        if (!missing) {
+          warn(path + ": was removed; waiting for it to reappear");
+        }
+        missing = true;
       }
     }
-    return ExitCode.DONE;
   }
 }

@@ -15,8 +15,16 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs du}. */
 @Command(
-    description = "Show how much lies below a path.",
-    footer = {"", "Examples:", "  leasefs du -h /", "  leasefs du -s -h /logs /backup"})
+    description = "Show the space used by files and directories.",
+    footer =
+        """
+
+        BYTES is the length of the files; STORED includes their replicas.
+
+        Examples:
+          leasefs du -h /
+          leasefs du -s -h /
+        """)
 final class DuCommand extends BaseCommand {
   @Option(names = "-s", description = "Only the total of each path.")
   private boolean summary;

@@ -5,7 +5,6 @@ import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,32 +16,37 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs ls}. */
 @Command(
-    description = "List files and folders.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs ls /",
-      "  leasefs ls -h -t /logs     # newest first, sizes for people",
-      "  leasefs ls -R -o name /    # every path below, a line each"
-    })
+    description = "List files and directories.",
+    footer =
+        """
+
+        Columns: mode, replication, 'open' while the file is being written, size, modification
+        time (UTC) and path.
+
+        Examples:
+          leasefs mkdir -p /logs/2026
+          leasefs ls /
+          leasefs ls -h -t /logs     # newest first, with readable sizes
+          leasefs ls -R -1 /         # every path, one per line
+        """)
 final class LsCommand extends BaseCommand {
-  @Option(names = "-d", description = "The folders themselves, not what is in them.")
+  @Option(names = "-d", description = "List directories themselves, not their contents.")
   private boolean itself;
 
   @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
   private boolean human;
 
-  @Option(names = "-R", description = "Everything below, too.")
+  @Option(names = "-R", description = "List subdirectories recursively.")
   private boolean recursive;
 
-  @Option(names = "-l", description = "More of each, as -o wide.")
+  @Option(names = "-l", description = "Also show the number of chunks or entries, and the id.")
   private boolean wide;
 
-  @Option(names = "-1", description = "Names only, one a line, as -o name.")
+  @Option(names = "-1", description = "Print only paths, one per line.")
   private boolean names;
 
-  @Option(names = "-a", description = "For those used to it: all names are always listed.")
-  @SuppressWarnings("UnusedVariable") // hands type it
+  @Option(names = "-a", description = "Ignored: names that begin with '.' are always listed.")
+  @SuppressWarnings("UnusedVariable")
   private boolean all;
 
   @Option(names = "-t", description = "Newest first.")
@@ -51,7 +55,7 @@ final class LsCommand extends BaseCommand {
   @Option(names = "-S", description = "Largest first.")
   private boolean bySize;
 
-  @Option(names = "-r", description = "The other way round.")
+  @Option(names = "-r", description = "Reverse the order.")
   private boolean reverse;
 
   @Parameters(paramLabel = "PATH", description = "Default: /", defaultValue = "/")
@@ -68,34 +72,26 @@ final class LsCommand extends BaseCommand {
               if (itself) {
                 add(listing, client().stat(path.text()));
               } else {
-                listFolder(listing, path);
+                TreeWalk.walk(
+                    list(path.text()),
+                    recursive ? Integer.MAX_VALUE : 0,
+                    this::list,
+                    (entry, _, _) -> add(listing, entry));
               }
             });
     listing.finish();
     return exit;
   }
 
-  private void listFolder(Listing listing, FilePath path) {
-    Iterator<FileStatus> entries = client().list(path.text());
+  private Iterator<FileStatus> list(String directory) {
+    Iterator<FileStatus> entries = client().list(directory);
     if (!byTime && !bySize && !reverse) {
-      while (entries.hasNext()) { // in the order of names, a page at a time
-        FileStatus entry = entries.next();
-        add(listing, entry);
-        if (recursive && entry.folder()) {
-          listFolder(listing, entry.path());
-        }
-      }
-      return;
+      return entries;
     }
     List<FileStatus> sorted = new ArrayList<>();
     entries.forEachRemaining(sorted::add);
     sorted.sort(order());
-    for (FileStatus entry : sorted) {
-      add(listing, entry);
-      if (recursive && entry.folder()) {
-        listFolder(listing, entry.path());
-      }
-    }
+    return sorted.iterator();
   }
 
   private Comparator<FileStatus> order() {
@@ -121,7 +117,7 @@ final class LsCommand extends BaseCommand {
         status.folder()
             ? Quantities.count(status.chunkCount(), "entry", "entries")
             : Quantities.count(status.chunkCount(), "chunk", "chunks"),
-        status.id().toString(),
+        "id=" + status.id(),
         status.path().text());
   }
 }

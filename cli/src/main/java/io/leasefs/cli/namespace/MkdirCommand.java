@@ -10,13 +10,21 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs mkdir}. */
 @Command(
-    description = "Make folders.",
-    footer = {"", "Examples:", "  leasefs mkdir /logs", "  leasefs mkdir -p /logs/2026/11"})
+    description = "Create directories.",
+    footer =
+        """
+
+        Examples:
+          leasefs mkdir /logs
+          leasefs mkdir -p /logs/2026/11
+        """)
 final class MkdirCommand extends BaseCommand {
-  @Option(names = "-p", description = "Missing parents too; no error where it exists.")
+  @Option(
+      names = "-p",
+      description = "Create missing parents; an existing directory is not an error.")
   private boolean parents;
 
-  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Folders.")
+  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
   private List<String> paths = new ArrayList<>();
 
   @Override

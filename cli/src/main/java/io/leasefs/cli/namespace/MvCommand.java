@@ -1,10 +1,12 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -13,40 +15,36 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs mv}. */
 @Command(
-    description = "Move or rename files and folders.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs mv /a /b",
-      "  leasefs mv /a /b /folder      # several, into an existing folder",
-      "  leasefs mv -f /new /current   # what was there goes into the trash"
-    })
+    description = "Move or rename files and directories.",
+    footer =
+        """
+
+        Examples:
+          leasefs touch /a /b && leasefs mkdir -p /archive
+          leasefs mv /a /c
+          leasefs mv /b /c /archive
+        """)
 final class MvCommand extends BaseCommand {
-  @Option(names = "-f", description = "Put an existing file at the target into the trash.")
+  @Option(names = "-f", description = "Replace an existing file; the old one goes to the trash.")
   private boolean force;
 
   @Parameters(
       paramLabel = "SRC... DST",
       arity = "2..*",
       hideParamSyntax = true,
-      description = "The target may be a folder.")
+      description = "Sources, then a new name or an existing directory.")
   private List<String> paths = new ArrayList<>();
 
   @Override
   protected int run() throws Exception {
-    FilePath target = FilePath.parse(paths.get(paths.size() - 1));
+    String typed = paths.getLast();
     List<String> sources = paths.subList(0, paths.size() - 1);
-    boolean intoFolder = isFolder(target);
-    if (sources.size() > 1 && !intoFolder) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_A_DIRECTORY,
-          target + ": not a folder, and there are several sources",
-          "make it with 'leasefs mkdir " + target + "'");
-    }
+    Destination destination = new Destination(typed, isDirectory(typed), sources.size());
     return each(
         sources,
         source -> {
-          FilePath to = intoFolder ? target.child(source.name()) : target;
+          boolean mayEndInSlash = typed.endsWith("/") && client().stat(source.text()).folder();
+          FilePath to = FilePath.parse(destination.of(source.name(), mayEndInSlash));
           try {
             out().answer(FileRows.json(client().rename(source.text(), to.text(), force)), "");
           } catch (LeaseFsException e) {
@@ -57,14 +55,7 @@ final class MvCommand extends BaseCommand {
         });
   }
 
-  private boolean isFolder(FilePath path) {
-    try {
-      return client().stat(path.text()).folder();
-    } catch (LeaseFsException e) {
-      if (e.code() == ErrorCode.NOT_FOUND) {
-        return false;
-      }
-      throw e;
-    }
+  private boolean isDirectory(String path) {
+    return client().find(path).filter(FileStatus::folder).isPresent();
   }
 }

@@ -11,10 +11,16 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs restore}. */
 @Command(
-    description = "Bring back what was removed last from a path.",
-    footer = {"", "Examples:", "  leasefs restore /tmp/a.bin", "  leasefs trash ls"})
+    description = "Restore the last removed version of a path from the trash.",
+    footer =
+        """
+
+        Examples:
+          leasefs touch /a && leasefs rm /a
+          leasefs restore /a
+        """)
 final class RestoreCommand extends BaseCommand {
-  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Where it was.")
+  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Original paths.")
   private List<String> paths = new ArrayList<>();
 
   @Override

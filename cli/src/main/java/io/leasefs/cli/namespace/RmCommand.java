@@ -13,28 +13,30 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs rm}. */
 @Command(
-    description = "Remove files and folders, into the trash.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs rm /tmp/a.bin",
-      "  leasefs rm -r --yes /tmp          # 'leasefs restore /tmp' brings it back",
-      "  leasefs rm --skip-trash /big.iso  # at once and for ever"
-    })
+    description = "Move files and directories to the trash.",
+    footer =
+        """
+
+        Examples:
+          leasefs touch -p /tmp/a /tmp/b
+          leasefs rm /tmp/a                 # 'restore' brings it back
+          leasefs rm --skip-trash /tmp/b    # permanently
+          leasefs rm -r --yes /tmp
+        """)
 final class RmCommand extends BaseCommand {
-  @Option(names = "-r", description = "Folders with all that is in them.")
+  @Option(names = "-r", description = "Include directories and their contents.")
   private boolean recursive;
 
-  @Option(names = "-f", description = "No error where it does not exist.")
+  @Option(names = "-f", description = "Ignore paths that do not exist.")
   private boolean force;
 
-  @Option(names = "--skip-trash", description = "For ever, not into the trash.")
+  @Option(names = "--skip-trash", description = "Delete permanently.")
   private boolean skipTrash;
 
-  @Option(names = "--dry-run", description = "Only say what would be removed.")
+  @Option(names = "--dry-run", description = "Only show what would be removed.")
   private boolean dryRun;
 
-  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files and folders.")
+  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files and directories.")
   private List<String> paths = new ArrayList<>();
 
   @Override
@@ -54,15 +56,15 @@ final class RmCommand extends BaseCommand {
           if (status.folder() && !recursive) {
             throw new LeaseFsException(
                 ErrorCode.IS_A_DIRECTORY,
-                path + ": is a folder",
-                "remove it with all in it by 'leasefs rm -r " + path + "'");
+                path + ": is a directory",
+                "remove it and its contents with 'leasefs rm -r " + path + "'");
           }
           if (dryRun) {
             out().answer(Json.object("wouldRemove", path.text()), "would remove " + path);
             return;
           }
           if (status.folder()) {
-            confirm("remove folder " + path + " and all in it");
+            confirm("remove directory " + path + " and its contents");
           }
           client().delete(path.text(), recursive, skipTrash);
           out().answer(Json.object("removed", path.text(), "trash", !skipTrash), "");

@@ -11,10 +11,16 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs rmdir}. */
 @Command(
-    description = "Remove empty folders.",
-    footer = {"", "Examples:", "  leasefs rmdir /logs/2026", "  leasefs rmdir /a /b"})
+    description = "Remove empty directories.",
+    footer =
+        """
+
+        Examples:
+          leasefs mkdir -p /old/empty
+          leasefs rmdir /old/empty /old
+        """)
 final class RmdirCommand extends BaseCommand {
-  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Empty folders.")
+  @Parameters(paramLabel = "PATH", arity = "1..*", description = "Empty directories.")
   private List<String> paths = new ArrayList<>();
 
   @Override
@@ -25,7 +31,7 @@ final class RmdirCommand extends BaseCommand {
           if (!client().stat(path.text()).folder()) {
             throw new LeaseFsException(
                 ErrorCode.NOT_A_DIRECTORY,
-                path + ": not a folder",
+                path + ": not a directory",
                 "remove a file with 'leasefs rm " + path + "'");
           }
           client().delete(path.text(), false, true);

@@ -13,27 +13,30 @@ import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code leasefs setrep}. */
 @Command(
-    description = "Set how many copies of a file are kept.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs setrep 2 /logs/old.log",
-      "  leasefs setrep -R -w 3 /logs"
-    })
+    description = "Set the number of replicas of files.",
+    footer =
+        """
+
+        Examples:
+          echo hello | leasefs put -f -p - /logs/old.log
+          leasefs setrep 2 /logs/old.log
+          leasefs setrep -R -w 3 /logs
+        """)
 final class SetrepCommand extends BaseCommand {
-  @Option(names = "-R", description = "All files below the folders.")
+  @Option(names = "-R", description = "Change all files in directories, recursively.")
   private boolean recursive;
 
-  @Option(names = "-w", description = "Wait until the copies are there.")
+  @Option(names = "-w", description = "Wait until replication is complete.")
   private boolean wait;
 
-  @Parameters(index = "0", paramLabel = "N", description = "Copies, 1 to 16.")
+  @Parameters(index = "0", paramLabel = "N", description = "Number of replicas, 1 to 16.")
   private int copies;
 
   @Parameters(index = "1..*", paramLabel = "PATH", arity = "1..*", description = "Files.")
@@ -41,39 +44,62 @@ final class SetrepCommand extends BaseCommand {
 
   @Override
   protected int run() throws Exception {
-    List<FilePath> changed = new ArrayList<>();
-    int exit = each(paths, path -> set(client().stat(path.text()), changed));
+    List<FileStatus> changed = new ArrayList<>();
+    int exit =
+        each(
+            paths,
+            path -> {
+              FileStatus top = client().stat(path.text());
+              if (top.folder() && !recursive) {
+                throw new LeaseFsException(
+                    ErrorCode.IS_A_DIRECTORY,
+                    path + ": is a directory",
+                    "change the files in it with -R");
+              }
+              eachFile(top, this::set);
+              changed.add(top);
+            });
     if (!changed.isEmpty() && copies > 1) {
       warnOfTooFewServers(copies);
     }
     if (wait) {
-      for (FilePath path : changed) {
-        awaitCopies(path);
-      }
+      changed.forEach(
+          top ->
+              eachFile(
+                  top,
+                  file -> {
+                    if (file.equals(top) || file.replication() == copies) {
+                      awaitCopies(file.path());
+                    }
+                  }));
     }
     return exit;
   }
 
-  private void set(FileStatus status, List<FilePath> changed) {
-    if (status.folder()) {
-      if (!recursive) {
-        throw new LeaseFsException(
-            ErrorCode.IS_A_DIRECTORY, status.path() + ": is a folder", "pass -R for all below it");
-      }
-      client().list(status.path().text()).forEachRemaining(entry -> set(entry, changed));
-      return;
-    }
+  private void eachFile(FileStatus top, Consumer<FileStatus> action) {
+    TreeWalk.walk(
+        top,
+        Integer.MAX_VALUE,
+        client()::list,
+        (entry, _, _) -> {
+          if (!entry.folder()) {
+            action.accept(entry);
+          }
+        });
+  }
+
+  private void set(FileStatus status) {
     FileStatus now =
         client()
             .setAttributes(
                 status.path().text(),
                 new MasterApi.Attributes(Optional.of(copies), Optional.empty(), Optional.empty()));
-    changed.add(status.path());
+
     out().answer(FileRows.json(now), "");
   }
 
   private void awaitCopies(FilePath path) {
-    Waiting waiting = waiting(path + ": " + copies + " copies of every chunk");
+    Waiting waiting = waiting(path + ": " + copies + " replicas of every chunk");
     for (ChunkLayout chunk : client().layout(path.text()).chunks()) {
       waiting.until(
           () -> {

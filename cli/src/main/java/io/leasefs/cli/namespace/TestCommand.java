@@ -13,13 +13,15 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs test}. */
 @Command(
-    description = "Check a path: exit 0 for yes, 10 for no.",
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs test -e /logs && echo there",
-      "  leasefs test -s /logs/web.log   # a file with something in it"
-    })
+    description = "Test a path: exit 0 if true, 10 if false.",
+    footer =
+        """
+
+        Examples:
+          echo hello | leasefs put -f - /hello.txt
+          leasefs test -e /hello.txt && echo exists
+          leasefs test -s /hello.txt
+        """)
 final class TestCommand extends BaseCommand {
   /** One question. */
   static final class Question {
@@ -29,7 +31,7 @@ final class TestCommand extends BaseCommand {
     @Option(names = "-f", description = "It is a file.")
     boolean file;
 
-    @Option(names = "-d", description = "It is a folder.")
+    @Option(names = "-d", description = "It is a directory.")
     boolean folder;
 
     @Option(names = "-s", description = "It is a file that is not empty.")
@@ -42,7 +44,7 @@ final class TestCommand extends BaseCommand {
   @ArgGroup(multiplicity = "1")
   private Question question = new Question();
 
-  @Parameters(paramLabel = "PATH", description = "File or folder.")
+  @Parameters(paramLabel = "PATH", description = "File or directory.")
   private String path = "";
 
   @Override

@@ -11,10 +11,16 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs touch}. */
 @Command(
-    description = "Make empty files, or set the time of existing ones to now.",
-    footer = {"", "Examples:", "  leasefs touch /a", "  leasefs touch -p /new/folder/file"})
+    description = "Create empty files, or update modification times.",
+    footer =
+        """
+
+        Examples:
+          leasefs touch /a
+          leasefs touch -p /new/directory/file
+        """)
 final class TouchCommand extends BaseCommand {
-  @Option(names = "-p", description = "Missing parents too.")
+  @Option(names = "-p", description = "Create missing parent directories.")
   private boolean parents;
 
   @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files.")

@@ -14,7 +14,13 @@ import picocli.CommandLine.Option;
 @Command(
     description = "List or empty the trash.",
     subcommands = {TrashCommand.Ls.class, TrashCommand.Empty.class},
-    footer = {"", "Examples:", "  leasefs trash ls", "  leasefs trash empty --yes"})
+    footer =
+        """
+
+        Examples:
+          leasefs trash ls
+          leasefs trash empty --yes
+        """)
 final class TrashCommand extends CommandGroup {
   @Command(
       name = "ls",
@@ -36,7 +42,7 @@ final class TrashCommand extends CommandGroup {
                 "lengthBytes", entry.lengthBytes()),
             Quantities.minute(entry.deletedMillis()),
             Long.toString(entry.lengthBytes()),
-            entry.folder() ? "folder" : "file",
+            entry.folder() ? "directory" : "file",
             entry.path().text());
       }
       listing.finish();
@@ -46,13 +52,14 @@ final class TrashCommand extends CommandGroup {
 
   @Command(
       name = "empty",
-      description = "Permanently delete the entries in the trash.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs trash empty --yes",
-        "  leasefs trash empty --older 1h --yes"
-      })
+      description = "Permanently delete the contents of the trash.",
+      footer =
+          """
+
+          Examples:
+            leasefs trash empty --yes
+            leasefs trash empty --older 1h --yes
+          """)
   static final class Empty extends BaseCommand {
     @Option(
         names = "--older",
@@ -76,7 +83,7 @@ final class TrashCommand extends CommandGroup {
                 "would remove " + Quantities.count(count, "entry", "entries"));
         return ExitCode.DONE;
       }
-      confirm("remove the trash for ever");
+      confirm("empty the trash permanently");
       int removed = client().emptyTrash(millis);
       out()
           .answer(

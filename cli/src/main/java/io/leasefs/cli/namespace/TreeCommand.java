@@ -1,24 +1,32 @@
 package io.leasefs.cli.namespace;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.FileRows;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.OutputFormat;
+import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code leasefs tree}. */
 @Command(
-    description = "Show a folder and all below it as a tree.",
-    footer = {"", "Examples:", "  leasefs tree /", "  leasefs tree -L 2 -h /logs"})
+    description = "Show a directory as a tree.",
+    footer =
+        """
+
+        Examples:
+          leasefs mkdir -p /logs/2026
+          leasefs tree /
+          leasefs tree -L 1 -h /logs
+        """)
 final class TreeCommand extends BaseCommand {
-  @Option(names = "-L", paramLabel = "DEPTH", description = "So many levels at the most.")
+  @Option(names = "-L", paramLabel = "DEPTH", description = "Descend at most this many levels.")
   private int depth = Integer.MAX_VALUE;
 
   @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
@@ -27,63 +35,60 @@ final class TreeCommand extends BaseCommand {
   @Parameters(paramLabel = "PATH", arity = "0..1", description = "Default: /", defaultValue = "/")
   private String path = "/";
 
+  private final StringBuilder indent = new StringBuilder();
   private long files;
   private long folders;
+  private int openDirectories;
+  private boolean firstChild = true;
 
   @Override
   protected int run() {
     FileStatus top = client().stat(path);
     if (out().isJson()) {
-      out().answer(object(top, 0), "");
+      TreeWalk.walk(top, depth, client()::list, this::printJson);
+      out().line("]}".repeat(openDirectories));
       return ExitCode.DONE;
     }
-    out().line(top.path().text());
-    print(top.path(), "", 0);
+    TreeWalk.walk(top, depth, client()::list, this::print);
+    out().flush();
     note(
-        Quantities.count(folders, "folder", "folders")
+        Quantities.count(folders, "directory", "directories")
             + ", "
             + Quantities.count(files, "file", "files"));
     return ExitCode.DONE;
   }
 
-  private List<FileStatus> children(FilePath folder) {
-    List<FileStatus> children = new ArrayList<>();
-    client().list(folder.text()).forEachRemaining(children::add);
-    return children;
-  }
-
-  private void print(FilePath folder, String indent, int level) {
-    if (level >= depth) {
+  private void print(FileStatus entry, int level, boolean last) {
+    if (level == 0) {
+      out().line(Printable.of(entry.path().text()));
       return;
     }
-    List<FileStatus> children = children(folder);
-    for (int i = 0; i < children.size(); i++) {
-      FileStatus child = children.get(i);
-      boolean last = i == children.size() - 1;
-      out()
-          .line(
-              indent
-                  + (last ? "└── " : "├── ")
-                  + child.path().name()
-                  + (child.folder() ? "/" : "  " + FileRows.size(child, human)));
-      if (child.folder()) {
-        folders++;
-        print(child.path(), indent + (last ? "    " : "│   "), level + 1);
-      } else {
-        files++;
-      }
+    indent.setLength(4 * (level - 1));
+    out()
+        .line(
+            indent
+                + (last ? "└── " : "├── ")
+                + Printable.of(entry.path().name())
+                + (entry.folder() ? "/" : "  " + FileRows.size(entry, human)));
+    indent.append(last ? "    " : "│   ");
+    if (entry.folder()) {
+      folders++;
+    } else {
+      files++;
     }
   }
 
-  private Map<String, Object> object(FileStatus status, int level) {
-    Map<String, Object> object = FileRows.json(status);
-    if (status.folder() && level < depth) {
-      List<Object> below = new ArrayList<>();
-      for (FileStatus child : children(status.path())) {
-        below.add(object(child, level + 1));
-      }
-      object.put("children", below);
+  /** Streams the nested objects, because a tree may be too large or too deep to build first. */
+  private void printJson(FileStatus entry, int level, boolean unusedLast) {
+    String before =
+        firstChild && level == openDirectories ? "" : "]}".repeat(openDirectories - level) + ",";
+    String object = Json.line(FileRows.json(entry));
+    firstChild = entry.folder() && level < depth;
+    openDirectories = firstChild ? level + 1 : level;
+    if (firstChild) {
+      object = object.substring(0, object.length() - 1) + ",\"children\":[";
     }
-    return object;
+    String newline = level > 0 && out().format() == OutputFormat.JSON ? "\n" : "";
+    out().bytes((before + newline + object).getBytes(UTF_8));
   }
 }

@@ -19,14 +19,14 @@ public final class HumanValues {
       String key = key(entry.getKey(), entry.getValue());
       text.append(key)
           .append(" ".repeat(width + 2 - key.length()))
-          .append(value(entry.getKey(), entry.getValue()))
+          .append(Printable.of(value(entry.getKey(), entry.getValue())))
           .append(System.lineSeparator());
     }
     return text.toString().stripTrailing();
   }
 
   /** {@code key=value} with a blank between. */
-  static String inline(Map<String, ?> object) {
+  public static String inline(Map<String, ?> object) {
     return object.entrySet().stream()
         .map(e -> key(e.getKey(), e.getValue()) + "=" + oneWord(e.getKey(), e.getValue()))
         .collect(Collectors.joining(" "));

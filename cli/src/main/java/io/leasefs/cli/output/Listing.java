@@ -1,5 +1,7 @@
 package io.leasefs.cli.output;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -7,17 +9,23 @@ import java.util.Map;
 
 /** Rows that are printed as an aligned table, JSON or names, as the user asked. */
 public final class Listing {
+  /** Longer listings are printed in blocks, so that memory does not grow with them. */
+  private static final int BLOCK_ROWS = 5_000;
+
   private final Output output;
   private final List<String> headers;
   private final List<String[]> rows = new ArrayList<>();
   private final List<Map<String, Object>> objects = new ArrayList<>();
-  private final List<String> names = new ArrayList<>();
+  private final int[] widths;
+  private int size;
+  private boolean continued;
   private boolean withHeader = true;
 
   /** A header that starts with '>' aligns right, one that starts with '+' shows only when wide. */
   Listing(Output output, List<String> headers) {
     this.output = output;
     this.headers = headers;
+    this.widths = new int[headers.size()];
   }
 
   /** No line of headers: for listings that everybody knows, such as {@code ls}. */
@@ -28,39 +36,61 @@ public final class Listing {
 
   /** One row: its name, its JSON, its cells. In {@code jsonl} it is printed at once. */
   public void add(String name, Map<String, Object> object, String... cells) {
+    if (rows.size() + objects.size() == BLOCK_ROWS) {
+      printBlock();
+    }
     switch (output.format()) {
       case JSONL -> output.line(Json.line(object));
       case JSON -> objects.add(object);
-      case NAME -> output.line(name);
+      case NAME -> output.name(name);
       case TABLE, WIDE -> rows.add(Arrays.stream(cells).map(Printable::of).toArray(String[]::new));
     }
-    names.add(name);
+    size++;
   }
 
   public int size() {
-    return names.size();
+    return size;
   }
 
   /** Prints what was kept back. */
   public void finish() {
+    printBlock();
+    if (output.format() == OutputFormat.JSON) {
+      output.line(size == 0 ? "[]" : "\n]");
+    }
+  }
+
+  private void printBlock() {
     switch (output.format()) {
-      case JSON -> output.line(Json.pretty(objects));
+      case JSON -> printObjects();
       case TABLE -> printTable(false);
       case WIDE -> printTable(true);
       case JSONL, NAME -> {}
+    }
+    rows.clear();
+    objects.clear();
+    continued = true;
+  }
+
+  /** Prints elements of the array and leaves it open. */
+  private void printObjects() {
+    if (!objects.isEmpty()) {
+      String array = Json.pretty(objects);
+      String elements = array.substring(1, array.lastIndexOf('\n'));
+      output.bytes(((continued ? "," : "[") + elements).getBytes(UTF_8));
     }
   }
 
   private void printTable(boolean wide) {
     int columns = headers.size();
-    int[] widths = new int[columns];
+
     for (int c = 0; c < columns; c++) {
-      widths[c] = withHeader ? title(c).length() : 0;
+      widths[c] = Math.max(widths[c], withHeader ? title(c).length() : 0);
       for (String[] row : rows) {
         widths[c] = Math.max(widths[c], row[c].length());
       }
     }
-    if (withHeader && !(rows.isEmpty() && columns == 0)) {
+    if (withHeader && !continued) {
       String[] titles = new String[columns];
       for (int c = 0; c < columns; c++) {
         titles[c] = title(c);

@@ -12,11 +12,13 @@ public final class Output {
   private final OutputStream out;
   private final OutputFormat format;
   private final boolean colour;
+  private final boolean terminal;
 
-  public Output(OutputStream out, OutputFormat format, boolean colour) {
+  public Output(OutputStream out, OutputFormat format, boolean colour, boolean terminal) {
     this.out = out;
     this.format = format;
     this.colour = colour;
+    this.terminal = terminal;
   }
 
   public OutputFormat format() {
@@ -25,11 +27,12 @@ public final class Output {
 
   /** The same with more columns where it is a table. */
   public Output wide() {
-    return new Output(out, format == OutputFormat.TABLE ? OutputFormat.WIDE : format, colour);
+    return new Output(
+        out, format == OutputFormat.TABLE ? OutputFormat.WIDE : format, colour, terminal);
   }
 
   public Output names() {
-    return new Output(out, isJson() ? format : OutputFormat.NAME, colour);
+    return new Output(out, isJson() ? format : OutputFormat.NAME, colour, terminal);
   }
 
   /** True where the answer is read by a program. */
@@ -45,6 +48,11 @@ public final class Output {
   /** A line of text. */
   public void line(String text) {
     bytes((text + "\n").getBytes(StandardCharsets.UTF_8));
+  }
+
+  /** A name on a line: exact for a program, with control characters escaped for a terminal. */
+  public void name(String name) {
+    line(terminal ? Printable.of(name) : name);
   }
 
   /** Raw bytes. */

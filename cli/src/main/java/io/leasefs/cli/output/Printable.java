@@ -31,6 +31,12 @@ public final class Printable {
     return shown.toString();
   }
 
+  /** A path as one word of a suggested command line. */
+  public static String shellWord(String path) {
+    String word = path.startsWith("-") ? "./" + path : path;
+    return word.replaceAll("[\\p{Print}&&[^\\w./@%+=:,-]]", "\\\\$0");
+  }
+
   private static boolean isOrder(int codePoint) {
     return switch (Character.getType(codePoint)) {
       case Character.CONTROL,

@@ -3,7 +3,7 @@ package io.leasefs.cli.output;
 import java.io.PrintStream;
 import java.util.Locale;
 
-/** A line of progress on standard error; called from one thread. */
+/** A line of progress on standard error. Thread-safe. */
 public final class Progress implements AutoCloseable {
   /** When progress is shown. */
   public enum When {
@@ -41,7 +41,7 @@ public final class Progress implements AutoCloseable {
   }
 
   /** So many bytes more are done. */
-  public void add(long bytes) {
+  public synchronized void add(long bytes) {
     done += bytes;
     long now = System.nanoTime();
     if (live && now - shown > SECOND / 5) {
@@ -54,12 +54,12 @@ public final class Progress implements AutoCloseable {
     }
   }
 
-  public long done() {
+  public synchronized long done() {
     return done;
   }
 
   /** Ends with a summary line; the suffix tells how many files they were, empty: one. */
-  public void finish(String suffix) {
+  public synchronized void finish(String suffix) {
     this.suffix = suffix;
     finished = true;
   }
@@ -83,7 +83,7 @@ public final class Progress implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     long now = System.nanoTime();
     if (live) {
       err.print("\r\033[K");

@@ -42,7 +42,7 @@ public final class StandardOutput extends OutputStream {
         : new LeaseFsException(
             ErrorCode.INTERNAL,
             PREFIX + e.getMessage(),
-            "what was written is not whole: see to room where it goes, and run it again",
+            "the output is incomplete; free some space and try again",
             e);
   }
 

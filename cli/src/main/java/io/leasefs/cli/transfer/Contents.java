@@ -2,6 +2,8 @@ package io.leasefs.cli.transfer;
 
 import io.leasefs.client.FileReader;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
@@ -10,7 +12,26 @@ import java.util.function.LongConsumer;
 public final class Contents {
   private static final int PIECE = 1 << 20;
 
+  /** Allocating a buffer costs more than copying a small file. */
+  private static final ThreadLocal<byte[]> BUFFER = ThreadLocal.withInitial(() -> new byte[PIECE]);
+
   private Contents() {}
+
+  /** Copies a whole stream and returns its length. */
+  public static long copy(InputStream in, OutputStream out, LongConsumer progress)
+      throws IOException {
+    byte[] piece = BUFFER.get();
+    long copied = 0;
+    for (int length = in.read(piece); length >= 0; length = in.read(piece)) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw new InterruptedIOException();
+      }
+      out.write(piece, 0, length);
+      copied += length;
+      progress.accept(length);
+    }
+    return copied;
+  }
 
   /**
    * Copies up to {@code length} bytes from {@code offset}; fewer where the file ends.

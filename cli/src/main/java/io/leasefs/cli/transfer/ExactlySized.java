@@ -2,26 +2,31 @@ package io.leasefs.cli.transfer;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import java.io.FilterInputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.ReadableByteChannel;
+import java.io.InputStream;
 
 /** Fails where more or fewer bytes come than were announced. For one thread. */
-final class ExactlySized implements ReadableByteChannel {
-  private final ReadableByteChannel in;
+final class ExactlySized extends FilterInputStream {
   private final String what;
   private final long size;
   private long came;
 
-  ExactlySized(ReadableByteChannel in, String what, long size) {
-    this.in = in;
+  ExactlySized(InputStream in, String what, long size) {
+    super(in);
     this.what = what;
     this.size = size;
   }
 
   @Override
-  public int read(ByteBuffer into) throws IOException {
-    int got = in.read(into);
+  public int read() throws IOException {
+    byte[] one = new byte[1];
+    return read(one) < 0 ? -1 : one[0] & 0xff;
+  }
+
+  @Override
+  public int read(byte[] bytes, int from, int length) throws IOException {
+    int got = in.read(bytes, from, length);
     came += Math.max(0, got);
     if (came > size || (got < 0 && came != size)) {
       throw new LeaseFsException(
@@ -29,21 +34,11 @@ final class ExactlySized implements ReadableByteChannel {
           what
               + ": "
               + (got < 0 ? "only " + came : "more than " + size)
-              + " bytes came, not "
+              + " bytes were read, not "
               + size
-              + " as --size said",
-          "nothing was kept; see what makes the input, or leave --size away");
+              + " as given by --size",
+          "check the program that produces the input, or omit --size");
     }
     return got;
-  }
-
-  @Override
-  public boolean isOpen() {
-    return in.isOpen();
-  }
-
-  @Override
-  public void close() throws IOException {
-    in.close();
   }
 }

@@ -1,181 +1,167 @@
 package io.leasefs.cli.transfer;
 
-import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Progress;
-import io.leasefs.cli.output.Quantities;
-import io.leasefs.client.FileReader;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.FileStatus;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code leasefs get}. */
 @Command(
-    description = "Copy files and folders out of the cluster, or to standard output.",
-    footer = {
-      "",
-      "A local file appears whole or not at all. Modes and times are kept.",
-      "",
-      "Examples:",
-      "  leasefs get /docs/report.pdf .",
-      "  leasefs get -r /www ./site",
-      "  leasefs get /backup/app.sql - | psql app"
-    })
-final class GetCommand extends BaseCommand {
+    description = "Download files and directories.",
+    footer =
+        """
+
+        Each local file appears complete or not at all, with its mode and modification time.
+        With -f, a DST that is a symbolic link, pipe or device is written through. Inside a
+        directory these are reported and left alone, except that -f --links replaces links.
+        Resume an interrupted download with 'leasefs sync --get'.
+
+        Examples:
+          echo hello | leasefs put -f -p - /docs/hello.txt
+          leasefs get /docs/hello.txt       # into the current directory
+          leasefs get -r /docs docs-copy
+          leasefs get /docs/hello.txt - | wc -c
+        """)
+final class GetCommand extends TransferCommand {
   @Option(names = "-f", description = "Replace existing local files.")
   private boolean force;
 
-  @Option(names = "-r", description = "Folders with all that is in them.")
+  @Option(names = "-r", description = "Include directories and their contents.")
   private boolean recursive;
 
-  @Option(names = "--verify", description = "Read what was written and compare its checksum.")
+  @Option(names = "--verify", description = "Read each local file back and verify its checksum.")
   private boolean verify;
 
+  @Option(
+      names = "--links",
+      description = "Turn files named NAME.leasefs-link back into symbolic links.")
+  private boolean links;
+
   @Parameters(
-      paramLabel = "SRC... DST",
-      arity = "2..*",
+      paramLabel = "SRC... [DST]",
+      arity = "1..*",
       hideParamSyntax = true,
-      description = "Files and folders; then the local target, or '-'.")
+      description =
+          "Paths in the cluster, then the local destination, or '-' for standard output. Default: the current directory.")
   private List<String> paths = new ArrayList<>();
 
-  /** One file or folder of the cluster and where it goes. */
-  private final class Job implements ManyFiles.Copy {
-    final FileStatus source;
-    final Path target;
-
-    Job(FileStatus source, Path target) {
-      this.source = source;
-      this.target = target;
+  @Override
+  protected int run() throws Exception {
+    String typed = paths.size() == 1 ? "." : paths.getLast();
+    List<String> sources = paths.subList(0, Math.max(1, paths.size() - 1));
+    if (typed.equals("-")) {
+      return each(sources, path -> stream(path, out().stream()));
     }
+    Destination destination =
+        new Destination(typed, Files.isDirectory(localPath(typed)), sources.size());
+    return each(sources, path -> get(ClusterTree.entry(client().stat(path.text())), destination));
+  }
 
-    @Override
-    public void run(LongConsumer done) throws IOException {
-      long unused = getFile(this, done);
+  private void get(TreeEntry<FilePath> source, Destination destination)
+      throws IOException, InterruptedException {
+    Path target = localPath(destination.of(source.name(), source.isDirectory()));
+    ClusterTree cluster =
+        new ClusterTree(client(), ClusterTree.WriteMode.CREATE, UnaryOperator.identity());
+    LocalTree local =
+        new LocalTree(LinkPolicy.of(links, false), force, verify ? this::verify : (_, _) -> {});
+    if (!source.isDirectory()) {
+      long length = getFile(cluster, source, local, target);
+      if (out().isJson()) {
+        out()
+            .answer(
+                Json.object(
+                    "path",
+                    source.path().text(),
+                    "target",
+                    target.toString(),
+                    "lengthBytes",
+                    length),
+                "");
+      }
+      return;
     }
+    if (!recursive) {
+      throw needsRecursion(source.path());
+    }
+    CopyReport report = copyTree(cluster, source, local, target);
+    out()
+        .answer(
+            Json.object(
+                "path",
+                source.path().text(),
+                "target",
+                target.toString(),
+                "files",
+                report.files(),
+                "lengthBytes",
+                report.bytes()),
+            "");
+    report.throwIfIncomplete();
+  }
 
-    @Override
-    public String name() {
-      return source.path().text();
+  /** Like cp, writes through a link and into a pipe or device instead of replacing them. */
+  private long getFile(
+      ClusterTree cluster, TreeEntry<FilePath> source, LocalTree local, Path target)
+      throws IOException {
+    Path parent = target.toAbsolutePath().getParent();
+    if (parent == null || !Files.isDirectory(parent)) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, target + ": its local directory does not exist", "create it first");
+    }
+    if (Files.exists(target) && Files.readAttributes(target, BasicFileAttributes.class).isOther()) {
+      if (!force || verify) {
+        throw new LeaseFsException(
+            ErrorCode.ALREADY_EXISTS,
+            target + ": is a pipe, socket or device",
+            "write into it with -f and without --verify");
+      }
+      try (OutputStream out = Files.newOutputStream(target, StandardOpenOption.WRITE)) {
+        return stream(source.path(), out);
+      }
+    }
+    boolean follow = force && !local.standsForLink(source.name());
+    return copyFile(
+        cluster,
+        source,
+        local,
+        follow ? local.find(target).map(TreeEntry::path).orElse(target) : target);
+  }
+
+  private long stream(FilePath source, OutputStream out) throws IOException {
+    try (InputStream in = client().open(source.text()).stream()) {
+      long length = Contents.copy(in, out, _ -> {});
+      out.flush();
+      return length;
     }
   }
 
   @Override
-  protected int run() throws Exception {
-    String destination = paths.get(paths.size() - 1);
-    List<String> sources = paths.subList(0, paths.size() - 1);
-    if (destination.equals("-")) {
-      return each(
-          sources,
-          path -> {
-            try (FileReader reader = client().open(path.text())) {
-              Contents.copy(reader, 0, Long.MAX_VALUE, out().stream(), n -> {});
-            }
-            out().flush();
-          });
-    }
-    Path local = Path.of(destination);
-    boolean intoFolder = Files.isDirectory(local);
-    if (sources.size() > 1 && !intoFolder) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_A_DIRECTORY,
-          destination + ": not a local folder, and there are several sources");
-    }
-    return each(
-        sources,
-        path -> getOne(path, intoFolder && !path.isRoot() ? local.resolve(path.name()) : local));
+  String resumeHint(String source, String target) {
+    return "resume with: leasefs sync --get " + (links ? "--links " : "") + source + " " + target;
   }
 
-  private void getOne(FilePath path, Path target) throws Exception {
-    FileStatus status = client().stat(path.text());
-    if (status.folder()) {
-      if (!recursive) {
-        throw new LeaseFsException(
-            ErrorCode.IS_A_DIRECTORY, path + ": is a folder", "pass -r to get it whole");
-      }
-      getFolder(status, target);
-      return;
-    }
-    try (Progress progress = progress("get " + path, status.lengthBytes())) {
-      long bytes = getFile(new Job(status, target), progress::add);
-      progress.finish("");
-      if (out().isJson()) {
-        out()
-            .answer(
-                Json.object("path", path.text(), "target", target.toString(), "lengthBytes", bytes),
-                "");
-      }
-    }
-  }
-
-  private long getFile(Job job, LongConsumer done) throws IOException {
-    Path target = job.target;
-    if (Files.isDirectory(target)) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, target + ": is a local folder");
-    }
-    if (Files.exists(target) && !force) {
-      throw new LeaseFsException(
-          ErrorCode.ALREADY_EXISTS, target + ": exists already", "replace it with -f");
-    }
-    Path folder = target.toAbsolutePath().getParent();
-    if (folder == null || !Files.isDirectory(folder)) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, target + ": its local folder does not exist", "make it first");
-    }
-    Path fresh = Files.createTempFile(folder, ".leasefs-get-", ".part");
-    try {
-      long copied;
-      try (FileReader reader = client().open(job.source.path().text());
-          OutputStream out =
-              new BufferedOutputStream(
-                  Files.newOutputStream(fresh, StandardOpenOption.WRITE), 1 << 20)) {
-        copied = Contents.copy(reader, 0, Long.MAX_VALUE, out, done);
-      }
-      if (verify) {
-        verify(job.source, fresh);
-      }
-      Files.setPosixFilePermissions(fresh, LocalModes.ofBits(job.source.mode()));
-      Files.setLastModifiedTime(fresh, FileTime.fromMillis(job.source.modifiedMillis()));
-      if (force) {
-        Files.move(
-            fresh, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-      } else {
-        try {
-          Files.createLink(target, fresh); // fails where somebody was faster
-        } catch (FileAlreadyExistsException e) {
-          throw new LeaseFsException(
-              ErrorCode.ALREADY_EXISTS, target + ": exists already", "replace it with -f", e);
-        }
-      }
-      return copied;
-    } finally {
-      Files.deleteIfExists(fresh);
-    }
-  }
-
-  private void verify(FileStatus source, Path written) throws IOException {
+  private void verify(TreeEntry<?> source, Path written) throws IOException {
     try (FileChannel file = FileChannel.open(written, StandardOpenOption.READ)) {
       long offset = 0;
-      for (ChunkLayout chunk : client().layout(source.path().text()).chunks()) {
+      for (ChunkLayout chunk : client().layout(String.valueOf(source.path())).chunks()) {
         if (chunk.seal().isEmpty()) {
           throw new LeaseFsException(
               ErrorCode.BUSY,
@@ -184,7 +170,7 @@ final class GetCommand extends BaseCommand {
         }
         long length = chunk.seal().get().lengthBytes();
         int crc = 0;
-        ByteBuffer piece = ByteBuffer.allocate(1 << 20);
+        ByteBuffer piece = ByteBuffer.allocate((int) Math.min(length, 1 << 20));
         for (long at = 0; at < length; at += piece.limit()) {
           piece.clear().limit((int) Math.min(piece.capacity(), length - at));
           while (piece.hasRemaining() && file.read(piece, offset + at + piece.position()) >= 0) {
@@ -199,61 +185,12 @@ final class GetCommand extends BaseCommand {
         if (crc != chunk.seal().get().checksum()) {
           throw new LeaseFsException(
               ErrorCode.CORRUPT,
-              source.path() + ": chunk " + chunk.index() + " arrived damaged on the local disk");
+              source.path()
+                  + ": chunk "
+                  + chunk.index()
+                  + " does not match its checksum on the local disk");
         }
         offset += length;
-      }
-    }
-  }
-
-  private void getFolder(FileStatus source, Path target) throws Exception {
-    List<Job> jobs = new ArrayList<>();
-    List<Job> folders = new ArrayList<>();
-    collect(source, target, jobs, folders);
-    long total = jobs.stream().mapToLong(j -> j.source.lengthBytes()).sum();
-    List<String> failed;
-    try (Progress progress = progress("get " + source.path(), total)) {
-      failed = ManyFiles.copy(jobs, progress);
-      progress.finish(Quantities.count(jobs.size() - failed.size(), "file", "files"));
-    }
-    for (int i = folders.size() - 1; i >= 0; i--) {
-      Job folder = folders.get(i);
-      Files.setPosixFilePermissions(folder.target, LocalModes.ofBits(folder.source.mode()));
-      Files.setLastModifiedTime(folder.target, FileTime.fromMillis(folder.source.modifiedMillis()));
-    }
-    if (out().isJson()) {
-      out()
-          .answer(
-              Json.object(
-                  "path",
-                  source.path().text(),
-                  "target",
-                  target.toString(),
-                  "files",
-                  jobs.size() - failed.size(),
-                  "lengthBytes",
-                  total),
-              "");
-    }
-    if (!failed.isEmpty()) {
-      failed.forEach(this::warn);
-      throw new LeaseFsException(
-          ErrorCode.INTERNAL, failed.size() + " of " + jobs.size() + " were not got, see above");
-    }
-  }
-
-  private void collect(FileStatus source, Path target, List<Job> jobs, List<Job> folders)
-      throws IOException {
-    Files.createDirectories(target);
-    folders.add(new Job(source, target));
-    List<FileStatus> children = new ArrayList<>();
-    client().list(source.path().text()).forEachRemaining(children::add);
-    for (FileStatus child : children) {
-      Path below = target.resolve(child.path().name());
-      if (child.folder()) {
-        collect(child, below, jobs, folders);
-      } else {
-        jobs.add(new Job(child, below));
       }
     }
   }

@@ -1,398 +1,200 @@
 package io.leasefs.cli.transfer;
 
-import io.leasefs.cli.command.BaseCommand;
-import io.leasefs.cli.command.ExitCode;
-import io.leasefs.cli.command.LocalFailure;
+import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.output.Json;
-import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.CreateOptions;
-import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
-import java.nio.channels.ReadableByteChannel;
-import java.nio.file.FileVisitOption;
+import java.io.InputStream;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.LongConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code leasefs put}. */
 @Command(
-    description = "Write local files, folders or standard input into the cluster.",
-    footer = {
-      "",
-      "A file appears whole or not at all: it is written as a hidden sibling and renamed at the",
-      "end. Modes and times of local files and folders are kept. With -r -f a folder is merged"
-          + " into",
-      "one that exists: files of the same name are replaced, others stay. Symbolic links named on",
-      "the command line are followed; those found inside a folder are told and left out (exit 1),",
-      "or followed with --follow-links.",
-      "",
-      "Examples:",
-      "  leasefs put report.pdf /docs/",
-      "  leasefs put -r ./site /www          # folder 'site' becomes /www/site, or /www if new",
-      "  pg_dump app | leasefs put - /backup/app.sql"
-    })
-final class PutCommand extends BaseCommand {
+    description = "Upload local files, directories or standard input.",
+    footer =
+        """
+
+        Each file appears complete or not at all, with its mode and modification time. A file
+        that changes while it is read is an error. If DST is a directory or ends in '/', the
+        sources are placed in it. With -r -f, a directory is merged into an existing one.
+
+        Symbolic links, pipes and devices named on the command line are read. Inside a
+        directory they are reported and skipped (exit 1); see --links and --follow-links.
+        Resume an interrupted upload with 'leasefs sync'.
+
+        Examples:
+          mkdir -p site && echo hello > site/index.html
+          leasefs put -p site/index.html /docs/
+          leasefs put -r site /www          # creates /www, or /www/site if it exists
+          tar -c site | leasefs put - /site.tar
+        """)
+final class PutCommand extends TransferCommand {
   @Option(names = "-f", description = "Replace existing files; the old ones go to the trash.")
   private boolean force;
 
-  @Option(names = "-p", description = "Make missing parents.")
+  @Option(names = "-p", description = "Create missing parent directories.")
   private boolean parents;
 
-  @Option(names = "-r", description = "Folders with all that is in them.")
+  @Option(names = "-r", description = "Include directories and their contents.")
   private boolean recursive;
 
   @Option(names = "--follow-links", description = "With -r: follow symbolic links.")
   private boolean followLinks;
 
   @Option(
-      names = "--replication",
-      paramLabel = "N",
-      defaultValue = "0",
-      description = "Copies, 1 to 16. Default: the cluster's.")
-  private int replication;
+      names = "--links",
+      description = "With -r: store each symbolic link as a file NAME.leasefs-link.")
+  private boolean links;
 
-  @Option(
-      names = "--chunk-size",
-      paramLabel = "SIZE",
-      defaultValue = "0",
-      description = "1MiB to 1GiB. Default: the cluster's.")
-  private String chunkSize = "0";
+  @Mixin private StorageOptions storage = new StorageOptions();
 
-  @Option(names = "--sync", description = "Acknowledged means fsynced by every copy.")
-  private boolean sync;
-
-  @Option(names = "--direct", description = "Write in place, not beside it.")
+  @Option(names = "--direct", description = "Write in place; a failure leaves a partial file.")
   private boolean direct;
 
-  @Option(names = "--size", paramLabel = "N", description = "Bytes that '-' must bring.")
+  @Option(
+      names = "--size",
+      paramLabel = "N",
+      description = "Fail unless the input has exactly this size.")
   private @Nullable String size;
 
   @Parameters(
       paramLabel = "SRC... DST",
       arity = "2..*",
       hideParamSyntax = true,
-      description = "Local files and folders, or '-'; then the target.")
+      description = "Local paths, or '-' for standard input, then the destination.")
   private List<String> paths = new ArrayList<>();
-
-  /** One local file and where it goes. */
-  private record Job(Path source, String target) {}
-
-  /** A job that is one of a folder's. */
-  private final class Counted implements ManyFiles.Copy {
-    private final Job job;
-    private final PutTally tally;
-    private final int number;
-
-    Counted(Job job, PutTally tally, int number) {
-      this.job = job;
-      this.tally = tally;
-      this.number = number;
-    }
-
-    @Override
-    public void run(LongConsumer done) throws IOException {
-      if (tally.begin(number)) {
-        long unused = putFile(job, done);
-        tally.done(number);
-      }
-    }
-
-    @Override
-    public String name() {
-      return job.source.toString();
-    }
-  }
-
-  private @Nullable Puts puts;
-
-  /** Of the folder that is being put; written by the main thread. */
-  private volatile @Nullable PutTally underWay;
 
   @Override
   protected int run() throws Exception {
-    String destination = paths.get(paths.size() - 1);
+    String typed = paths.getLast();
     List<String> sources = paths.subList(0, paths.size() - 1);
     checkSize(sources);
-    Optional<FileStatus> there = client().find(destination);
-    boolean intoFolder =
-        there.map(FileStatus::folder).orElse(destination.endsWith("/") && !destination.equals("/"));
-    if (sources.size() > 1 && !intoFolder) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_A_DIRECTORY,
-          destination + ": not a folder, and there are several sources",
-          "make it with 'leasefs mkdir " + destination + "'");
+    LocalTree local = new LocalTree(LinkPolicy.of(links, followLinks), false);
+    ClusterTree cluster =
+        new ClusterTree(
+            client(),
+            direct ? ClusterTree.WriteMode.IN_PLACE : ClusterTree.WriteMode.atomic(force),
+            storage.settings(parents));
+    Destination destination =
+        new Destination(
+            typed,
+            client().find(typed).map(FileStatus::folder).orElse(typed.endsWith("/")),
+            sources.size());
+    if (storage.replication > 1) {
+      warnOfTooFewServers(storage.replication);
     }
-    if (replication > 1) {
-      warnOfTooFewServers(replication);
-    }
-    puts = new Puts(client(), this::tellInterrupted);
-    int failed = 0;
-    for (String source : sources) {
-      try {
-        putOne(source, target(source, destination, intoFolder));
-      } catch (LeaseFsException e) {
-        if (sources.size() == 1) {
-          throw e;
-        }
-        failed++;
-        report(e);
-      } catch (IOException e) {
-        if (sources.size() == 1) {
-          throw e;
-        }
-        failed++;
-        report(LocalFailure.of(e));
-      }
-    }
-    return failed == 0 ? ExitCode.DONE : ExitCode.FAILED;
+    return eachArgument(sources, source -> put(local, source, cluster, destination));
   }
 
-  private static String target(String source, String destination, boolean intoFolder) {
-    FilePath base = FilePath.parse(destination);
-    if (!intoFolder) {
-      return base.text();
-    }
-    Path name = Path.of(source).toAbsolutePath().normalize().getFileName();
-    if (source.equals("-") || name == null) {
-      throw new LeaseFsException(
-          ErrorCode.IS_A_DIRECTORY,
-          base + ": is a folder",
-          "name the file that standard input shall become");
-    }
-    return base.child(name.toString()).text();
-  }
-
-  /** Only what comes from a pipe has to be announced; a file that is not so long is told. */
   private void checkSize(List<String> sources) throws IOException {
     if (size == null || sources.equals(List.of("-"))) {
       return;
     }
     long announced = Quantities.parseSize(size);
-    Path file = Path.of(sources.get(0));
+    Path file = localPath(sources.getFirst());
     if (sources.size() > 1 || Files.isDirectory(file)) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "--size is the size of one file or of standard input",
-          "leave it away");
+          "--size applies to one file or to standard input",
+          "omit --size");
     }
-    if (Files.exists(file) && Files.size(file) != announced) {
+    if (Files.isRegularFile(file) && Files.size(file) != announced) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          file + ": has " + Files.size(file) + " bytes, not " + announced + " as --size says",
-          "leave --size away: the size of a file is known");
+          file + ": has " + Files.size(file) + " bytes, not " + announced + " as given by --size",
+          "omit --size");
     }
   }
 
-  private void putOne(String source, String target) throws Exception {
+  private void put(LocalTree local, String source, ClusterTree cluster, Destination destination)
+      throws IOException, InterruptedException {
     if (source.equals("-")) {
-      long total = size == null ? -1 : Quantities.parseSize(size);
-      ReadableByteChannel in = Channels.newChannel(streams().in());
-      try (Progress progress = progress("put " + target, total)) {
-        long written =
-            transfer(
-                total < 0 ? in : new ExactlySized(in, target, total),
-                target,
-                options(0644),
-                Optional.empty(),
-                progress::add);
-        progress.finish("");
-        tell(target, written);
-      }
-      return;
-    }
-    Path local = Path.of(source);
-    if (Files.isDirectory(local)) {
-      if (!recursive) {
+      String target = destination.of("", false);
+      if (target.endsWith("/")) {
         throw new LeaseFsException(
-            ErrorCode.IS_A_DIRECTORY, source + ": is a local folder", "pass -r to put it whole");
+            ErrorCode.IS_A_DIRECTORY,
+            FilePath.parse(target) + ": is a directory",
+            "give a file name for standard input");
       }
-      try {
-        putFolder(local, target);
-      } finally {
-        tellInterrupted();
-      }
+      putStream(source, cluster, FilePath.parse(target));
       return;
     }
-    if (!Files.exists(local)) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, source + ": no such local file", "check the name");
+    TreeEntry<Path> entry = LocalTree.stat(localPath(source));
+    String name = Objects.toString(entry.path().toAbsolutePath().normalize().getFileName(), "");
+    FilePath target = FilePath.parse(destination.of(name, entry.isDirectory()));
+    switch (entry.kind()) {
+      case FILE ->
+          printResult(
+              target, copyFile(new LocalTree(LinkPolicy.FOLLOW, false), entry, cluster, target));
+      case DIRECTORY -> putTree(local, entry, cluster, target);
+      case UNSUPPORTED ->
+          putStream(source, cluster, target); // A named pipe or device is read to its end.
     }
-    try (Progress progress = progress("put " + target, Files.size(local))) {
-      long written = putFile(new Job(local, target), progress::add);
+  }
+
+  private void putStream(String source, ClusterTree cluster, FilePath target) throws IOException {
+    long total = size == null ? -1 : Quantities.parseSize(size);
+    try (InputStream in = openInput(source);
+        Progress progress = progress("put " + target, total)) {
+      InputStream checked =
+          total < 0
+              ? in
+              : new ExactlySized(in, source.equals("-") ? "standard input" : source, total);
+      printResult(
+          target,
+          cluster.put(target, CreateOptions.DEFAULT, Optional.empty(), checked, progress::add));
       progress.finish("");
-      tell(target, written);
     }
   }
 
-  private void tell(String target, long written) {
-    if (out().isJson()) {
-      out().answer(Json.object("path", target, "lengthBytes", written), "");
+  private void putTree(
+      LocalTree local, TreeEntry<Path> source, ClusterTree cluster, FilePath target)
+      throws IOException, InterruptedException {
+    if (!recursive) {
+      throw needsRecursion(source.path());
     }
-  }
-
-  private long transfer(
-      ReadableByteChannel in,
-      String target,
-      CreateOptions options,
-      Optional<Long> modifiedMillis,
-      LongConsumer done)
-      throws IOException {
-    Puts running = Objects.requireNonNull(puts);
-    return direct
-        ? running.putDirectly(in, target, options, done)
-        : running.put(in, target, options, force, modifiedMillis, done);
-  }
-
-  private CreateOptions options(int mode) {
-    CreateOptions options =
-        CreateOptions.DEFAULT
-            .withParents(parents)
-            .withReplication(replication)
-            .withMode(mode)
-            .withDurability(sync ? Durability.SYNCED : Durability.REPLICATED);
-    long chunkBytes = Quantities.parseSize(chunkSize);
-    return chunkBytes == 0 ? options : options.withChunkBytes(chunkBytes);
-  }
-
-  private long putFile(Job job, LongConsumer done) throws IOException {
-    Optional<Long> modified = Optional.of(Files.getLastModifiedTime(job.source).toMillis());
-    try (FileChannel channel = FileChannel.open(job.source, StandardOpenOption.READ)) {
-      long written = transfer(channel, job.target, options(mode(job.source)), modified, done);
-      if (direct) {
-        FileStatus unused =
-            client()
-                .setAttributes(
-                    job.target,
-                    new MasterApi.Attributes(Optional.empty(), Optional.empty(), modified));
-      }
-      return written;
-    }
-  }
-
-  private static int mode(Path path) throws IOException {
-    try {
-      return LocalModes.toBits(Files.getPosixFilePermissions(path));
-    } catch (UnsupportedOperationException e) {
-      return 0644;
-    }
-  }
-
-  private void putFolder(Path source, String target) throws Exception {
-    Optional<FileStatus> there = client().find(target);
-    if (there.isPresent() && !there.get().folder()) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_A_DIRECTORY,
-          target + ": is a file, and " + source + " is a folder",
-          "put it under another name, or 'leasefs rm " + target + "' first");
-    }
-    if (there.isPresent() && !force && !target.equals("/")) {
+    if (!force
+        && !target.isRoot()
+        && cluster.find(target).filter(TreeEntry::isDirectory).isPresent()) {
       throw new LeaseFsException(
           ErrorCode.ALREADY_EXISTS,
           target + ": exists already",
-          "-f replaces files in it and keeps all others, or 'leasefs rm -r " + target + "' first");
+          "-f replaces files in it and keeps the others; 'leasefs sync' copies only what differs");
     }
-    List<Path> folders = new ArrayList<>();
-    List<Job> jobs = new ArrayList<>();
-    List<String> refused = new ArrayList<>();
-    long total = 0;
-    FileVisitOption[] visit =
-        followLinks ? new FileVisitOption[] {FileVisitOption.FOLLOW_LINKS} : new FileVisitOption[0];
-    Path top = source.toRealPath();
-    try (Stream<Path> walk = Files.walk(top, visit)) {
-      for (Path path : (Iterable<Path>) walk.sorted()::iterator) {
-        if (!followLinks && Files.isSymbolicLink(path)) {
-          refused.add(path + ": is a symbolic link");
-        } else if (Files.isDirectory(path)) {
-          folders.add(path);
-        } else if (Files.isRegularFile(path)) {
-          long bytes = Files.size(path);
-          jobs.add(new Job(path, below(target, top, path)));
-          total += bytes;
-        } else if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
-          refused.add(path + ": has gone");
-        } else {
-          refused.add(path + ": is no file and no folder");
-        }
-      }
-    }
-    for (Path folder : folders) {
-      FileStatus unused =
-          client()
-              .mkdir(
-                  below(target, top, folder),
-                  parents || there.isPresent() || !folder.equals(top),
-                  mode(folder));
-    }
-    PutTally tally = new PutTally(jobs.stream().map(Job::target).toList());
-    List<Counted> counted = new ArrayList<>();
-    jobs.forEach(job -> counted.add(new Counted(job, tally, counted.size())));
-    underWay = tally;
-    int wanted = jobs.size() + refused.size();
-    boolean allCanBePut = refused.isEmpty();
-    try (Progress progress = progress("put " + target, total)) {
-      refused.addAll(ManyFiles.copy(counted, progress));
-      if (tally.isStopped()) {
-        return; // the process is ending, and has told
-      }
-      progress.finish(Quantities.count(wanted - refused.size(), "file", "files"));
-    }
-    for (int i = folders.size() - 1; i >= 0; i--) {
-      Path folder = folders.get(i);
-      FileStatus unused =
-          client()
-              .setAttributes(
-                  below(target, top, folder),
-                  new MasterApi.Attributes(
-                      Optional.empty(),
-                      Optional.of(mode(folder)),
-                      Optional.of(Files.getLastModifiedTime(folder).toMillis())));
-    }
-    underWay = null;
+    CopyReport report = copyTree(local, source, cluster, target);
+    out()
+        .answer(
+            Json.object(
+                "path", target.text(), "files", report.files(), "lengthBytes", report.bytes()),
+            "");
+    report.throwIfIncomplete();
+  }
+
+  private void printResult(FilePath target, long length) {
     if (out().isJson()) {
-      out()
-          .answer(
-              Json.object("path", target, "files", wanted - refused.size(), "lengthBytes", total),
-              "");
-    }
-    if (!refused.isEmpty()) {
-      refused.forEach(this::warn);
-      throw new LeaseFsException(
-          ErrorCode.INTERNAL,
-          refused.size() + " of " + wanted + " were not put, see above",
-          allCanBePut ? null : "with -f --follow-links what links lead to is put, too");
+      out().answer(Json.object("path", target.text(), "lengthBytes", length), "");
     }
   }
 
-  /** Of a folder that is left unfinished, if there is one. Any thread. */
-  private void tellInterrupted() {
-    PutTally tally = underWay;
-    if (tally != null) {
-      tally.stop().forEach(line -> warn(Printable.of(line)));
-    }
-  }
-
-  private static String below(String target, Path top, Path path) {
-    String relative = top.relativize(path).toString();
-    return relative.isEmpty() ? target : (target.equals("/") ? "" : target) + "/" + relative;
+  @Override
+  String resumeHint(String source, String target) {
+    String flags =
+        (links ? " --links" : "") + (followLinks ? " --follow-links" : "") + storage.typed();
+    return "resume with: leasefs sync" + flags + " " + source + " " + target;
   }
 }

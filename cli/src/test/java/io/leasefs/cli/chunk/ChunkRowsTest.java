@@ -82,8 +82,8 @@ class ChunkRowsTest {
                     quarantined(QuarantineReason.AHEAD),
                     quarantined(QuarantineReason.UNKNOWN))))
         .containsExactly(
-            "2 copies are in quarantine, of no file here: see 'leasefs quarantine ls'",
-            "1 copy is in quarantine, ahead of what is known of the chunk: see 'leasefs quarantine"
+            "2 replicas are in quarantine, belonging to no known file: see 'leasefs quarantine ls'",
+            "1 replica is in quarantine, newer than the master's record: see 'leasefs quarantine"
                 + " ls'");
   }
 

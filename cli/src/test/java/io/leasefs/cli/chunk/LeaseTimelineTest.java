@@ -105,4 +105,22 @@ class LeaseTimelineTest {
         .contains("file of 3 chunks", "0x7 cs1 v1", "its primary was lost", "1.00s", "0x8 cs2 v1");
     assertThat(timeline.draw(40).lines().filter(line -> line.startsWith("gap"))).hasSize(1);
   }
+
+  @Test
+  void gapAfterAFailureBeginsAtTheLastHeartbeat() {
+    event(10_000, EventKind.LEASE_GRANTED, "cs1", 1);
+    event(
+        23_000,
+        EventKind.SERVER_SILENT,
+        "cs1",
+        Optional.empty(),
+        0,
+        Map.of("silentNanos", "3000000000"));
+    event(29_640, EventKind.LEASE_EXPIRED, "cs1", 1);
+    event(29_650, EventKind.LEASE_GRANTED, "cs2", 2);
+
+    assertThat(timeline().gapsMillis()).containsExactly(9_650L);
+    assertThat(timeline().draw(40))
+        .contains("9.65s", "cs1 stopped sending heartbeats", "lease granted to cs2");
+  }
 }

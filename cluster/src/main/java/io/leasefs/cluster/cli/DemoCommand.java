@@ -7,6 +7,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cluster.demo.Demo;
 import io.leasefs.cluster.demo.Demos;
 import io.leasefs.cluster.demo.Verdict;
+import io.leasefs.common.api.AdminApi;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -19,7 +20,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs demo failover|pause|partition|drain|secondary|verify}. */
 @Command(
-    description = "Do harm to a cluster and check that nothing is lost.",
+    description = "Inject a failure and verify that no data is lost.",
     subcommands = {
       DemoCommand.Failover.class,
       DemoCommand.Pause.class,
@@ -28,18 +29,21 @@ import picocli.CommandLine.Parameters;
       DemoCommand.Secondary.class,
       DemoCommand.Verify.class
     },
-    footer = {
-      "",
-      "Each runs on a cluster of its own, or with --here on the one in use if that allows faults:",
-      "there it writes to /demo, and nobody starts a killed server again. Servers of that cluster",
-      "must be on this machine: the verdict compares their clocks.",
-      "Exit 0: nothing lost, doubled or out of order, never two primaries, gaps within bounds.",
-      "Exit 10: not so.",
-      "",
-      "Examples:",
-      "  leasefs demo failover --ttl 3s",
-      "  leasefs demo pause --json --evidence /tmp/pause"
-    })
+    footer =
+        """
+
+        Each demo starts its own cluster. With --here it uses the current one, which must
+        allow faults (--allow-faults or LEASEFS_ALLOW_FAULTS=true) and run on this machine,
+        because the servers' clocks are compared. It then writes to /demo, and a killed server
+        stays down.
+
+        Exit 0: no record was lost, duplicated or reordered, no two primaries overlapped, and
+        the outage was within its limit. Otherwise the exit code is 10.
+
+        Examples:
+          leasefs demo failover --ttl 3s
+          leasefs demo pause --json --evidence /tmp/pause
+        """)
 public final class DemoCommand extends CommandGroup {
   /** What all demos share. */
   abstract static class Run extends BaseCommand {
@@ -47,7 +51,7 @@ public final class DemoCommand extends CommandGroup {
         names = "--ttl",
         paramLabel = "DURATION",
         defaultValue = "10s",
-        description = "Lease time, T, of the demo's own cluster. Default: 10s.")
+        description = "Lease duration of the demo's own cluster. Default: 10s.")
     private String ttl = "10s";
 
     @Option(names = "--file", paramLabel = "F", description = "Local file to write and read back.")
@@ -56,14 +60,25 @@ public final class DemoCommand extends CommandGroup {
     @Option(
         names = "--evidence",
         paramLabel = "DIR",
-        description = "Keep all records there, for 'demo verify'.")
+        description = "Save the evidence in this directory, for 'demo verify'.")
     private @Nullable Path evidence;
 
-    @Option(names = "--keep", description = "Keep the cluster's folder.")
+    @Option(names = "--keep", description = "Keep the cluster's directory.")
     private boolean keep;
 
-    @Option(names = "--here", description = "On the cluster in use, not on one of the demo's own.")
+    @Option(names = "--here", description = "Use the current cluster instead of starting one.")
     private boolean here;
+
+    private void nameStoppedServers() {
+      for (AdminApi.NodeStatus node : await(client().admin().nodes())) {
+        if (node.state() == AdminApi.NodeState.DEAD || node.state() == AdminApi.NodeState.SILENT) {
+          note(
+              String.format(
+                  "%s is down; start it with 'leasefs mini restart %<s' or 'docker compose start %<s'",
+                  node.server()));
+        }
+      }
+    }
 
     /** What to do, one after another. */
     abstract List<Demo.Kind> kinds();
@@ -94,6 +109,9 @@ public final class DemoCommand extends CommandGroup {
                 : demos.onOwn(kind, ttlNanos);
         print(this, kind.name().toLowerCase(Locale.ROOT), verdict);
         passed &= verdict.passed();
+      }
+      if (here) {
+        nameStoppedServers();
       }
       return passed ? ExitCode.DONE : ExitCode.CHECK_FAILED;
     }
@@ -168,8 +186,14 @@ public final class DemoCommand extends CommandGroup {
 
   @Command(
       name = "pause",
-      description = "Freeze the primary past its lease and wake it up: it must refuse.",
-      footer = {"", "Examples:", "  leasefs demo pause --ttl 3s", "  leasefs demo pause --json"})
+      description = "Freeze the primary past its lease; it must then refuse writes.",
+      footer =
+          """
+
+          Examples:
+            leasefs demo pause --ttl 3s
+            leasefs demo pause --json
+          """)
   static final class Pause extends Run {
     @Override
     List<Demo.Kind> kinds() {
@@ -195,8 +219,14 @@ public final class DemoCommand extends CommandGroup {
 
   @Command(
       name = "drain",
-      description = "Have the primary hand its leases over.",
-      footer = {"", "Examples:", "  leasefs demo drain", "  leasefs demo drain --json"})
+      description = "Drain the primary, which hands over its leases.",
+      footer =
+          """
+
+          Examples:
+            leasefs demo drain
+            leasefs demo drain --json
+          """)
   static final class Drain extends Run {
     @Override
     List<Demo.Kind> kinds() {
@@ -217,15 +247,16 @@ public final class DemoCommand extends CommandGroup {
 
   @Command(
       name = "verify",
-      description = "Compute the verdict again, from kept evidence alone.",
-      footer = {
-        "",
-        "Examples:",
-        "  leasefs demo failover --evidence /tmp/e && leasefs demo verify /tmp/e",
-        "  leasefs demo verify --json /tmp/e"
-      })
+      description = "Check the saved evidence of a demo again.",
+      footer =
+          """
+
+          Examples:
+            leasefs demo failover --evidence /tmp/e && leasefs demo verify /tmp/e
+            leasefs demo verify --json /tmp/e
+          """)
   static final class Verify extends BaseCommand {
-    @Parameters(paramLabel = "DIR", description = "What --evidence was given.")
+    @Parameters(paramLabel = "DIR", description = "Directory written with --evidence.")
     private Path folder = Path.of(".");
 
     @Override

@@ -17,7 +17,7 @@ final class LeaseTimes {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           option + ": a lease time of " + text + " is too short",
-          "say at least 100ms, such as 3s");
+          "use at least 100ms, such as 3s");
     }
     return nanos;
   }

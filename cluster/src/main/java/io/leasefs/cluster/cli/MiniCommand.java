@@ -24,16 +24,19 @@ import picocli.CommandLine.Option;
 
 /** {@code leasefs mini}. */
 @Command(
-    description = "Run a whole cluster on this machine until Ctrl-C.",
-    subcommands = MiniRestartCommand.class,
-    footer = {
-      "",
-      "Examples:",
-      "  leasefs mini                          # then 'leasefs ls /' in another terminal",
-      "  leasefs mini --nodes 5 --ttl 3s --data /var/tmp/lab",
-      "  leasefs mini --name second            # several run side by side",
-      "  leasefs mini restart cs2              # in another terminal: after its end"
-    })
+    description = "Run a local cluster until it is stopped.",
+    subcommands = {MiniRestartCommand.class, MiniStopCommand.class},
+    footer =
+        """
+
+        Starts a master and chunkservers on free ports and makes them the current context, so
+        that commands in another terminal use them. Without --data or --keep, all files are
+        removed when it stops.
+
+        Examples:
+          leasefs mini
+          leasefs mini --name lab --nodes 5 --ttl 3s --data lab
+        """)
 public final class MiniCommand extends BaseCommand {
   private static final long LOOK_MILLIS = 200;
 
@@ -49,43 +52,44 @@ public final class MiniCommand extends BaseCommand {
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Folder to keep everything in. Default: a new one, removed at the end.")
+      description = "Data directory. Default: a temporary one.")
   private @Nullable Path data;
 
-  @Option(names = "--keep", description = "Do not remove the temporary folder at the end.")
+  @Option(names = "--keep", description = "Do not remove the temporary directory at the end.")
   private boolean keep;
 
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
       defaultValue = "10s",
-      description = "Lease time, T. Default: 10s.")
+      description = "Lease duration. Default: 10s.")
   private String ttl = "10s";
 
   @Option(
       names = "--chunk-size",
       paramLabel = "SIZE",
       defaultValue = "64MiB",
-      description = "Default: 64MiB.")
+      description = "Chunk size. Default: 64MiB.")
   private String chunkSize = "64MiB";
 
   @Option(
       names = "--replication",
       paramLabel = "N",
       defaultValue = "3",
-      description = "Copies. Default: 3.")
+      description = "Number of replicas. Default: 3.")
   private int replication = 3;
 
   @Option(
       names = "--name",
       paramLabel = "NAME",
-      description = "Name of the context. Default: mini, or mini-2 ... where that one runs.")
+      description = "Name of the context. Default: mini, or mini-2 and so on if that is taken.")
   private @Nullable String name;
 
   @Override
   protected int run() throws Exception {
     long begun = System.nanoTime();
-    try (MiniCluster cluster = MiniCluster.start(config())) {
+    try (MiniCluster cluster = MiniCluster.start(config());
+        var _ = MiniProcess.register(cluster.folder())) {
       String context = writeContext(cluster);
       Thread forget = new Thread(() -> forget(context, cluster), "forget the context");
       Runtime.getRuntime().addShutdownHook(forget);
@@ -104,7 +108,7 @@ public final class MiniCommand extends BaseCommand {
     List<String> chunkServerFlags = List.of("--allow-faults");
     return data == null
         ? MiniConfig.inNewFolder("leasefs-mini-", keep, nodes, masterFlags, chunkServerFlags)
-        : MiniConfig.in(data, nodes, masterFlags, chunkServerFlags);
+        : MiniConfig.in(data.toAbsolutePath(), nodes, masterFlags, chunkServerFlags);
   }
 
   private void announce(MiniCluster cluster, String context, long tookNanos) {
@@ -123,6 +127,8 @@ public final class MiniCommand extends BaseCommand {
                 context,
                 "master",
                 cluster.masterAddress().toString(),
+                "admin",
+                cluster.master().fact("admin"),
                 "masterPid",
                 cluster.master().pid(),
                 "chunkservers",
@@ -134,8 +140,13 @@ public final class MiniCommand extends BaseCommand {
             String.format(
                 "cluster ready: 1 master (%s), %d chunkservers, in %s%n"
                     + "context '%s' is in use: try 'leasefs status' in another terminal%n"
-                    + "Ctrl-C stops everything",
-                cluster.masterAddress(), cluster.chunkServers().size(), cluster.folder(), context));
+                    + "master metrics: http://%s/metrics%n"
+                    + "stop it with Ctrl-C or 'leasefs mini stop'",
+                cluster.masterAddress(),
+                cluster.chunkServers().size(),
+                cluster.folder(),
+                context,
+                cluster.master().fact("admin")));
   }
 
   private int watch(MiniCluster cluster) throws Exception {
@@ -153,9 +164,9 @@ public final class MiniCommand extends BaseCommand {
         if (told.add(ended.name())) {
           warn(
               ended.name()
-                  + " has ended, the others go on: 'leasefs mini restart "
+                  + " has exited; 'leasefs mini restart "
                   + ended.name()
-                  + "' brings it back; its log is "
+                  + "' restarts it; its log is "
                   + ended.log());
         }
       }
@@ -172,7 +183,7 @@ public final class MiniCommand extends BaseCommand {
       } else {
         Optional<ServerChild> child = cluster.chunkServer(server);
         if (child.isEmpty()) {
-          return server + " is no server of this mini-cluster";
+          return server + " is not a server of this mini-cluster";
         }
         child.get().stop(STOP_SECONDS);
         cluster.restart(child.get());
@@ -217,7 +228,7 @@ public final class MiniCommand extends BaseCommand {
         file.without(context).write();
       }
     } catch (IOException e) {
-      warn("context '" + context + "' could not be forgotten: " + e.getMessage());
+      warn("context '" + context + "' could not be removed: " + e.getMessage());
     }
   }
 }

@@ -17,8 +17,14 @@ import picocli.CommandLine.Parameters;
 /** {@code leasefs mini restart}. */
 @Command(
     name = "restart",
-    description = "Start a server of the mini-cluster in use again: one that has ended, or any.",
-    footer = {"", "Examples:", "  leasefs mini restart cs2", "  leasefs mini restart master"})
+    description = "Restart a server of the current mini-cluster.",
+    footer =
+        """
+
+        Examples:
+          leasefs mini restart cs2
+          leasefs mini restart master
+        """)
 final class MiniRestartCommand extends BaseCommand {
   private static final Pattern NAME = Pattern.compile("master|cs[0-9]{1,2}");
   private static final long TAKEN_WITHIN_NANOS = 5_000_000_000L;
@@ -32,8 +38,8 @@ final class MiniRestartCommand extends BaseCommand {
     if (!NAME.matcher(server).matches()) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "SERVER: '" + server + "' cannot be one of a mini-cluster",
-          "say master, cs1, cs2, ...");
+          "SERVER: '" + server + "' is not a server name",
+          "use master, cs1, cs2, ...");
     }
     Path folder =
         settings()
@@ -44,12 +50,12 @@ final class MiniRestartCommand extends BaseCommand {
                 () ->
                     new LeaseFsException(
                         ErrorCode.INVALID_ARGUMENT,
-                        "the context in use is of no mini-cluster",
+                        "the current context is not a mini-cluster",
                         "start one with 'leasefs mini', or choose it with --context"));
     if (!Files.isDirectory(folder.resolve(server))) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND,
-          server + " is no server of this mini-cluster",
+          server + " is not a server of this mini-cluster",
           "'leasefs node ls' names its chunkservers; the other one is master");
     }
     RestartRequests requests = new RestartRequests(folder);
@@ -58,7 +64,7 @@ final class MiniRestartCommand extends BaseCommand {
     if (!why.isEmpty()) {
       throw new LeaseFsException(ErrorCode.UNREACHABLE, why, "see its log in " + folder + "/log");
     }
-    out().answer(Json.object("server", server, "running", true), server + " runs again");
+    out().answer(Json.object("server", server, "running", true), server + " was restarted");
     return ExitCode.DONE;
   }
 
@@ -72,7 +78,7 @@ final class MiniRestartCommand extends BaseCommand {
       if (System.nanoTime() - begun > TAKEN_WITHIN_NANOS && requests.cancel(server)) {
         throw new LeaseFsException(
             ErrorCode.UNREACHABLE,
-            "nobody runs the mini-cluster in " + folder,
+            "no mini-cluster is running in " + folder,
             "start it with 'leasefs mini --data " + folder + "'");
       }
       if (System.nanoTime() - begun > timeoutNanos() && timeoutNanos() > 0) {

@@ -22,22 +22,22 @@ public abstract class ServiceCommand extends BaseCommand {
   }
 
   @Command(
-      description = "Run a master; its settings are listed by 'leasefs master --help'.",
+      description = "Run a master; see 'leasefs master --help'.",
       footer = {
         "",
         "Examples:",
-        "  leasefs master --id 1 --data /var/lib/leasefs/master",
-        "  leasefs master --config conf/master.conf --lease-ttl 5s"
+        "  leasefs master --id 1 --data data/master",
+        "  leasefs master --id 1 --data data/master --lease-ttl 5s"
       })
   public static final class MasterCommand extends ServiceCommand {}
 
   @Command(
-      description = "Run a chunkserver; its settings are listed by 'leasefs chunkserver --help'.",
+      description = "Run a chunkserver; see 'leasefs chunkserver --help'.",
       footer = {
         "",
         "Examples:",
-        "  leasefs chunkserver --name cs1 --data /var/lib/leasefs/cs1 --master 127.0.0.1:9800",
-        "  leasefs chunkserver --config conf/chunkserver.conf"
+        "  leasefs chunkserver --name cs1 --data data/cs1 --master 127.0.0.1:9800",
+        "  leasefs chunkserver --help"
       })
   public static final class ChunkServerCommand extends ServiceCommand {}
 }

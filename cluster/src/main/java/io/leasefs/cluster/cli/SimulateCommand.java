@@ -31,21 +31,23 @@ import picocli.CommandLine.Option;
 
 /** {@code leasefs simulate}. */
 @Command(
-    description = "Run whole clusters in a deterministic world full of faults.",
-    footer = {
-      "",
-      "The same seed of the same program is the same run, event for event: its digest says so.",
-      "With --trace every event is printed, and one seed is run after the other.",
-      "Exit 0: every acknowledged record is there, once, in its place; no invariant was broken.",
-      "Exit 10: not so; the seed, the invariant and the last events are printed, and for the first",
-      "failures the smallest prefix of the run that still fails, with the command that repeats it.",
-      "",
-      "Examples:",
-      "  leasefs simulate --seeds 1..100",
-      "  leasefs simulate --seed 17 --trace    # every event",
-      "  leasefs simulate --seeds 1..10000 --failed-only",
-      "  leasefs simulate --seed 17 --faults 3 --events 4711    # the beginning of a run"
-    })
+    description = "Run deterministic simulations of a cluster with faults.",
+    footer =
+        """
+
+        A seed always gives the same run and digest with the same build. With --trace, every
+        event is printed and seeds run one at a time.
+
+        Exit 0: every acknowledged record is stored exactly once and no invariant was
+        violated. Otherwise the exit code is 10, and the output has the seed, the invariant,
+        the last events and a command that replays the shortest failing prefix.
+
+        Examples:
+          leasefs simulate --seeds 1..100
+          leasefs simulate --seed 17 --trace    # every event
+          leasefs simulate --seeds 1..10000 --failed-only
+          leasefs simulate --seed 17 --faults 3 --events 4711    # the beginning of a run
+        """)
 public final class SimulateCommand extends BaseCommand {
   /** Failures of a range that are made as short as they can be. */
   private static final int MOST_SHORTENED = 3;
@@ -61,13 +63,13 @@ public final class SimulateCommand extends BaseCommand {
   @Option(names = "--seed", paramLabel = "N", description = "Run this seed. Default: 1.")
   private @Nullable Long seed;
 
-  @Option(names = "--seeds", paramLabel = "A..B", description = "Run all of these.")
+  @Option(names = "--seeds", paramLabel = "A..B", description = "Run this range of seeds.")
   private @Nullable String seeds;
 
   @Option(
       names = "--jobs",
       paramLabel = "N",
-      description = "Run so many seeds side by side. Default: as many as there are processors.")
+      description = "Seeds to run in parallel. Default: one per processor.")
   private int jobs = Runtime.getRuntime().availableProcessors();
 
   @Option(
@@ -82,7 +84,7 @@ public final class SimulateCommand extends BaseCommand {
       description = "Stop after N events, and check what holds at any time. Default: to the end.")
   private long events = Long.MAX_VALUE;
 
-  @Option(names = "--failed-only", description = "Print no seed that passes.")
+  @Option(names = "--failed-only", description = "Print only failing seeds.")
   private boolean failedOnly;
 
   @Override

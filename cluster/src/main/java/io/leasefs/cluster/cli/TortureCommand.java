@@ -20,48 +20,48 @@ import picocli.CommandLine.Parameters;
 
 /** {@code leasefs torture}. */
 @Command(
-    description = "Harm real servers at random while clients append and read; check all they saw.",
-    footer = {
-      "",
-      "Runs on a cluster of its own: one master, five chunkservers. Faults: kill, freeze, cut,",
-      "delay, slow-disk, full-disk, master-kill, master-freeze, wrong-clocks (each server's clock",
-      "is fast or slow from the start, up to the bound that leases allow for, and its wall clock",
-      "is off by up to a day). A seed draws the harm; whom it hits depends on who is well, and",
-      "processes are real, so no two runs are the same.",
-      "Exit 0: nothing lost, doubled or out of order, what readers saw meanwhile can have happened",
-      "in one order, never two primaries, replicas equal, and all can be written and read again",
-      "when healed. Exit 10: not so; or, a minute after the start, fewer than 50 appends a second:",
-      "then nothing is harmed, and it is void, which proves nothing. In more than ten minutes"
-          + " clients rest between their",
-      "records: about 1,200,000 are written, however long it lasts.",
-      "",
-      "Examples:",
-      "  leasefs torture 2m",
-      "  leasefs torture 10m --seed 7 --faults kill,cut --ttl 2s"
-    })
+    description = "Inject random faults under load and check consistency.",
+    footer =
+        """
+
+        Starts its own master and five chunkservers. Faults: kill, freeze, cut, delay,
+        slow-disk, full-disk, master-kill, master-freeze and wrong-clocks (drift up to the
+        bound that leases allow, and wall clocks off by up to a day). The seed selects the
+        faults, but the processes are real, so runs differ. Runs longer than ten minutes are
+        throttled to about 1,200,000 records.
+
+        Exit 0: no record was lost, duplicated or reordered, reads were consistent, no two
+        primaries overlapped, replicas match, and the cluster recovered. Otherwise the exit
+        code is 10. A run that does not reach 50 appends a second in its first minute injects
+        nothing, reports VOID and also exits with 10.
+
+        Examples:
+          leasefs torture 2m
+          leasefs torture 10m --seed 7 --faults kill,cut --ttl 2s
+        """)
 public final class TortureCommand extends BaseCommand {
   private static final long LEAST_NANOS = 1_000_000_000L;
 
-  @Parameters(paramLabel = "DURATION", description = "How long harm is done.")
+  @Parameters(paramLabel = "DURATION", description = "How long to inject faults.")
   private String duration = "";
 
-  @Option(names = "--seed", paramLabel = "N", description = "Of the harm. Default: 1.")
+  @Option(names = "--seed", paramLabel = "N", description = "Random seed. Default: 1.")
   private long seed = 1;
 
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
       defaultValue = "3s",
-      description = "Lease time, T. Default: 3s.")
+      description = "Lease duration. Default: 3s.")
   private String ttl = "3s";
 
   @Option(
       names = "--faults",
       paramLabel = "FAULT[,FAULT...]",
-      description = "Which are done. Default: all.")
+      description = "Faults to inject. Default: all.")
   private @Nullable String faults;
 
-  @Option(names = "--keep", description = "Keep the cluster's folder.")
+  @Option(names = "--keep", description = "Keep the cluster's directory.")
   private boolean keep;
 
   @Override
@@ -86,8 +86,8 @@ public final class TortureCommand extends BaseCommand {
     if (harmNanos < LEAST_NANOS) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "DURATION: " + duration + " is too short for any harm",
-          "say at least 1s, such as 2m");
+          "DURATION: " + duration + " is too short",
+          "use at least 1s, such as 2m");
     }
     Torture torture =
         new Torture(
@@ -181,7 +181,7 @@ public final class TortureCommand extends BaseCommand {
             ? v.perSecond()
                 + " appends a second within a minute of the start, fewer than "
                 + TortureVerdict.LEAST_PER_SECOND
-            : v.faults().isEmpty() ? "no harm was done" : "nobody has read";
+            : v.faults().isEmpty() ? "no fault was injected" : "no read completed";
     return why + ": this proves nothing";
   }
 }

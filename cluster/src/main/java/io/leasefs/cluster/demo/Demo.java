@@ -256,11 +256,14 @@ public final class Demo {
         if (!OWN_FILES.matcher(there.path().toString()).matches()) {
           throw new LeaseFsException(
               ErrorCode.ALREADY_EXISTS,
-              there.path() + " is no demo's: nothing was done",
+              there.path() + " was not created by a demo; nothing was changed",
               "demos write to " + FOLDER + ": move it away");
         }
       }
-      client.delete(FOLDER, true, true);
+      // A user's file may have one of these names too, so it must stay recoverable.
+      client.delete(FOLDER, true, false);
+      lines.accept(
+          (System.nanoTime() - beganNanos) / 1e9, "moved the existing " + FOLDER + " to the trash");
     }
     var _ = client.mkdir(FOLDER, true, 0755);
   }

@@ -76,10 +76,9 @@ class BadInputTest {
     shell.run("chunk", "ls", "/no/such").mustFail(3, "/no/such");
     shell.run("chunk", "get", "0x7777").mustFail(3, "0x7777");
     shell.run("put", local.resolve("none").toString(), "/x").mustFail(3, "no such local file");
-    assertThat(shell.run("stat", "/no/such").err())
-        .contains("hint: 'leasefs ls -1 /no' tells what is there");
+    assertThat(shell.run("stat", "/no/such").err()).contains("hint: see 'leasefs ls /no'");
     assertThat(shell.run("ls", "/*.log").err())
-        .contains("hint: patterns are not expanded: 'leasefs ls -1 /' tells what is there");
+        .contains("hint: patterns are not expanded; use 'leasefs find --name PATTERN'");
   }
 
   @Test
@@ -132,7 +131,7 @@ class BadInputTest {
     shell.run("mkdir", "-p", "/dir").mustBe(0);
     shell.run("mkdir", "/dir").mustFail(4, "/dir: exists already");
     shell.run("mkdir", "-p", "/dir").mustBe(0);
-    shell.pipe(new byte[1], "put", "-", "/dir").mustFail(4, "/dir: is a folder");
+    shell.pipe(new byte[1], "put", "-", "/dir").mustFail(4, "/dir: is a directory");
     assertThat(shell.run("cat", "/file").out()).isEqualTo("content");
     assertThat(shell.run("ls", "-o", "name", "/dir").out()).isEmpty();
   }
@@ -162,24 +161,24 @@ class BadInputTest {
 
   @Test
   void wrongUsageIsToldInPlainWords() {
-    mustBeTold(shell.run("put", "x"), "put: SRC... DST: at least 2 are needed");
+    mustBeTold(shell.run("put", "x"), "put: a source and a destination are required");
     mustBeTold(shell.run("cat"), "cat: PATH is missing");
-    mustBeTold(shell.run("mkdir", "--nonsense", "/x"), "no such option: --nonsense");
+    mustBeTold(shell.run("mkdir", "--nonsense", "/x"), "unknown option: --nonsense");
     mustBeTold(shell.run("stat", "--frmat", "x", "/"), "Did you mean: leasefs stat --format?");
     mustBeTold(shell.run("setrep", "many", "/file"), "N: 'many' is not a whole number");
     mustBeTold(shell.run("-o", "zip", "ls"), "--output: 'zip' is none of: table, wide, json");
     mustBeTold(shell.run("ls", "--timeout"), "--timeout: its DURATION is missing");
-    mustBeTold(shell.run("wait"), "--for WHAT is needed");
-    mustBeTold(shell.run("test", "/file"), "one of these is needed: -e, -f, -d, -s, -z");
+    mustBeTold(shell.run("wait"), "--for WHAT is required");
+    mustBeTold(shell.run("test", "/file"), "one of these is required: -e, -f, -d, -s, -z");
     mustBeTold(shell.run("test", "-e", "-d", "/file"), "only one of these can be given");
-    mustBeTold(shell.run("test", "-e", "/file", "/more"), "'/more' is one word too many");
-    mustBeTold(shell.run("help", "nosuch"), "no such verb: nosuch", "hint: see 'leasefs help'");
-    mustBeTold(shell.run("banana"), "no such verb: banana", "hint: see 'leasefs help'");
+    mustBeTold(shell.run("test", "-e", "/file", "/more"), "'/more' is an unexpected argument");
+    mustBeTold(shell.run("help", "nosuch"), "unknown command: nosuch", "hint: see 'leasefs help'");
+    mustBeTold(shell.run("banana"), "unknown command: banana", "hint: see 'leasefs help'");
     mustBeTold(shell.run("lease", "help"), "Did you mean: leasefs lease --help?");
     mustBeTold(shell.run("ls", ""), "'': not a valid path", "paths begin with '/'");
     mustBeTold(shell.run("cat", "-"), "not standard input", "leasefs put - PATH");
     mustBeTold(shell.run("head", "-n", "-1", "/file"), "-n: -1 is below 0");
-    mustBeTold(shell.run("put", "/a\0b", "/x"), "'/a\\0b' is no path of a local file");
+    mustBeTold(shell.run("put", "/a\0b", "/x"), "'/a\\0b' is not a valid local path");
     mustBeTold(shell.run("chunk", "get", "0xffffffffffffffff"), "not a chunk handle");
     mustBeTold(shell.run("fault", "freeze", "cs1", "1s"), "not confirmed", "hint: add --yes");
     CommandLineRun json = shell.run("ls", "--json", "--nonsense").mustBe(2);
@@ -297,7 +296,9 @@ class BadInputTest {
         .run("-m", "127.0.0.1:" + port, "--timeout", "500ms", "ls", "/")
         .mustFail(6, "127.0.0.1:" + port);
     assertThat(System.nanoTime() - begun).isLessThan(10_000_000_000L);
-    new Shell(Map.of("HOME", local.toString())).run("ls", "/").mustFail(2, "no master is known");
+    new Shell(Map.of("HOME", local.toString()))
+        .run("ls", "/")
+        .mustFail(2, "no cluster is configured");
   }
 
   @Test

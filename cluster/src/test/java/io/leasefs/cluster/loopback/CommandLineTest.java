@@ -177,7 +177,7 @@ class CommandLineTest {
     write(source.resolve("more").resolve("mine"), "mine".getBytes(UTF_8));
     CommandLineRun refused = shell.run("put", "-r", source.toString(), "/");
     refused.mustFail(4, "/merge: exists already");
-    assertThat(refused.err()).contains("-f replaces files in it", "'leasefs rm -r /merge' first");
+    assertThat(refused.err()).contains("-f replaces files in it", "'leasefs sync'");
     shell.run("stat", "/merge/more").mustFail(3, "/merge/more");
     ok("put", "-r", "-f", source.toString(), "/");
     assertThat(ok("cat", "/merge/in/both", "/merge/in/theirs", "/merge/more/mine").out())
@@ -195,7 +195,7 @@ class CommandLineTest {
     write(source.resolve("file"), "file".getBytes(UTF_8));
     Files.createSymbolicLink(source.resolve("link"), Path.of("file"));
     CommandLineRun some = shell.run("put", "-r", source.toString(), "/").mustBe(1);
-    assertThat(some.err()).contains("1 of 2 were not put", "-f --follow-links");
+    assertThat(some.err()).contains("1 of 2 entries failed", "--links", "--follow-links");
     assertThat(ok("cat", "/with-links/file").out()).isEqualTo("file");
     ok("put", "-r", "-f", "--follow-links", source.toString(), "/");
     assertThat(ok("cat", "/with-links/link").out()).isEqualTo("file");
@@ -248,7 +248,7 @@ class CommandLineTest {
     Files.createSymbolicLink(folder.resolve("link"), folder.resolve("file"));
     CommandLineRun refused = shell.run("put", "-r", folder.toString(), "/links").mustBe(1);
     assertThat(refused.err()).contains("link: is a symbolic link").contains("--follow-links");
-    assertThat(refused.err()).contains("1 of 2 were not put");
+    assertThat(refused.err()).contains("1 of 2 entries failed");
     assertThat(ok("ls", "-o", "name", "/links").outLines()).containsExactly("/links/file");
     ok("put", "-r", "--follow-links", folder.toString(), "/followed");
     assertThat(ok("cat", "/followed/link").outBytes()).isEqualTo(noise(10));
@@ -317,7 +317,7 @@ class CommandLineTest {
     assertThat(tree.outLines())
         .containsExactly(
             "/sorted", "├── a  4", "├── b  3", "├── c  1", "└── folder/", "    └── deep  0");
-    assertThat(tree.err()).isEqualTo("1 folder, 4 files\n");
+    assertThat(tree.err()).isEqualTo("1 directory, 4 files\n");
     assertThat(ok("-q", "tree", "-L", "1", "/sorted").err()).isEmpty();
   }
 
@@ -382,7 +382,7 @@ class CommandLineTest {
         .endsWith("  1 file\n")
         .doesNotContain("MiB/s");
     assertThat(ok("cat", "/mv/copy/b").out()).isEqualTo("B");
-    shell.run("cp", "/mv/away", "/mv/copy2").mustFail(4, "is a folder");
+    shell.run("cp", "/mv/away", "/mv/copy2").mustFail(4, "is a directory");
     shell.run("cp", "-r", "/mv", "/mv/in/itself").mustFail(2, "itself");
 
     assertThat(ok("rm", "/mv/copy/b").out()).isEmpty();
@@ -393,7 +393,7 @@ class CommandLineTest {
     shell.run("restore", "/mv/copy/b").mustFail(3, "/mv/copy/b");
 
     shell.run("rmdir", "/mv/copy").mustFail(4, "/mv/copy");
-    shell.run("rm", "/mv/copy").mustFail(4, "is a folder");
+    shell.run("rm", "/mv/copy").mustFail(4, "is a directory");
     shell.run("rm", "-r", "/mv/copy").mustFail(2, "not confirmed");
     assertThat(ok("rm", "-r", "--dry-run", "/mv/copy").out()).contains("would remove /mv/copy");
     ok("rm", "-r", "--yes", "/mv/copy");
@@ -404,7 +404,7 @@ class CommandLineTest {
     ok("rm", "--skip-trash", "/mv/copy/b");
     shell.run("restore", "/mv/copy/b").mustFail(3, "/mv/copy/b");
     assertThat(ok("rmdir", "/mv/copy").out()).isEmpty();
-    shell.run("rmdir", "/mv/to/a").mustFail(4, "not a folder");
+    shell.run("rmdir", "/mv/to/a").mustFail(4, "not a directory");
   }
 
   @Test
@@ -461,7 +461,7 @@ class CommandLineTest {
                 .run("--timeout", "100ms", "wait", "--for", "chunk=" + handle + ":4")
                 .mustBe(10)
                 .err())
-        .contains("it has 2 members");
+        .contains("it has 2 replicas");
     assertThat(ok("chunk", "get", handle).out()).contains("/copies").contains("replica ");
     assertThat(ok("chunk", "verify", "/copies").outLines())
         .hasSize(3)
@@ -469,7 +469,7 @@ class CommandLineTest {
     assertThat(ok("du", "/copies").outLines()).hasSize(2);
     assertThat(ok("setrep", "-w", "4", "/copies").err()).isEmpty();
     assertThat(ok("setrep", "9", "/copies").err())
-        .isEqualTo("leasefs: warning: 9 copies are wanted, 4 servers are there\n");
+        .isEqualTo("leasefs: warning: 9 replicas are requested, but only 4 servers are live\n");
     assertThat(ok("status").out()).contains("degraded: see 'leasefs fsck'");
     assertThat(ok("setrep", "-w", "4", "/copies").err()).isEmpty();
     assertThat(ok("chunk", "verify", "/copies").outLines()).hasSize(5);
@@ -482,12 +482,12 @@ class CommandLineTest {
         .containsExactly("cs1", "cs2", "cs3", "cs4");
     assertThat(ok("node", "get", "cs1").out())
         .contains("cs1", "live")
-        .containsPattern("silent +[0-9.]+m?s\n")
+        .containsPattern("heartbeatAge +[0-9.]+m?s\n")
         .containsPattern("total +[0-9.]+ [KMGT]iB ")
         .doesNotContain("Nanos");
     CommandLineRun live = shell.run("node", "rm", "cs1", "--yes");
     assertThat(live.exit()).isNotZero();
-    assertThat(live.err()).contains("hint: empty it first: 'leasefs node drain cs1 --wait'");
+    assertThat(live.err()).contains("hint: drain it first: 'leasefs node drain cs1 --wait'");
     shell.run("node", "get", "cs9").mustFail(3, "cs9");
     assertThat(ok("df", "-h").outLines()).hasSize(5);
     ok("wait", "--for", "leader");
@@ -498,9 +498,9 @@ class CommandLineTest {
     assertThat(ok("lease", "ls").outLines().get(0)).contains("PRIMARY");
     assertThat(ok("lease", "timeline", "/look").out()).contains("0x");
     shell.run("lease", "get", "/look").mustFail(3, "/look");
-    assertThat(ok("why", "/look").out()).contains("nothing waits");
+    assertThat(ok("why", "/look").out()).contains("nothing is blocked");
     CommandLineRun fsck = ok("fsck");
-    assertThat(fsck.err()).contains("all is well below /");
+    assertThat(fsck.err()).contains("no problems found in /");
     assertThat(ok("fsck", "--json").err()).isEmpty();
     assertThat(ok("version").out()).startsWith("leasefs ");
     assertThat(ok("config", "view", "--sources").out()).contains("LEASEFS_MASTER");

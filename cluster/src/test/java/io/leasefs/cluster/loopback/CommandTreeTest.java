@@ -28,9 +28,11 @@ class CommandTreeTest {
   private static final List<String> CODES =
       List.of("0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "130", "141", "143");
 
+  private static final CommandLine TREE = tree();
+
   private final Shell shell = new Shell(Map.of("HOME", "/nonexistent"));
 
-  private static CommandLine tree() {
+  static CommandLine tree() {
     return LeaseFsMain.cli(
             new Streams(
                 InputStream.nullInputStream(),
@@ -59,8 +61,8 @@ class CommandTreeTest {
             });
   }
 
-  private static CommandSpec spec(String command) {
-    CommandLine at = tree();
+  static CommandSpec spec(String command) {
+    CommandLine at = TREE;
     for (String word : words(command)) {
       at = Objects.requireNonNull(at.getSubcommands().get(word), word);
     }
@@ -197,7 +199,7 @@ class CommandTreeTest {
   void choicesAreDescribedOnThePageToo() {
     assertThat(shell.run("test", "--help").mustBe(0).out())
         .startsWith("Usage: leasefs test (-e | -f | -d | -s | -z) PATH\n")
-        .containsPattern("-d +It is a folder.");
+        .containsPattern("-d +It is a directory.");
   }
 
   @Test
@@ -209,7 +211,7 @@ class CommandTreeTest {
   @Test
   void overviewHasTheGroupsInOrderAndEachCommandOnce() {
     String page = shell.run("help").mustBe(0).out();
-    assertThat(page).containsSubsequence("FILES", "LEASES & LOCKS", "CLUSTER", "SERVICES", "TOOLS");
+    assertThat(page).containsSubsequence("FILES", "LEASES", "CLUSTER", "SERVICES", "TOOLS");
     for (String verb : tree().getSubcommands().keySet()) {
       if (!verb.equals("help")) {
         assertThat(page.lines().filter(line -> line.startsWith("  " + verb + " ")))

@@ -8,11 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -70,7 +72,7 @@ class MiniEndTest {
 
       Process restart = restart(server);
 
-      assertThat(restart.inputReader().readLine()).isEqualTo(server + " runs again");
+      assertThat(restart.inputReader().readLine()).isEqualTo(server + " was restarted");
       assertThat(restart.waitFor()).isZero();
       assertThat(pid(folder)).isNotEqualTo(pid);
     }
@@ -80,13 +82,42 @@ class MiniEndTest {
     Process unknown = restart("cs7");
     assertThat(unknown.waitFor()).isNotZero();
     assertThat(unknown.errorReader().readLine())
-        .isEqualTo("leasefs: mini restart: cs7 is no server of this mini-cluster");
+        .isEqualTo("leasefs: mini restart: cs7 is not a server of this mini-cluster");
 
     mini.destroyForcibly();
     assertThat(mini.waitFor(60, TimeUnit.SECONDS)).isTrue();
     Process late = restart("cs1");
     assertThat(late.waitFor()).isNotZero();
-    assertThat(late.errorReader().readLine()).contains("nobody runs the mini-cluster");
+    assertThat(late.errorReader().readLine()).contains("no mini-cluster is running");
+  }
+
+  @Test
+  @Tag("slow")
+  void stopEndsTheServersAndRemovesTheContext() throws Exception {
+    Process mini = startMini();
+    Shell shell = new Shell(Map.of("LEASEFS_CONFIG", config().toString()));
+
+    assertThat(shell.run("mini", "stop").mustBe(0).out()).contains("data was removed");
+
+    assertThat(mini.inputReader().lines()).anyMatch(line -> line.endsWith("/metrics"));
+    assertThat(mini.waitFor()).isEqualTo(143);
+    assertThat(started).noneMatch(ProcessHandle::isAlive);
+    assertThat(temporaryFolders()).isEmpty();
+    shell.run("mini", "stop").mustFail(2, "not a mini-cluster");
+  }
+
+  @Test
+  void stopIgnoresAStaleProcessId() throws Exception {
+    Process unrelated = new ProcessBuilder("cat").start();
+    started.add(unrelated.toHandle());
+    Files.writeString(local.resolve("mini.pid"), unrelated.pid() + "\n");
+    Files.writeString(
+        config(), "contexts:\n  mini:\n    masters: 127.0.0.1:1\n    folder: " + local);
+
+    new Shell(Map.of("LEASEFS_CONFIG", config().toString()))
+        .run("mini", "stop")
+        .mustFail(3, "no mini-cluster is running");
+    assertThat(unrelated.isAlive()).isTrue();
   }
 
   /** Of the process that has locked this data folder. */

@@ -2,6 +2,7 @@ package io.leasefs.cluster.loopback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.MoreFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -19,6 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,20 +89,23 @@ class ProcessEndTest {
   @Test
   void interruptedPutOfAFolderSaysWhatItHasPut() throws Exception {
     Path many = Files.createDirectory(local.resolve("many"));
-    for (int i = 1000; i < 3000; i++) {
-      Files.writeString(many.resolve("f" + i), "x");
+    for (int i = 1000; i < 13_000; i++) {
+      Files.writeString(many.resolve("f%05d".formatted(i)), "x");
     }
     Process put = program("put", "-r", many.toString(), "/many");
-    while (put.isAlive() && cluster.shell().run("stat", "/many/f1020").exit() != 0) {
+    while (put.isAlive() && cluster.shell().run("stat", "/many/f01020").exit() != 0) {
       LockSupport.parkNanos(50_000_000);
     }
     put.destroy();
     assertThat(put.waitFor(40, TimeUnit.SECONDS)).isTrue();
-    Matcher told = Pattern.compile("(\\d+) of 2000 files are put.* (/many/\\w+)").matcher(stderr());
+    Matcher told =
+        Pattern.compile("interrupted; (\\d+) files? \\w+ copied, and up to (\\d+) more")
+            .matcher(stderr());
     assertThat(told.find()).as(stderr()).isTrue();
-    cluster.shell().run("stat", told.group(2)).mustBe(0);
+    assertThat(stderr()).contains("resume with: leasefs sync " + many + " /many");
+    assertThat(put.exitValue()).isEqualTo(143);
     int known = Integer.parseInt(told.group(1));
-    int unknown = (int) stderr().lines().filter(line -> line.endsWith("unknown")).count();
+    int unknown = Integer.parseInt(told.group(2));
     assertThat(cluster.shell().run("ls", "-1", "/many").outLines())
         .hasSizeBetween(known, known + unknown);
   }
@@ -170,6 +175,42 @@ class ProcessEndTest {
     }
     assertThat(start(master).waitFor()).isEqualTo(7);
     assertThat(stderr()).doesNotContain("\tat ", "read: null").contains("cannot be read: ");
+  }
+
+  @Test
+  void interruptedAppendSaysWhatIsInTheFile() throws Exception {
+    Process append = program("append", "--create", "-", "/appended");
+    append.getOutputStream().write(new byte[5]);
+    append.getOutputStream().flush();
+    while (append.isAlive() && cluster.shell().run("test", "-s", "/appended").exit() != 0) {
+      LockSupport.parkNanos(50_000_000);
+    }
+    assertThat(append.toHandle().destroy()).isTrue();
+
+    assertThat(append.waitFor()).isEqualTo(143);
+    assertThat(stderr()).contains("interrupted", "0..4 ", "any from 5 on not in the file");
+  }
+
+  @Test
+  @Tag("slow")
+  void interruptedGetRemovesItsPartialFile() throws Exception {
+    cluster.shell().pipe(new byte[8 << 20], "put", "-p", "-", "/download/file").mustBe(0);
+    Path target = Files.createDirectory(local.resolve("download"));
+    try {
+      for (String node : cluster.names()) {
+        cluster.shell().run("fault", "delay", node, "clients", "2s", "--yes").mustBe(0);
+      }
+      Process get = program("get", "-r", "/download", local.toString());
+      while (get.isAlive() && MoreFiles.listFiles(target).isEmpty()) {
+        LockSupport.parkNanos(10_000_000);
+      }
+      get.destroy();
+      assertThat(get.waitFor()).isEqualTo(143);
+    } finally {
+      cluster.shell().run("fault", "heal").mustBe(0);
+    }
+    assertThat(target).isEmptyDirectory();
+    assertThat(stderr()).contains("interrupted", "leasefs sync --get /download");
   }
 
   private String stderr() throws IOException {

@@ -2,21 +2,35 @@ package io.leasefs.cluster.loopback;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.cli.Cli;
 import io.leasefs.cli.command.Streams;
 import io.leasefs.cluster.LeaseFsMain;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
 /** Runs command lines as the program does, with captured streams; nothing is a terminal. */
 final class Shell {
   private final Map<String, String> environment;
+  private final Path directory;
 
   Shell(Map<String, String> environment) {
+    this(environment, Path.of(""));
+  }
+
+  private Shell(Map<String, String> environment, Path directory) {
     this.environment = environment;
+    this.directory = directory;
+  }
+
+  /** The same in another working directory. */
+  Shell in(Path other) {
+    return new Shell(environment, other);
   }
 
   /** Runs with an empty standard input. */
@@ -32,9 +46,20 @@ final class Shell {
   CommandLineRun pipe(InputStream in, String... arguments) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
-    Streams streams =
-        new Streams(in, out, new PrintStream(err, true, UTF_8), false, false, false, environment);
-    int exit = LeaseFsMain.cli(streams).run(arguments);
+    int exit = cli(in, out, err).run(arguments);
     return new CommandLineRun(List.of(arguments), exit, out.toByteArray(), err.toString(UTF_8));
+  }
+
+  Cli cli(InputStream in, OutputStream out, OutputStream err) {
+    return LeaseFsMain.cli(
+        new Streams(
+            in,
+            out,
+            new PrintStream(err, true, UTF_8),
+            false,
+            false,
+            false,
+            environment,
+            directory));
   }
 }

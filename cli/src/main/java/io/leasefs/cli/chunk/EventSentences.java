@@ -1,0 +1,57 @@
+package io.leasefs.cli.chunk;
+
+import io.leasefs.cli.output.HumanValues;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.ServerId;
+
+/** Describes the events of a lease timeline in plain words. */
+final class EventSentences {
+  private EventSentences() {}
+
+  static String of(ClusterEvent event) {
+    return Quantities.timeOfDay(event.wallMillis())
+        + "  "
+        + event.chunk().map(chunk -> "chunk " + chunk + ": ").orElse("")
+        + describe(event);
+  }
+
+  private static String describe(ClusterEvent event) {
+    String node = event.subject().map(ServerId::name).orElse("a server");
+    return switch (event.kind()) {
+      case SERVER_REGISTERED -> node + " registered";
+      case SERVER_SILENT -> node + " stopped sending heartbeats";
+      case SESSION_ENDED -> "the session of " + node + " ended";
+      case LEASE_GRANTED -> "lease granted to " + node + " (version " + event.version() + ")";
+      case LEASE_RELEASED -> node + " released its lease";
+      case LEASE_REVOKED -> "the lease of " + node + " was revoked";
+      case LEASE_EXPIRED -> "the lease of " + node + " expired";
+      case CHANGE_BEGUN ->
+          "reconfiguration started: " + reason(event.fields().getOrDefault("reason", "unknown"));
+      case CHANGE_RECOVERING -> "bringing the replicas up to date";
+      case CHANGE_ACTIVATED -> "version " + event.version() + " is active";
+      case CHUNK_SEALED -> "sealed (closed for writing)";
+      case CHUNK_UNAVAILABLE -> "no usable replica";
+      case REPLICA_ADDED -> "replica added on " + node;
+      case REPLICA_REMOVED -> "replica removed from " + node;
+      case REPLICA_DAMAGED -> "the replica on " + node + " is corrupt";
+      default -> event.kind() + " " + HumanValues.inline(event.fields());
+    };
+  }
+
+  private static String reason(String code) {
+    return switch (code) {
+      case "NO_PRIMARY" -> "a new primary is needed";
+      case "PRIMARY_LOST" -> "the primary failed";
+      case "MEMBER_FAILED" -> "a secondary failed";
+      case "MEMBER_JOINS" -> "a new replica joins";
+      case "HAND_OVER" -> "the primary hands over its lease";
+      case "EARLY_SEAL" -> "the writer continues in a new chunk";
+      case "CLOSE" -> "the file was closed";
+      case "DELETE" -> "the file was deleted";
+      case "REOPEN" -> "the file was opened for appending";
+      case "FENCE" -> "a writer presented a fencing token";
+      default -> code;
+    };
+  }
+}

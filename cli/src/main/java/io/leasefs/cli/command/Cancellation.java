@@ -1,0 +1,75 @@
+package io.leasefs.cli.command;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+
+/** Interrupts the thread of a command when its deadline passes or the process gets a signal. */
+final class Cancellation implements AutoCloseable {
+  /** How long a signalled process waits for the command to clean up and report. */
+  private static final Duration GRACE = Duration.ofSeconds(5);
+
+  private final Thread runner = Thread.currentThread();
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Thread hook = new Thread(this::onSignal, "signal");
+  private volatile boolean signalled;
+  private @Nullable LeaseFsException reason;
+
+  void onSignals() {
+    Runtime.getRuntime().addShutdownHook(hook);
+  }
+
+  void after(long nanos) {
+    Thread.ofPlatform()
+        .daemon()
+        .name("deadline")
+        .start(
+            () -> {
+              if (!Uninterruptibles.awaitUninterruptibly(closed, Duration.ofNanos(nanos))) {
+                cancel(
+                    new LeaseFsException(
+                        ErrorCode.TIMED_OUT,
+                        "the --deadline of " + Quantities.duration(nanos) + " has passed",
+                        "pass a longer --deadline"));
+              }
+            });
+  }
+
+  private void onSignal() {
+    signalled = true;
+    cancel(new LeaseFsException(ErrorCode.INTERNAL, "interrupted"));
+    boolean _ = Uninterruptibles.awaitUninterruptibly(closed, GRACE);
+  }
+
+  private synchronized void cancel(LeaseFsException why) {
+    if (closed.getCount() > 0) {
+      reason = why;
+      runner.interrupt();
+    }
+  }
+
+  synchronized Optional<LeaseFsException> reason() {
+    return Optional.ofNullable(reason);
+  }
+
+  /** Whether the process exits as soon as this is closed. */
+  boolean isSignalled() {
+    return signalled;
+  }
+
+  @Override
+  public synchronized void close() {
+    closed.countDown();
+    boolean _ = Thread.interrupted();
+    try {
+      Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException e) {
+      // The process is already shutting down.
+    }
+  }
+}

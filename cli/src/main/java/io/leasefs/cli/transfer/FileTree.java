@@ -1,0 +1,43 @@
+package io.leasefs.cli.transfer;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
+
+/**
+ * One side of a copy: the local file system or the cluster. Thread-safe; calls block.
+ *
+ * @param <P> the type of a path
+ */
+interface FileTree<P> {
+  /** Looks up a path that the user named, following symbolic links. */
+  Optional<TreeEntry<P>> find(P path) throws IOException;
+
+  P child(P directory, String name);
+
+  /** The entries of a directory, ordered by {@link TreeEntry#compareNames}. */
+  Iterator<TreeEntry<P>> list(P directory) throws IOException;
+
+  InputStream open(TreeEntry<P> file) throws IOException;
+
+  /**
+   * Writes a file atomically, with the mode and time of {@code source}. The input has been consumed
+   * when this returns; the future completes with the length once the file is in place.
+   */
+  CompletableFuture<Long> write(P path, TreeEntry<?> source, InputStream in, LongConsumer progress)
+      throws IOException;
+
+  void createDirectory(P path, int mode) throws IOException;
+
+  /** Lets the entries of a read-only directory be changed, until its attributes are set again. */
+  default void allowWrites(TreeEntry<P> directory) throws IOException {}
+
+  /** Gives a path the mode and modification time of {@code source}. */
+  void setAttributes(P path, TreeEntry<?> source) throws IOException;
+
+  /** Deletes a file, or a directory with its contents. */
+  void delete(P path) throws IOException;
+}

@@ -1,0 +1,27 @@
+package io.leasefs.cli.transfer;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+
+/** What a recursive copy does with symbolic links, which the cluster does not have. */
+enum LinkPolicy {
+  /** Reports each link as a failure. */
+  REFUSE,
+  /** Copies what the link points to. */
+  FOLLOW,
+  /** Treats link NAME as a file NAME.leasefs-link that holds the link's target. */
+  TRANSLATE;
+
+  static final String SUFFIX = ".leasefs-link";
+
+  static LinkPolicy of(boolean links, boolean followLinks) {
+    if (links && followLinks) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "--links, --follow-links: only one of these can be given");
+    }
+    if (links) {
+      return TRANSLATE;
+    }
+    return followLinks ? FOLLOW : REFUSE;
+  }
+}

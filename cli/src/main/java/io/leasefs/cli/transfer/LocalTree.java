@@ -1,0 +1,353 @@
+package io.leasefs.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import com.google.common.collect.Iterators;
+import io.leasefs.cli.command.LocalFailure;
+import io.leasefs.cli.transfer.TreeEntry.Kind;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributeView;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The local side of a copy. It never writes through a symbolic link that it finds in a tree. */
+final class LocalTree implements FileTree<Path> {
+  /** Checks a downloaded file before it gets its name. */
+  interface Verifier {
+    void verify(TreeEntry<?> source, Path written) throws IOException;
+  }
+
+  private static final int OWNER_ALL = 0700;
+
+  private final LinkPolicy links;
+  private final boolean replace;
+  private final Verifier verifier;
+
+  LocalTree(LinkPolicy links, boolean replace) {
+    this(links, replace, (_, _) -> {});
+  }
+
+  LocalTree(LinkPolicy links, boolean replace, Verifier verifier) {
+    this.links = links;
+    this.replace = replace;
+    this.verifier = verifier;
+  }
+
+  /** Like {@link #find}, for a path that must exist. */
+  static TreeEntry<Path> stat(Path path) throws IOException {
+    return entry(
+        path,
+        String.valueOf(path.getFileName()),
+        Files.readAttributes(path, PosixFileAttributes.class));
+  }
+
+  @Override
+  public Optional<TreeEntry<Path>> find(Path path) throws IOException {
+    if (Files.isSymbolicLink(path)) {
+      checkResolves(path);
+      return Optional.of(stat(path.toRealPath()));
+    }
+    return Files.exists(path) ? Optional.of(stat(path)) : Optional.empty();
+  }
+
+  @Override
+  public Path child(Path directory, String name) {
+    return directory.resolve(name);
+  }
+
+  /** Only the names are held in memory; attributes are read as the entries are taken. */
+  @Override
+  public Iterator<TreeEntry<Path>> list(Path directory) throws IOException {
+    record Name(Path local, String stored) {}
+    List<Name> names = new ArrayList<>();
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+      for (Path path : entries) {
+        Path name = Objects.requireNonNull(path.getFileName());
+        boolean translated = links == LinkPolicy.TRANSLATE && Files.isSymbolicLink(path);
+        names.add(new Name(name, translated ? name + LinkPolicy.SUFFIX : name.toString()));
+      }
+    } catch (DirectoryIteratorException e) {
+      throw Objects.requireNonNull(e.getCause());
+    }
+    names.sort(Comparator.comparing(Name::stored, TreeEntry::compareNames));
+    return Iterators.transform(
+        names.iterator(), name -> inspect(directory.resolve(name.local()), name.stored()));
+  }
+
+  private TreeEntry<Path> inspect(Path path, String name) {
+    try {
+      checkUtf8(name, path, "name");
+      PosixFileAttributes attributes =
+          Files.readAttributes(path, PosixFileAttributes.class, NOFOLLOW_LINKS);
+      if (attributes.isSymbolicLink()) {
+        return switch (links) {
+          case REFUSE ->
+              throw refusal(
+                  path,
+                  "is a symbolic link",
+                  "keep links with --links, or upload their targets with --follow-links");
+          case FOLLOW -> follow(path);
+          case TRANSLATE -> entry(path, name, attributes);
+        };
+      }
+      if (attributes.isRegularFile() && standsForLink(name)) {
+        throw refusal(path, "this name is reserved for stored links", "copy it without --links");
+      }
+      return entry(path, name, attributes);
+    } catch (IOException e) {
+      return TreeEntry.unsupported(path, name, LocalFailure.of(e));
+    } catch (LeaseFsException e) {
+      return TreeEntry.unsupported(path, name, e);
+    }
+  }
+
+  private static TreeEntry<Path> follow(Path link) throws IOException {
+    checkResolves(link);
+    TreeEntry<Path> entry = stat(link);
+    for (Path above = link.getParent();
+        entry.isDirectory() && above != null;
+        above = above.getParent()) {
+      if (Files.isSameFile(above, link)) {
+        throw refusal(link, "symbolic link loop", "store the link itself with --links");
+      }
+    }
+    return entry;
+  }
+
+  private static TreeEntry<Path> entry(Path path, String name, PosixFileAttributes attributes) {
+    if (attributes.isOther()) {
+      return TreeEntry.unsupported(path, name, special(path));
+    }
+    return new TreeEntry<>(
+        path,
+        name,
+        attributes.isDirectory() ? Kind.DIRECTORY : Kind.FILE,
+        attributes.size(),
+        attributes.lastModifiedTime().toMillis(),
+        CreateOptions.DEFAULT.withMode(LocalModes.toBits(attributes.permissions())),
+        null);
+  }
+
+  boolean standsForLink(String name) {
+    return links == LinkPolicy.TRANSLATE && name.endsWith(LinkPolicy.SUFFIX);
+  }
+
+  @Override
+  public InputStream open(TreeEntry<Path> file) throws IOException {
+    if (!standsForLink(file.name())) {
+      return UnchangedInput.open(file.path());
+    }
+    String target = Files.readSymbolicLink(file.path()).toString();
+    checkUtf8(target, file.path(), "link target");
+    return new ByteArrayInputStream(target.getBytes(UTF_8));
+  }
+
+  @Override
+  public CompletableFuture<Long> write(
+      Path path, TreeEntry<?> source, InputStream in, LongConsumer progress) throws IOException {
+    boolean link = standsForLink(source.name());
+    Path target = link ? withoutSuffix(path) : path;
+    checkWritable(target);
+    Path partial =
+        path.resolveSibling(
+            ".leasefs-get-" + Long.toHexString(ThreadLocalRandom.current().nextLong()) + ".part");
+    try {
+      long length =
+          link ? writeLink(partial, source, in) : writeFile(partial, source, in, progress);
+      setAttributes(partial, source);
+      publish(partial, target);
+      return CompletableFuture.completedFuture(length);
+    } catch (IOException e) {
+      LeaseFsException failure = LocalFailure.of(e);
+      throw failure.saying(
+          String.valueOf(failure.getMessage()).replace(partial.toString(), target.toString()));
+    } finally {
+      if (Files.exists(partial, NOFOLLOW_LINKS)) {
+        Files.delete(partial);
+      }
+    }
+  }
+
+  private static Path withoutSuffix(Path path) {
+    String name = String.valueOf(path.getFileName());
+    return name.endsWith(LinkPolicy.SUFFIX)
+        ? path.resolveSibling(name.substring(0, name.length() - LinkPolicy.SUFFIX.length()))
+        : path;
+  }
+
+  private void checkWritable(Path target) throws IOException {
+    if (!Files.exists(target, NOFOLLOW_LINKS)) {
+      return;
+    }
+    BasicFileAttributes existing =
+        Files.readAttributes(target, BasicFileAttributes.class, NOFOLLOW_LINKS);
+    if (existing.isDirectory()) {
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, target + ": is a local directory");
+    }
+    if (existing.isOther()) {
+      throw special(target);
+    }
+    if (!replace) {
+      throw new FileAlreadyExistsException(target.toString());
+    }
+  }
+
+  private long writeFile(Path partial, TreeEntry<?> source, InputStream in, LongConsumer progress)
+      throws IOException {
+    long length;
+    try (OutputStream out =
+        Channels.newOutputStream(
+            FileChannel.open(
+                partial,
+                Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                PosixFilePermissions.asFileAttribute(LocalModes.ofBits(0600))))) {
+      length = Contents.copy(in, out, progress);
+    }
+    verifier.verify(source, partial);
+    return length;
+  }
+
+  private static long writeLink(Path partial, TreeEntry<?> source, InputStream in)
+      throws IOException {
+    byte[] bytes = in.readNBytes(FilePath.MAX_PATH_BYTES);
+    String target = new String(bytes, UTF_8);
+    if (bytes.length == 0
+        || bytes.length == FilePath.MAX_PATH_BYTES
+        || target.contains("\0")
+        || target.contains("\uFFFD")) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          source.path() + ": does not hold a link target",
+          "copy it without --links");
+    }
+    Files.createSymbolicLink(partial, Path.of(target));
+    return bytes.length;
+  }
+
+  private void publish(Path partial, Path target) throws IOException {
+    if (replace) {
+      Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
+      return;
+    }
+    try {
+      Files.createLink(target, partial); // Unlike a rename, this fails if the name is taken.
+    } catch (FileAlreadyExistsException e) {
+      throw e;
+    } catch (FileSystemException e) {
+      Files.move(partial, target); // The file system has no hard links.
+    }
+  }
+
+  @Override
+  public void createDirectory(Path path, int mode) throws IOException {
+    Path parent = path.getParent();
+    if (parent != null && !Files.exists(parent)) {
+      Files.createDirectories(parent);
+    }
+    Files.createDirectory(
+        path, PosixFilePermissions.asFileAttribute(LocalModes.ofBits(mode | OWNER_ALL)));
+  }
+
+  @Override
+  public void allowWrites(TreeEntry<Path> directory) throws IOException {
+    if ((directory.mode() & OWNER_ALL) != OWNER_ALL) {
+      Files.setPosixFilePermissions(
+          directory.path(), LocalModes.ofBits(directory.mode() | OWNER_ALL));
+    }
+  }
+
+  @Override
+  public void setAttributes(Path path, TreeEntry<?> source) throws IOException {
+    // The time comes first, because setting it may need read access.
+    Objects.requireNonNull(
+            Files.getFileAttributeView(path, BasicFileAttributeView.class, NOFOLLOW_LINKS))
+        .setTimes(FileTime.fromMillis(source.modifiedMillis()), null, null);
+    if (!Files.isSymbolicLink(path)) {
+      Files.setPosixFilePermissions(path, LocalModes.ofBits(source.mode()));
+    }
+  }
+
+  @Override
+  public void delete(Path path) throws IOException {
+    Files.walkFileTree(
+        path,
+        new SimpleFileVisitor<>() {
+          @Override
+          public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes)
+              throws IOException {
+            allowWrites(stat(directory));
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
+              throws IOException {
+            Files.delete(file);
+            return FileVisitResult.CONTINUE;
+          }
+
+          @Override
+          public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure)
+              throws IOException {
+            if (failure != null) {
+              throw failure;
+            }
+            Files.delete(directory);
+            return FileVisitResult.CONTINUE;
+          }
+        });
+  }
+
+  private static void checkResolves(Path link) {
+    if (!Files.exists(link)) {
+      throw refusal(link, "is a broken symbolic link", null);
+    }
+  }
+
+  private static void checkUtf8(String decoded, Path path, String what) {
+    if (decoded.contains("\uFFFD")) {
+      throw refusal(path, "the " + what + " is not UTF-8", "rename it");
+    }
+  }
+
+  private static LeaseFsException special(Path path) {
+    return refusal(path, "is a pipe, socket or device", null);
+  }
+
+  private static LeaseFsException refusal(Path path, String why, @Nullable String hint) {
+    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, path + ": " + why, hint);
+  }
+}

@@ -1,0 +1,40 @@
+package io.leasefs.cli.transfer;
+
+import io.leasefs.cli.output.Printable;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.common.model.Durability;
+import java.util.function.UnaryOperator;
+import picocli.CommandLine.Option;
+
+/** The options of put and sync that say how new files are stored. */
+final class StorageOptions {
+  @Option(
+      names = "--replication",
+      paramLabel = "N",
+      description = "Number of replicas, 1 to 16. Default: the cluster's.")
+  int replication;
+
+  @Option(
+      names = "--chunk-size",
+      paramLabel = "SIZE",
+      description = "Chunk size, 1MiB to 1GiB. Default: the cluster's.")
+  private String chunkSize = "0";
+
+  @Option(names = "--sync", description = "Wait until every replica has fsynced the data.")
+  private boolean sync;
+
+  /** Turns the options of a source into those of its copy: only the mode is kept. */
+  UnaryOperator<CreateOptions> settings(boolean parents) {
+    long chunkBytes = Quantities.parseSize(chunkSize);
+    Durability durability = sync ? Durability.SYNCED : Durability.REPLICATED;
+    return source -> new CreateOptions(parents, replication, chunkBytes, durability, source.mode());
+  }
+
+  /** These options as they would be typed, each after a space; empty if none was given. */
+  String typed() {
+    return (replication == 0 ? "" : " --replication " + replication)
+        + (chunkSize.equals("0") ? "" : " --chunk-size " + Printable.shellWord(chunkSize))
+        + (sync ? " --sync" : "");
+  }
+}

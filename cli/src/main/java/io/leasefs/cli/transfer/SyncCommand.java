@@ -1,0 +1,146 @@
+package io.leasefs.cli.transfer;
+
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Printable;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import java.io.IOException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs sync}. */
+@Command(
+    description = "Make a directory match another, copying only what differs.",
+    footer =
+        """
+
+        The contents of SRC go into DST, with or without a trailing '/'. A file is skipped if
+        its size and modification time match, so running sync again resumes an interrupted
+        copy. -v lists the changes.
+
+        Files that are replaced or deleted in the cluster go to the trash. Local files are
+        deleted permanently, so --get --delete asks for confirmation.
+
+        Examples:
+          mkdir -p site && echo hello > site/index.html
+          leasefs sync site /www
+          leasefs sync --delete --dry-run site /www
+          leasefs sync --get /www site-copy
+        """)
+final class SyncCommand extends TransferCommand {
+  @Option(names = "--get", description = "Download: SRC is in the cluster and DST is local.")
+  private boolean download;
+
+  @Option(names = "--delete", description = "Remove entries of DST that SRC does not have.")
+  private boolean delete;
+
+  @Option(
+      names = {"-n", "--dry-run"},
+      description = "Print the changes without making them.")
+  private boolean dryRun;
+
+  @Option(
+      names = "--links",
+      description = "Keep symbolic links, stored in the cluster as files NAME.leasefs-link.")
+  private boolean links;
+
+  @Option(names = "--follow-links", description = "Upload what symbolic links point to.")
+  private boolean followLinks;
+
+  @Mixin private StorageOptions storage = new StorageOptions();
+
+  @Parameters(
+      index = "0",
+      paramLabel = "SRC",
+      description = "Source directory; local unless --get is given.")
+  private String source = "";
+
+  @Parameters(
+      index = "1",
+      paramLabel = "DST",
+      description = "Destination directory; created if missing.")
+  private String target = "";
+
+  @Override
+  protected int run() throws IOException, InterruptedException {
+    String uploadFlags = ((followLinks ? " --follow-links" : "") + storage.typed()).strip();
+    if (download && !uploadFlags.isEmpty()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, uploadFlags + ": cannot be used with --get");
+    }
+    LocalTree local = new LocalTree(LinkPolicy.of(links, followLinks), true);
+    ClusterTree cluster =
+        new ClusterTree(client(), ClusterTree.WriteMode.REPLACE, storage.settings(true));
+    CopyReport report =
+        download
+            ? sync(cluster, ClusterTree.entry(client().stat(source)), local, localPath(target))
+            : sync(local, LocalTree.stat(localPath(source)), cluster, FilePath.parse(target));
+    if (out().isJson()) {
+      out()
+          .event(
+              Json.object(
+                  "source",
+                  source,
+                  "target",
+                  target,
+                  "dryRun",
+                  dryRun,
+                  "files",
+                  report.files(),
+                  "lengthBytes",
+                  report.bytes(),
+                  "unchanged",
+                  report.unchangedFiles(),
+                  "deleted",
+                  report.deletedEntries()),
+              "");
+    }
+    out().flush();
+    note(
+        String.format(
+            "%s%d copied (%s), %d unchanged, %d deleted",
+            dryRun ? "dry run: " : "",
+            report.files(),
+            Quantities.human(report.bytes()),
+            report.unchangedFiles(),
+            report.deletedEntries()));
+    report.throwIfIncomplete();
+    return ExitCode.DONE;
+  }
+
+  private <S, T> CopyReport sync(FileTree<S> from, TreeEntry<S> top, FileTree<T> to, T path)
+      throws IOException, InterruptedException {
+    if (!top.isDirectory()) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_A_DIRECTORY,
+          source + ": not a directory",
+          "copy a single file with 'leasefs put' or 'leasefs get'");
+    }
+    if (download && delete && !dryRun) {
+      confirm("permanently delete local files in " + target + " that are not in " + source);
+    }
+    return copyTree(from, top, to, path);
+  }
+
+  @Override
+  TreeCopy.Rules rules() {
+    return new TreeCopy.Rules(true, delete, dryRun);
+  }
+
+  @Override
+  String resumeHint(String from, String to) {
+    return "run the command again to resume";
+  }
+
+  @Override
+  void onAction(String action, String path) {
+    if (dryRun || verbose()) {
+      out().event(Json.object("action", action, "path", path), action + " " + Printable.of(path));
+    }
+  }
+}

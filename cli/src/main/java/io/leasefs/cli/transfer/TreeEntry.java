@@ -1,0 +1,62 @@
+package io.leasefs.cli.transfer;
+
+import io.leasefs.client.CreateOptions;
+import io.leasefs.common.error.LeaseFsException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file or directory of a {@link FileTree}.
+ *
+ * @param name the name that the entry has, or would have, in the cluster
+ * @param options the mode and, for an entry of the cluster, its storage settings
+ * @param problem why an {@code UNSUPPORTED} entry cannot be copied
+ */
+record TreeEntry<P>(
+    P path,
+    String name,
+    Kind kind,
+    long lengthBytes,
+    long modifiedMillis,
+    CreateOptions options,
+    @Nullable LeaseFsException problem) {
+  enum Kind {
+    FILE,
+    DIRECTORY,
+    UNSUPPORTED
+  }
+
+  static <P> TreeEntry<P> unsupported(P path, String name, LeaseFsException problem) {
+    return new TreeEntry<>(path, name, Kind.UNSUPPORTED, 0, 0, CreateOptions.DEFAULT, problem);
+  }
+
+  boolean isDirectory() {
+    return kind == Kind.DIRECTORY;
+  }
+
+  int mode() {
+    return options.mode();
+  }
+
+  boolean hasAttributesOf(TreeEntry<?> other) {
+    return modifiedMillis == other.modifiedMillis && (mode() & 0777) == (other.mode() & 0777);
+  }
+
+  void checkSupported() {
+    if (problem != null) {
+      throw problem;
+    }
+  }
+
+  /** The order of the master's listings: by UTF-8 bytes, which is the order of code points. */
+  static int compareNames(String a, String b) {
+    int at = 0;
+    while (at < a.length() && at < b.length()) {
+      int codePoint = a.codePointAt(at);
+      if (codePoint != b.codePointAt(at)) {
+        return Integer.compare(codePoint, b.codePointAt(at));
+      }
+      at += Character.charCount(codePoint);
+    }
+    return Integer.compare(a.length(), b.length());
+  }
+}

@@ -1,0 +1,108 @@
+package io.leasefs.cluster.loopback;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** Keeps docs/cli.md equal to the help of the commands; {@code -Ddocs.update=true} rewrites it. */
+class CommandReferenceTest {
+  private static final Path PAGE = Path.of("../docs/cli.md");
+
+  private final StringBuilder page = new StringBuilder();
+
+  @Test
+  void referenceIsCurrent() throws IOException {
+    overview(CommandTreeTest.tree().getCommandSpec());
+    CommandTreeTest.commands().forEach(this::command);
+    if (Boolean.getBoolean("docs.update")) {
+      Files.writeString(PAGE, page);
+    }
+    assertThat(PAGE)
+        .as("regenerate it by running this test with -Ddocs.update=true")
+        .usingCharset(UTF_8)
+        .hasContent(page.toString());
+  }
+
+  private void overview(CommandSpec root) {
+    page.append(
+        """
+        # Command line reference
+
+        <!-- Generated from the help: run CommandReferenceTest with -Ddocs.update=true. -->
+
+        Paths in the cluster are absolute and are never expanded as patterns. Put `--` before a local
+        name that begins with `-`. Results go to standard output; progress and errors go to standard
+        error. Each block of examples works on a new `leasefs mini` cluster, in an empty directory.
+        """);
+    header("Command", "Purpose");
+    root.subcommands()
+        .forEach(
+            (name, command) ->
+                row(
+                    "[" + name + "](#" + name + ")",
+                    command.getCommandSpec().usageMessage().description()[0]));
+    page.append("\n## Global options\n");
+    arguments(root);
+    page.append("\n## Exit codes\n");
+    header("Code", "Meaning");
+    root.usageMessage().exitCodeList().forEach(this::row);
+  }
+
+  private void command(String name) {
+    CommandSpec spec = CommandTreeTest.spec(name);
+    String help = spec.commandLine().getUsageMessage(CommandLine.Help.Ansi.OFF);
+    String synopsis =
+        help.lines()
+            .takeWhile(line -> line.startsWith("Usage: ") || line.startsWith(" "))
+            .collect(Collectors.joining("\n"));
+    String[] footer = String.join("\n", spec.usageMessage().footer()).split("Examples:\n", 2);
+    page.append(name.contains(" ") ? "\n### " : "\n## ").append(name).append("\n\n");
+    page.append(String.join(" ", spec.usageMessage().description())).append('\n');
+    page.append("\n```text\n").append(synopsis.replace("Usage: ", "")).append("\n```\n");
+    if (!footer[0].isBlank()) {
+      page.append('\n').append(footer[0].strip()).append('\n');
+    }
+    arguments(spec);
+    page.append("\n```bash\n").append(footer[1].stripIndent()).append("\n```\n");
+  }
+
+  private void arguments(CommandSpec spec) {
+    Map<String, String[]> rows = new LinkedHashMap<>();
+    spec.positionalParameters()
+        .forEach(parameter -> rows.put(parameter.paramLabel(), parameter.description()));
+    for (OptionSpec option : spec.options()) {
+      if (!option.inherited() && !option.usageHelp()) {
+        rows.put(
+            String.join(", ", option.names())
+                + (option.arity().max() == 0 ? "" : " " + option.paramLabel()),
+            option.description());
+      }
+    }
+    if (!rows.isEmpty()) {
+      header("Argument", "Meaning");
+    }
+    rows.forEach((name, description) -> row("`" + name + "`", String.join(" ", description)));
+  }
+
+  private void header(String left, String right) {
+    page.append('\n');
+    row(left, right);
+    row("---", "---");
+  }
+
+  private void row(String left, String right) {
+    page.append(
+        "| %s | %s |\n"
+            .formatted(left.replace("|", "\\|"), right.replace("|", "\\|").replace("<", "\\<")));
+  }
+}
