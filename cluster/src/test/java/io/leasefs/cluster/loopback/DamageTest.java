@@ -11,12 +11,13 @@ import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.Location;
+import io.leasefs.server.disk.LocalDisk;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -24,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -72,11 +72,18 @@ class DamageTest {
 
   /** The file of a server that ends so, of the only chunk that there is. */
   private Path only(String server, String ending) throws IOException {
-    try (Stream<Path> all = Files.walk(cluster.folder(server).resolve("chunks"))) {
-      List<Path> found = all.filter(path -> path.toString().endsWith(ending)).toList();
-      assertThat(found).hasSize(1);
-      return found.get(0);
+    // Files.walk would fail on a temporary file that the server renames meanwhile.
+    LocalDisk chunks = new LocalDisk(cluster.folder(server).resolve("chunks"));
+    List<Path> found = new ArrayList<>();
+    for (String directory : chunks.list("")) {
+      for (String name : chunks.list(directory)) {
+        if (name.endsWith(ending)) {
+          found.add(chunks.root().resolve(directory, name));
+        }
+      }
     }
+    assertThat(found).hasSize(1);
+    return found.get(0);
   }
 
   private static void flip(Path file, int offset) throws IOException {
@@ -266,11 +273,7 @@ class DamageTest {
     shell.pipe(content, "put", "-", "/file").mustBe(0);
     String holder = holders("/file").get(1);
     Path chunks = cluster.folder(holder).resolve("chunks");
-    try (Stream<Path> all = Files.walk(chunks)) {
-      for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
-    }
+    Files.move(chunks, chunks.resolveSibling("gone"));
     await("its copy is made elsewhere", () -> !holders("/file").contains(holder));
     awaitGoodCopies("/file", 3);
     assertThat(cluster.folder(holder).resolve("events.jsonl")).content().contains("DISK_FAILED");
