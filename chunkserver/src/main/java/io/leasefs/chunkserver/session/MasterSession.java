@@ -5,7 +5,6 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;
@@ -17,7 +16,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -228,33 +226,7 @@ public final class MasterSession {
                     post(
                         failure == null
                             ? new SessionEvent.Registered(register.attempt(), response)
-                            : failed(register.attempt(), failure)));
-  }
-
-  private static SessionEvent failed(long attempt, Throwable failure) {
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
-    if (!(cause instanceof LeaseFsException told)) {
-      return new SessionEvent.RegistrationFailed(
-          attempt, ErrorCode.INTERNAL, Optional.empty(), String.valueOf(cause));
-    }
-    return new SessionEvent.RegistrationFailed(
-        attempt, told.code(), leader(told), String.valueOf(told.getMessage()));
-  }
-
-  private static Optional<ServerAddress> leader(LeaseFsException told) {
-    String hint = told.hint();
-    if (told.code() != ErrorCode.NOT_LEADER || hint == null) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(ServerAddress.parse(hint));
-    } catch (LeaseFsException e) {
-      // A hint for people: it names nobody.
-      return Optional.empty();
-    }
+                            : SessionEvent.RegistrationFailed.of(register.attempt(), failure)));
   }
 
   private void joined(SessionAction.Joined joined) {

@@ -19,6 +19,7 @@ final class Registrant {
   private long incarnationStep = 1;
   private Lineage lineage = Lineage.UNKNOWN;
   private long attempt;
+  private long firstAttemptOfIncarnation;
 
   /** 0 until the raised incarnation is on disk. */
   private long nonce;
@@ -38,6 +39,7 @@ final class Registrant {
   /** Abandons the current session and incarnation. */
   SessionAction raiseIncarnation() {
     nonce = 0;
+    firstAttemptOfIncarnation = attempt + 1;
     session = new SessionId(0);
     return new SessionAction.RaiseIncarnation(incarnationStep, restoring && !lineage.restored());
   }
@@ -75,6 +77,11 @@ final class Registrant {
             identity.disks(),
             log.term(),
             log.ordinal()));
+  }
+
+  /** Any attempt of this incarnation counts: an overloaded master answers all of them late. */
+  boolean awaits(long answeredAttempt) {
+    return !isRegistered() && answeredAttempt >= firstAttemptOfIncarnation;
   }
 
   void accepted(Registration.Response response) {

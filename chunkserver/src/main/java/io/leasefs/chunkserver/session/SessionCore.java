@@ -171,7 +171,7 @@ public final class SessionCore {
   }
 
   private void registered(SessionEvent.Registered answer, long now) {
-    if (phase != Phase.REGISTERING || answer.attempt() != self.attempt()) {
+    if (!self.awaits(answer.attempt())) {
       return;
     }
     Registration.Response response = answer.response();

@@ -3,11 +3,13 @@ package io.leasefs.chunkserver.session;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.ServerAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 
 /** What happens to a server's session. */
 public sealed interface SessionEvent {
@@ -32,7 +34,34 @@ public sealed interface SessionEvent {
   /** It did not, or nobody knows. */
   record RegistrationFailed(
       long attempt, ErrorCode code, Optional<ServerAddress> leader, String why)
-      implements SessionEvent {}
+      implements SessionEvent {
+    /** Translates the exception of a registration call. */
+    public static RegistrationFailed of(long attempt, Throwable failure) {
+      Throwable cause =
+          failure instanceof CompletionException && failure.getCause() != null
+              ? failure.getCause()
+              : failure;
+      if (!(cause instanceof LeaseFsException told)) {
+        return new RegistrationFailed(
+            attempt, ErrorCode.INTERNAL, Optional.empty(), String.valueOf(cause));
+      }
+      return new RegistrationFailed(
+          attempt, told.code(), leaderHint(told), String.valueOf(told.getMessage()));
+    }
+
+    private static Optional<ServerAddress> leaderHint(LeaseFsException told) {
+      String hint = told.hint();
+      if (told.code() != ErrorCode.NOT_LEADER || hint == null) {
+        return Optional.empty();
+      }
+      try {
+        return Optional.of(ServerAddress.parse(hint));
+      } catch (LeaseFsException e) {
+        // A hint for people: it names nobody.
+        return Optional.empty();
+      }
+    }
+  }
 
   /** A heartbeat's response came on this connection. */
   record Answered(long connection, Heartbeat.Response response) implements SessionEvent {}

@@ -697,6 +697,21 @@ class SessionCoreTest {
     assertThat(lastSent().inventoryEpoch()).isGreaterThan(epoch);
   }
 
+  @Test
+  void lateRegistrationAnswerCountsUnlessTheIncarnationHasChanged() {
+    step(new SessionEvent.Start(HERE, List.of()));
+    step(new SessionEvent.IncarnationRaised(7, 99, LINEAGE));
+    pass(2_500);
+    assertThat(last(SessionAction.Register.class).attempt()).isEqualTo(2);
+    step(new SessionEvent.Registered(1, registered()));
+    assertThat(core.isConnected()).isTrue();
+
+    answer(Status.UNKNOWN_SESSION);
+    step(new SessionEvent.IncarnationRaised(8, 100, LINEAGE));
+    step(new SessionEvent.Registered(2, registered()));
+    assertThat(core.isConnected()).isFalse();
+  }
+
   static ReplicaReport copy(long chunk, long replica) {
     return new ReplicaReport(
         new ChunkSpec(new ChunkHandle(chunk), new FileId(3), 1 << 20, Durability.REPLICATED),

@@ -166,12 +166,15 @@ final class SyntheticServer {
       }
       case SessionAction.StoreTerm store -> post(new SessionEvent.TermStored(store.term()));
       case SessionAction.Register register -> {
-        // The core retries a failed attempt when it times out.
         var _ =
             master
                 .register(register.request())
-                .thenAccept(
-                    answer -> post(new SessionEvent.Registered(register.attempt(), answer)));
+                .whenComplete(
+                    (answer, failure) ->
+                        post(
+                            failure == null
+                                ? new SessionEvent.Registered(register.attempt(), answer)
+                                : SessionEvent.RegistrationFailed.of(register.attempt(), failure)));
       }
       case SessionAction.Connect connect ->
           stream =
