@@ -1,36 +1,21 @@
 package io.leasefs.common.rpc;
 
-import static io.leasefs.common.rpc.ProtoCodec.each;
-
 import io.grpc.ServerServiceDefinition;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.proto.v1.ChunkServiceGrpc;
 import io.leasefs.proto.v1.CopyHeaderProto;
 import io.leasefs.proto.v1.CopyRequestProto;
-import io.leasefs.proto.v1.Done;
-import io.leasefs.proto.v1.EventsRequest;
-import io.leasefs.proto.v1.EventsResponse;
-import io.leasefs.proto.v1.FaultRequest;
-import io.leasefs.proto.v1.FaultResponse;
 import io.leasefs.proto.v1.FrameHeaderProto;
-import io.leasefs.proto.v1.InspectRequest;
 import io.leasefs.proto.v1.IntroductionProto;
 import io.leasefs.proto.v1.NamedAnswerProto;
 import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.ReadHeaderProto;
 import io.leasefs.proto.v1.ReadRequestProto;
-import io.leasefs.proto.v1.ReplicaStatusProto;
-import io.leasefs.proto.v1.StoreChunksRequest;
-import io.leasefs.proto.v1.SyncRequest;
-import io.leasefs.proto.v1.SyncResponse;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -62,7 +47,8 @@ public final class ChunkServerEndpoint extends RpcService {
   @Override
   List<ServerServiceDefinition> services() {
     return List.of(
-        ServerServiceDefinition.builder(ChunkServiceGrpc.SERVICE_NAME)
+        ChunkRpcs.TABLE
+            .bind(chunks)
             .addMethod(
                 ChunkMethods.MUTATE,
                 new ServerStream.Handler<Envelope<FrameHeaderProto>, NamedAnswerProto>(
@@ -87,54 +73,6 @@ public final class ChunkServerEndpoint extends RpcService {
                     (request, sink) -> chunks.copy(ChunkCodec.toModel(request), sink),
                     ChunkCodec::toProto,
                     ChunkCodec::toProto))
-            .addMethod(
-                ChunkServiceGrpc.getStoreChunksMethod(),
-                UnaryReply.<StoreChunksRequest, Void, Done>handler(
-                    "StoreChunks",
-                    request ->
-                        chunks.storeChunks(
-                            new DiskId(request.getDisk()),
-                            ProtoCodec.each(request.getChunksList(), SmallFilesCodec::toModel)),
-                    stored -> Done.getDefaultInstance()))
-            .addMethod(
-                ChunkServiceGrpc.getSyncMethod(),
-                UnaryReply.<SyncRequest, SyncResponse, SyncResponse>handler(
-                    "Sync",
-                    request ->
-                        chunks
-                            .sync(
-                                new ChunkHandle(request.getChunk()),
-                                request.getVersion(),
-                                request.hasSeal()
-                                    ? Optional.of(ProtoCodec.toModel(request.getSeal()))
-                                    : Optional.empty())
-                            .thenApply(done -> SyncResponse.getDefaultInstance()),
-                    response -> response))
-            .addMethod(
-                ChunkServiceGrpc.getInspectMethod(),
-                UnaryReply.<InspectRequest, ChunkApi.ReplicaStatus, ReplicaStatusProto>handler(
-                    "Inspect",
-                    request ->
-                        chunks.inspect(new ChunkHandle(request.getChunk()), request.getVerify()),
-                    ChunkCodec::toProto))
-            .addMethod(
-                ChunkServiceGrpc.getServerEventsMethod(),
-                UnaryReply
-                    .<EventsRequest, List<io.leasefs.common.model.ClusterEvent>, EventsResponse>
-                        handler(
-                            "ServerEvents",
-                            request -> chunks.events(request.getAfter(), request.getLimit()),
-                            events ->
-                                EventsResponse.newBuilder()
-                                    .addAllEvents(each(events, ProtoCodec::toProto))
-                                    .build()))
-            .addMethod(
-                ChunkServiceGrpc.getFaultMethod(),
-                UnaryReply.<FaultRequest, List<String>, FaultResponse>handler(
-                    "Fault",
-                    request ->
-                        chunks.fault(request.getCommand(), List.copyOf(request.getArgumentsList())),
-                    on -> FaultResponse.newBuilder().addAllOn(on).build()))
             .build());
   }
 

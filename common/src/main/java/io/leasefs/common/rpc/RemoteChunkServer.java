@@ -1,35 +1,20 @@
 package io.leasefs.common.rpc;
 
-import static io.leasefs.common.rpc.ProtoCodec.each;
 
 import com.google.common.net.InetAddresses;
 import io.grpc.Metadata;
-import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.PeerMessage;
-import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.model.ClusterEvent;
-import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.proto.v1.ChunkServiceGrpc;
 import io.leasefs.proto.v1.CopyHeaderProto;
-import io.leasefs.proto.v1.EventsRequest;
-import io.leasefs.proto.v1.FaultRequest;
 import io.leasefs.proto.v1.FrameHeaderProto;
-import io.leasefs.proto.v1.InspectRequest;
 import io.leasefs.proto.v1.NamedAnswerProto;
 import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.ReadHeaderProto;
-import io.leasefs.proto.v1.StoreChunksRequest;
-import io.leasefs.proto.v1.SyncRequest;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -41,10 +26,9 @@ import java.util.function.Consumer;
  * or its port is gone), {@code timeout: ...} (silence), {@code refused: CODE: ...} or {@code
  * closed: ...}.
  */
-public final class RemoteChunkServer implements ChunkApi {
+public final class RemoteChunkServer implements ChunkRpcs {
   private static final int MAX_MESSAGE_BYTES = 4 << 20;
   private static final int READY_BYTES = 1 << 20;
-  private static final long VERIFY_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final RemoteCalls calls;
 
@@ -77,6 +61,11 @@ public final class RemoteChunkServer implements ChunkApi {
       callee.put(ServerIdentity.CLUSTER, ServerIdentity.encode(cluster));
     }
     this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee);
+  }
+
+  @Override
+  public RemoteCalls calls() {
+    return calls;
   }
 
   public ServerAddress address() {
@@ -187,56 +176,5 @@ public final class RemoteChunkServer implements ChunkApi {
         header.hasImage()
             ? ChunkCodec.toModelCopyPart(true, header.getImage(), message.payload())
             : ChunkCodec.toModelCopyPart(false, header.getData(), message.payload()));
-  }
-
-  @Override
-  public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
-    SyncRequest.Builder request =
-        SyncRequest.newBuilder().setChunk(chunk.value()).setVersion(version);
-    seal.ifPresent(known -> request.setSeal(ProtoCodec.toProto(known)));
-    return calls
-        .unary(ChunkServiceGrpc.getSyncMethod(), request.build(), 0, response -> response)
-        .thenAccept(response -> {});
-  }
-
-  @Override
-  public CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
-    return calls.unary(
-        ChunkServiceGrpc.getInspectMethod(),
-        InspectRequest.newBuilder().setChunk(chunk.value()).setVerify(verify).build(),
-        verify ? VERIFY_NANOS : 0,
-        ChunkCodec::toModel);
-  }
-
-  @Override
-  public CompletableFuture<List<ClusterEvent>> events(long after, int limit) {
-    return calls.unary(
-        ChunkServiceGrpc.getServerEventsMethod(),
-        EventsRequest.newBuilder().setAfter(after).setLimit(limit).build(),
-        0,
-        response -> each(response.getEventsList(), ProtoCodec::toModel));
-  }
-
-  @Override
-  public CompletableFuture<List<String>> fault(String command, List<String> arguments) {
-    return calls.unary(
-        ChunkServiceGrpc.getFaultMethod(),
-        FaultRequest.newBuilder().setCommand(command).addAllArguments(arguments).build(),
-        0,
-        response -> List.copyOf(response.getOnList()));
-  }
-
-  @Override
-  public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
-    return calls
-        .unary(
-            ChunkServiceGrpc.getStoreChunksMethod(),
-            StoreChunksRequest.newBuilder()
-                .setDisk(disk.text())
-                .addAllChunks(each(chunks, SmallFilesCodec::toProto))
-                .build(),
-            0,
-            done -> done)
-        .thenAccept(done -> {});
   }
 }

@@ -1,7 +1,6 @@
 package io.leasefs.common.rpc;
 
-import io.grpc.stub.ServerCalls;
-import io.grpc.stub.StreamObserver;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.concurrent.CompletableFuture;
@@ -17,42 +16,35 @@ final class UnaryReply {
   }
 
   /**
-   * Starts the work, here and now, and replies once, when it is done, on whichever thread that is.
+   * Replies once, on the thread that completes the result.
    *
    * @param call its name, for the log
    */
   static <T, R> void send(
-      StreamObserver<R> reply,
+      ServerCallStreamObserver<R> reply,
       String call,
-      Work<T> work,
+      CompletableFuture<T> result,
       Function<? super T, ? extends R> toProto) {
     var unused =
-        start(work)
-            .whenComplete(
-                (value, failure) -> {
-                  R message;
-                  try {
-                    if (failure != null) {
-                      reply.onError(StatusMapper.toException(failure, call));
-                      return;
-                    }
-                    message = toProto.apply(value);
-                  } catch (RuntimeException e) {
-                    reply.onError(StatusMapper.toException(e, call));
-                    return;
-                  }
-                  reply.onNext(message);
-                  reply.onCompleted();
-                });
-  }
-
-  /** As a method of a service that is bound by hand. */
-  static <Q, T, R> io.grpc.ServerCallHandler<Q, R> handler(
-      String call,
-      Function<? super Q, CompletableFuture<T>> method,
-      Function<? super T, ? extends R> toProto) {
-    return ServerCalls.asyncUnaryCall(
-        (request, reply) -> send(reply, call, () -> method.apply(request), toProto));
+        result.whenComplete(
+            (value, failure) -> {
+              if (result.isCancelled() && reply.isCancelled()) {
+                return;
+              }
+              R message;
+              try {
+                if (failure != null) {
+                  reply.onError(StatusMapper.toException(failure, call));
+                  return;
+                }
+                message = toProto.apply(value);
+              } catch (RuntimeException e) {
+                reply.onError(StatusMapper.toException(e, call));
+                return;
+              }
+              reply.onNext(message);
+              reply.onCompleted();
+            });
   }
 
   static <T> CompletableFuture<T> start(Work<T> work) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
@@ -15,6 +16,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.proto.v1.SyncRequest;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
@@ -203,7 +205,7 @@ class LoopbackErrorsTest {
   @Test
   void waitingOfTheServerIsNotCountedAsSilence() throws Exception {
     CompletableFuture<Object> later = new CompletableFuture<>();
-    ServerAddress at = master(() -> later);
+    ServerAddress at = master(later::copy);
     CompletableFuture<?> waiting =
         new RemoteMaster(channels, at, SECOND / 5).events(0, 10, 20 * SECOND);
     // another call's full timeout passes meanwhile
@@ -287,5 +289,41 @@ class LoopbackErrorsTest {
         assertThat(e).hasMessageContaining(" answered");
       }
     }
+  }
+
+  @Test
+  void requestWhoseCallerIsGoneIsCancelledAtTheMaster() throws Exception {
+    CompletableFuture<Object> work = new CompletableFuture<>();
+    CompletableFuture<Boolean> arrived = new CompletableFuture<>();
+    ServerAddress at =
+        master(
+            () -> {
+              arrived.complete(true);
+              return work;
+            });
+    var unused = new RemoteMaster(channels, at, 60 * SECOND).stat(new FilePath("/a"));
+    arrived.get(30, TimeUnit.SECONDS);
+    channels.close();
+    assertThat(work.handle((value, failure) -> work.isCancelled()).get(30, TimeUnit.SECONDS))
+        .isTrue();
+  }
+
+  @Test
+  void callForAnotherHostNameIsRefused() throws Exception {
+    ServerIdentity identity = new ServerIdentity(new ServerId("a"), () -> "", List.of("cs1"));
+    try (Servers named = new Servers("named", 1, identity)) {
+      ChunkApi chunks = api(ChunkApi.class, () -> CompletableFuture.completedFuture(null));
+      ServerAddress at = named.listen(ANY, new ChunkServerEndpoint(chunks));
+      assertThat(syncAs("CS1", at).get()).isNull();
+      assertThat(failure(syncAs("cs2", at))).hasMessageContaining("answered instead of cs2");
+    }
+  }
+
+  private CompletableFuture<Void> syncAs(String host, ServerAddress at) {
+    Metadata callee = new Metadata();
+    callee.put(ServerIdentity.HOST, host);
+    return ChunkRpcs.SYNC.call(
+        new RemoteCalls(channels, at, 10 * SECOND, 1024, callee),
+        SyncRequest.newBuilder().setChunk(1).setVersion(1).build());
   }
 }

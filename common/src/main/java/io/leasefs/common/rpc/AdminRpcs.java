@@ -1,0 +1,246 @@
+package io.leasefs.common.rpc;
+
+import static io.leasefs.common.rpc.ProtoCodec.each;
+
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.MethodTable.Rpc;
+import io.leasefs.proto.v1.AdminServiceGrpc;
+import io.leasefs.proto.v1.CheckRequest;
+import io.leasefs.proto.v1.CheckResponse;
+import io.leasefs.proto.v1.ChunkRequest;
+import io.leasefs.proto.v1.DeleteQuarantinedRequest;
+import io.leasefs.proto.v1.DrainRequest;
+import io.leasefs.proto.v1.EventsRequest;
+import io.leasefs.proto.v1.EventsResponse;
+import io.leasefs.proto.v1.LeasesRequest;
+import io.leasefs.proto.v1.LeasesResponse;
+import io.leasefs.proto.v1.NodesRequest;
+import io.leasefs.proto.v1.NodesResponse;
+import io.leasefs.proto.v1.QuarantinedRequest;
+import io.leasefs.proto.v1.QuarantinedResponse;
+import io.leasefs.proto.v1.RaiseGenerationRequest;
+import io.leasefs.proto.v1.RaiseGenerationResponse;
+import io.leasefs.proto.v1.RemoveNodeRequest;
+import io.leasefs.proto.v1.StatusRequest;
+import io.leasefs.proto.v1.WhyRequest;
+import io.leasefs.proto.v1.WhyResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Both ends of each unary method of {@link AdminApi}; see {@link MethodTable}. */
+interface AdminRpcs extends AdminApi {
+  MethodTable<AdminApi> TABLE =
+      new MethodTable<>(AdminServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
+
+  RemoteCalls calls();
+
+  Rpc<StatusRequest, ClusterStatus> STATUS =
+      TABLE.add(
+          AdminServiceGrpc.getStatusMethod(),
+          (admin, request) -> admin.status(),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<ClusterStatus> status() {
+    return STATUS.call(calls(), StatusRequest.getDefaultInstance());
+  }
+
+  Rpc<NodesRequest, List<NodeStatus>> NODES =
+      TABLE.add(
+          AdminServiceGrpc.getNodesMethod(),
+          (admin, request) -> admin.nodes(),
+          nodes ->
+              NodesResponse.newBuilder().addAllNodes(each(nodes, MasterCodec::toProto)).build(),
+          response -> each(response.getNodesList(), MasterCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<NodeStatus>> nodes() {
+    return NODES.call(calls(), NodesRequest.getDefaultInstance());
+  }
+
+  Rpc<DrainRequest, Void> DRAIN =
+      TABLE.add(
+          AdminServiceGrpc.getDrainMethod(),
+          (admin, request) -> admin.drain(new ServerId(request.getServer()), request.getUndo()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> drain(ServerId server, boolean undo) {
+    return DRAIN.call(
+        calls(), DrainRequest.newBuilder().setServer(server.name()).setUndo(undo).build());
+  }
+
+  Rpc<RemoveNodeRequest, Void> REMOVE_NODE =
+      TABLE.add(
+          AdminServiceGrpc.getRemoveNodeMethod(),
+          (admin, request) -> admin.removeNode(new ServerId(request.getServer())),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> removeNode(ServerId server) {
+    return REMOVE_NODE.call(
+        calls(), RemoveNodeRequest.newBuilder().setServer(server.name()).build());
+  }
+
+  @Override
+  default CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server) {
+    return leases(server, LeasesRequest.newBuilder());
+  }
+
+  @Override
+  default CompletableFuture<List<LeaseStatus>> leases(
+      Optional<ServerId> server, ChunkHandle after, int limit) {
+    return leases(server, LeasesRequest.newBuilder().setAfter(after.value()).setLimit(limit));
+  }
+
+  Rpc<LeasesRequest, List<LeaseStatus>> LEASES =
+      TABLE.add(
+          AdminServiceGrpc.getLeasesMethod(),
+          (admin, request) -> {
+            Optional<ServerId> server =
+                request.hasServer()
+                    ? Optional.of(new ServerId(request.getServer()))
+                    : Optional.empty();
+            return request.hasLimit()
+                ? admin.leases(server, new ChunkHandle(request.getAfter()), request.getLimit())
+                : admin.leases(server);
+          },
+          leases ->
+              LeasesResponse.newBuilder().addAllLeases(each(leases, MasterCodec::toProto)).build(),
+          response -> each(response.getLeasesList(), MasterCodec::toModel));
+
+  private CompletableFuture<List<LeaseStatus>> leases(
+      Optional<ServerId> server, LeasesRequest.Builder request) {
+    server.ifPresent(value -> request.setServer(value.name()));
+    return LEASES.call(calls(), request.build());
+  }
+
+  Rpc<ChunkRequest, ChunkStatus> CHUNK =
+      TABLE.add(
+          AdminServiceGrpc.getChunkMethod(),
+          (admin, request) -> admin.chunk(new ChunkHandle(request.getChunk())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<ChunkStatus> chunk(ChunkHandle chunk) {
+    return CHUNK.call(calls(), ChunkRequest.newBuilder().setChunk(chunk.value()).build());
+  }
+
+  Rpc<WhyRequest, List<Wait>> WHY =
+      TABLE.add(
+          AdminServiceGrpc.getWhyMethod(),
+          (admin, request) -> admin.why(new ChunkHandle(request.getChunk())),
+          waits -> WhyResponse.newBuilder().addAllWaits(each(waits, MasterCodec::toProto)).build(),
+          response -> each(response.getWaitsList(), MasterCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<Wait>> why(ChunkHandle chunk) {
+    return WHY.call(calls(), WhyRequest.newBuilder().setChunk(chunk.value()).build());
+  }
+
+  Rpc<EventsRequest, List<ClusterEvent>> EVENTS =
+      TABLE.add(
+          AdminServiceGrpc.getEventsMethod(),
+          (admin, request) ->
+              admin.events(request.getAfter(), request.getLimit(), request.getWaitNanos()),
+          events ->
+              EventsResponse.newBuilder().addAllEvents(each(events, ProtoCodec::toProto)).build(),
+          response -> each(response.getEventsList(), ProtoCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<ClusterEvent>> events(long after, int limit, long waitNanos) {
+    return EVENTS.call(
+        calls(),
+        EventsRequest.newBuilder().setAfter(after).setLimit(limit).setWaitNanos(waitNanos).build(),
+        waitNanos);
+  }
+
+  Rpc<CheckRequest, List<Finding>> CHECK =
+      TABLE.add(
+          AdminServiceGrpc.getCheckMethod(),
+          (admin, request) ->
+              admin.check(new FilePath(request.getPath()), request.getAfter(), request.getLimit()),
+          findings ->
+              CheckResponse.newBuilder()
+                  .addAllFindings(each(findings, MasterCodec::toProto))
+                  .build(),
+          response -> each(response.getFindingsList(), MasterCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<Finding>> check(FilePath path, String after, int limit) {
+    return CHECK.call(
+        calls(),
+        CheckRequest.newBuilder().setPath(path.text()).setAfter(after).setLimit(limit).build());
+  }
+
+  Rpc<RaiseGenerationRequest, Integer> RAISE_GENERATION =
+      TABLE.add(
+          AdminServiceGrpc.getRaiseGenerationMethod(),
+          (admin, request) -> admin.raiseGeneration(),
+          generation -> RaiseGenerationResponse.newBuilder().setGeneration(generation).build(),
+          RaiseGenerationResponse::getGeneration);
+
+  @Override
+  default CompletableFuture<Integer> raiseGeneration() {
+    return RAISE_GENERATION.call(calls(), RaiseGenerationRequest.getDefaultInstance());
+  }
+
+  Rpc<QuarantinedRequest, List<QuarantinedCopy>> QUARANTINED =
+      TABLE.add(
+          AdminServiceGrpc.getQuarantinedMethod(),
+          (admin, request) ->
+              admin.quarantined(
+                  request.getAfterServer().isEmpty()
+                      ? Optional.empty()
+                      : Optional.of(
+                          new AdminApi.CopyName(
+                              new ServerId(request.getAfterServer()),
+                              new ChunkHandle(request.getAfterChunk()))),
+                  request.getLimit()),
+          copies ->
+              QuarantinedResponse.newBuilder()
+                  .addAllCopies(each(copies, MasterCodec::toProto))
+                  .build(),
+          response -> each(response.getCopiesList(), MasterCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<QuarantinedCopy>> quarantined(
+      Optional<CopyName> after, int limit) {
+    QuarantinedRequest.Builder request = QuarantinedRequest.newBuilder().setLimit(limit);
+    after.ifPresent(
+        copy -> request.setAfterServer(copy.server().name()).setAfterChunk(copy.chunk().value()));
+    return QUARANTINED.call(calls(), request.build());
+  }
+
+  Rpc<DeleteQuarantinedRequest, Void> DELETE_QUARANTINED =
+      TABLE.add(
+          AdminServiceGrpc.getDeleteQuarantinedMethod(),
+          (admin, request) ->
+              admin.deleteQuarantined(
+                  new AdminApi.CopyName(
+                      new ServerId(request.getServer()), new ChunkHandle(request.getChunk())),
+                  new ReplicaId(request.getReplica())),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> deleteQuarantined(CopyName copy, ReplicaId replica) {
+    return DELETE_QUARANTINED.call(
+        calls(),
+        DeleteQuarantinedRequest.newBuilder()
+            .setServer(copy.server().name())
+            .setChunk(copy.chunk().value())
+            .setReplica(replica.value())
+            .build());
+  }
+}

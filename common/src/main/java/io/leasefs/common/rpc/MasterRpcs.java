@@ -1,0 +1,532 @@
+package io.leasefs.common.rpc;
+
+import static io.leasefs.common.rpc.ProtoCodec.each;
+
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SealedChunk;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.MethodTable.Rpc;
+import io.leasefs.proto.v1.AddChunkRequest;
+import io.leasefs.proto.v1.ChunkLayoutRequest;
+import io.leasefs.proto.v1.ChunkSealProto;
+import io.leasefs.proto.v1.CloseRequest;
+import io.leasefs.proto.v1.CreateRequest;
+import io.leasefs.proto.v1.DeleteRequest;
+import io.leasefs.proto.v1.EmptyTrashRequest;
+import io.leasefs.proto.v1.EmptyTrashResponse;
+import io.leasefs.proto.v1.GreetRequest;
+import io.leasefs.proto.v1.LayoutRequest;
+import io.leasefs.proto.v1.ListRequest;
+import io.leasefs.proto.v1.ListResponse;
+import io.leasefs.proto.v1.ListTrashRequest;
+import io.leasefs.proto.v1.ListTrashResponse;
+import io.leasefs.proto.v1.MasterServiceGrpc;
+import io.leasefs.proto.v1.MkdirRequest;
+import io.leasefs.proto.v1.OpenForWriteRequest;
+import io.leasefs.proto.v1.RenameRequest;
+import io.leasefs.proto.v1.RenewRequest;
+import io.leasefs.proto.v1.RenewResponse;
+import io.leasefs.proto.v1.ReportDamagedRequest;
+import io.leasefs.proto.v1.ReportSilentRequest;
+import io.leasefs.proto.v1.ReserveChunksRequest;
+import io.leasefs.proto.v1.RestoreRequest;
+import io.leasefs.proto.v1.SetAttributesRequest;
+import io.leasefs.proto.v1.StatRequest;
+import io.leasefs.proto.v1.TrashRequest;
+import io.leasefs.proto.v1.TrashResponse;
+import io.leasefs.proto.v1.UsageRequest;
+import io.leasefs.proto.v1.WriteFilesRequest;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Both ends of each unary method of {@link MasterApi}; see {@link MethodTable}. */
+interface MasterRpcs extends MasterApi {
+  MethodTable<MasterApi> TABLE =
+      new MethodTable<>(MasterServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
+
+  RemoteCalls calls();
+
+  Rpc<GreetRequest, Greeting> GREET =
+      TABLE.add(
+          MasterServiceGrpc.getGreetMethod(),
+          (master, request) -> master.greet(ProtoCodec.toModel(request.getClient())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<Greeting> greet(ClientId client) {
+    return GREET.call(
+        calls(), GreetRequest.newBuilder().setClient(ProtoCodec.toProto(client)).build());
+  }
+
+  Rpc<CreateRequest, OpenFile> CREATE =
+      TABLE.add(
+          MasterServiceGrpc.getCreateMethod(),
+          (master, request) ->
+              master.create(ProtoCodec.toModel(request.getId()), MasterCodec.toModel(request)),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
+    return CREATE.call(calls(), MasterCodec.toProto(request).setId(ProtoCodec.toProto(id)).build());
+  }
+
+  Rpc<ReserveChunksRequest, SmallFiles.Reservation> RESERVE_CHUNKS =
+      TABLE.add(
+          MasterServiceGrpc.getReserveChunksMethod(),
+          (master, request) ->
+              master.reserveChunks(
+                  ProtoCodec.toModel(request.getId()),
+                  request.getCount(),
+                  request.getReplication(),
+                  ProtoCodec.each(request.getAvoidList(), ServerId::new)),
+          SmallFilesCodec::toProto,
+          SmallFilesCodec::toModel);
+
+  @Override
+  default CompletableFuture<SmallFiles.Reservation> reserveChunks(
+      RequestId id, int count, int replication, List<ServerId> avoid) {
+    return RESERVE_CHUNKS.call(
+        calls(),
+        ReserveChunksRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setCount(count)
+            .setReplication(replication)
+            .addAllAvoid(ProtoCodec.each(avoid, ServerId::name))
+            .build());
+  }
+
+  Rpc<WriteFilesRequest, SmallFiles.BatchResult> WRITE_FILES =
+      TABLE.add(
+          MasterServiceGrpc.getWriteFilesMethod(),
+          (master, request) ->
+              master.writeFiles(
+                  ProtoCodec.toModel(request.getId()), SmallFilesCodec.toModel(request.getBatch())),
+          SmallFilesCodec::toProto,
+          SmallFilesCodec::toModel);
+
+  @Override
+  default CompletableFuture<SmallFiles.BatchResult> writeFiles(
+      RequestId id, SmallFiles.Batch batch) {
+    return WRITE_FILES.call(
+        calls(),
+        WriteFilesRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setBatch(SmallFilesCodec.toProto(batch))
+            .build());
+  }
+
+  Rpc<OpenForWriteRequest, OpenFile> OPEN_FOR_WRITE =
+      TABLE.add(
+          MasterServiceGrpc.getOpenForWriteMethod(),
+          (master, request) ->
+              master.openForWrite(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  request.getToken()),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<OpenFile> openForWrite(RequestId id, FilePath path, long token) {
+    return OPEN_FOR_WRITE.call(
+        calls(),
+        OpenForWriteRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setToken(token)
+            .build());
+  }
+
+  Rpc<AddChunkRequest, AddedChunk> ADD_CHUNK =
+      TABLE.add(
+          MasterServiceGrpc.getAddChunkMethod(),
+          (master, request) ->
+              master.addChunk(
+                  ProtoCodec.toModel(request.getId()),
+                  new FileId(request.getFile()),
+                  request.getAfterIndex(),
+                  seal(request.hasSeal(), request.getSeal())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<AddedChunk> addChunk(
+      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
+    AddChunkRequest.Builder request =
+        AddChunkRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFile(file.value())
+            .setAfterIndex(afterIndex);
+    seal.ifPresent(value -> request.setSeal(ProtoCodec.toProto(value)));
+    return ADD_CHUNK.call(calls(), request.build());
+  }
+
+  Rpc<CloseRequest, FileStatus> CLOSE =
+      TABLE.add(
+          MasterServiceGrpc.getCloseMethod(),
+          (master, request) ->
+              master.close(
+                  ProtoCodec.toModel(request.getId()),
+                  new FileId(request.getFile()),
+                  request.getOpenNumber(),
+                  seal(request.hasSeal(), request.getSeal())
+                      .map(
+                          seal -> new SealedChunk(new ChunkHandle(request.getSealedChunk()), seal)),
+                  request.hasPublication()
+                      ? Optional.of(ProtoCodec.toModel(request.getPublication()))
+                      : Optional.empty(),
+                  request.getEndSession()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> close(
+      RequestId id,
+      FileId file,
+      long openNumber,
+      Optional<SealedChunk> sealed,
+      Optional<Publication> publication,
+      boolean endSession) {
+    CloseRequest.Builder request =
+        CloseRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFile(file.value())
+            .setOpenNumber(openNumber)
+            .setEndSession(endSession);
+    sealed.ifPresent(
+        it -> request.setSealedChunk(it.chunk().value()).setSeal(ProtoCodec.toProto(it.seal())));
+    publication.ifPresent(it -> request.setPublication(ProtoCodec.toProto(it)));
+    return CLOSE.call(calls(), request.build());
+  }
+
+  @Override
+  default CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit) {
+    return layout(LayoutRequest.newBuilder().setPath(path.text()), fromIndex, limit);
+  }
+
+  @Override
+  default CompletableFuture<FileLayout> layout(FileId file, int fromIndex, int limit) {
+    return layout(LayoutRequest.newBuilder().setFile(file.value()), fromIndex, limit);
+  }
+
+  Rpc<LayoutRequest, FileLayout> LAYOUT =
+      TABLE.add(
+          MasterServiceGrpc.getLayoutMethod(),
+          (master, request) ->
+              request.hasPath()
+                  ? master.layout(
+                      new FilePath(request.getPath()), request.getFromIndex(), request.getLimit())
+                  : master.layout(
+                      new FileId(request.getFile()), request.getFromIndex(), request.getLimit()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  private CompletableFuture<FileLayout> layout(
+      LayoutRequest.Builder request, int fromIndex, int limit) {
+    return LAYOUT.call(calls(), request.setFromIndex(fromIndex).setLimit(limit).build());
+  }
+
+  Rpc<ChunkLayoutRequest, ChunkLayout> CHUNK_LAYOUT =
+      TABLE.add(
+          MasterServiceGrpc.getChunkLayoutMethod(),
+          (master, request) ->
+              master.chunkLayout(
+                  new ChunkHandle(request.getChunk()),
+                  request.getKnownVersion(),
+                  request.getWaitNanos()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<ChunkLayout> chunkLayout(
+      ChunkHandle chunk, long knownVersion, long waitNanos) {
+    return CHUNK_LAYOUT.call(
+        calls(),
+        ChunkLayoutRequest.newBuilder()
+            .setChunk(chunk.value())
+            .setKnownVersion(knownVersion)
+            .setWaitNanos(waitNanos)
+            .build(),
+        waitNanos);
+  }
+
+  Rpc<ReportSilentRequest, Void> REPORT_SILENT =
+      TABLE.add(
+          MasterServiceGrpc.getReportSilentMethod(),
+          (master, request) ->
+              master.reportSilent(
+                  new ChunkHandle(request.getChunk()),
+                  request.getVersion(),
+                  request.getConnectionReset()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> reportSilent(
+      ChunkHandle chunk, long version, boolean connectionReset) {
+    return REPORT_SILENT.call(
+        calls(),
+        ReportSilentRequest.newBuilder()
+            .setChunk(chunk.value())
+            .setVersion(version)
+            .setConnectionReset(connectionReset)
+            .build());
+  }
+
+  Rpc<ReportDamagedRequest, Void> REPORT_DAMAGED =
+      TABLE.add(
+          MasterServiceGrpc.getReportDamagedMethod(),
+          (master, request) ->
+              master.reportDamaged(
+                  new ChunkHandle(request.getChunk()),
+                  new ServerId(request.getServer()),
+                  request.getBlock()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block) {
+    return REPORT_DAMAGED.call(
+        calls(),
+        ReportDamagedRequest.newBuilder()
+            .setChunk(chunk.value())
+            .setServer(server.name())
+            .setBlock(block)
+            .build());
+  }
+
+  Rpc<RenewRequest, Long> RENEW =
+      TABLE.add(
+          MasterServiceGrpc.getRenewMethod(),
+          (master, request) ->
+              master.renew(
+                  ProtoCodec.toModel(request.getClient()), new SessionId(request.getSession())),
+          ttl -> RenewResponse.newBuilder().setTtlNanos(ttl).build(),
+          RenewResponse::getTtlNanos);
+
+  @Override
+  default CompletableFuture<Long> renew(ClientId client, SessionId session) {
+    return RENEW.call(
+        calls(),
+        RenewRequest.newBuilder()
+            .setClient(ProtoCodec.toProto(client))
+            .setSession(session.value())
+            .build());
+  }
+
+  Rpc<StatRequest, FileStatus> STAT =
+      TABLE.add(
+          MasterServiceGrpc.getStatMethod(),
+          (master, request) -> master.stat(new FilePath(request.getPath())),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> stat(FilePath path) {
+    return STAT.call(calls(), StatRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<ListRequest, List<FileStatus>> LIST =
+      TABLE.add(
+          MasterServiceGrpc.getListMethod(),
+          (master, request) ->
+              master.list(new FilePath(request.getPath()), request.getAfter(), request.getLimit()),
+          entries ->
+              ListResponse.newBuilder().addAllEntries(each(entries, ProtoCodec::toProto)).build(),
+          response -> each(response.getEntriesList(), ProtoCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
+    return LIST.call(
+        calls(),
+        ListRequest.newBuilder().setPath(path.text()).setAfter(after).setLimit(limit).build());
+  }
+
+  Rpc<MkdirRequest, FileStatus> MKDIR =
+      TABLE.add(
+          MasterServiceGrpc.getMkdirMethod(),
+          (master, request) ->
+              master.mkdir(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  request.getParents(),
+                  request.getMode()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> mkdir(
+      RequestId id, FilePath path, boolean parents, int mode) {
+    return MKDIR.call(
+        calls(),
+        MkdirRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setParents(parents)
+            .setMode(mode)
+            .build());
+  }
+
+  Rpc<RenameRequest, FileStatus> RENAME =
+      TABLE.add(
+          MasterServiceGrpc.getRenameMethod(),
+          (master, request) ->
+              master.rename(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getFrom()),
+                  new FilePath(request.getTo()),
+                  request.getReplace()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> rename(
+      RequestId id, FilePath from, FilePath to, boolean replace) {
+    return RENAME.call(
+        calls(),
+        RenameRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFrom(from.text())
+            .setTo(to.text())
+            .setReplace(replace)
+            .build());
+  }
+
+  Rpc<DeleteRequest, Void> DELETE =
+      TABLE.add(
+          MasterServiceGrpc.getDeleteMethod(),
+          (master, request) ->
+              master.delete(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  request.getRecursive(),
+                  request.getSkipTrash()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> delete(
+      RequestId id, FilePath path, boolean recursive, boolean skipTrash) {
+    return DELETE.call(
+        calls(),
+        DeleteRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setRecursive(recursive)
+            .setSkipTrash(skipTrash)
+            .build());
+  }
+
+  Rpc<RestoreRequest, FileStatus> RESTORE =
+      TABLE.add(
+          MasterServiceGrpc.getRestoreMethod(),
+          (master, request) ->
+              master.restore(ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> restore(RequestId id, FilePath path) {
+    return RESTORE.call(
+        calls(),
+        RestoreRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<SetAttributesRequest, FileStatus> SET_ATTRIBUTES =
+      TABLE.add(
+          MasterServiceGrpc.getSetAttributesMethod(),
+          (master, request) ->
+              master.setAttributes(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  MasterCodec.toModel(request)),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> setAttributes(
+      RequestId id, FilePath path, Attributes attributes) {
+    return SET_ATTRIBUTES.call(
+        calls(),
+        MasterCodec.toProto(attributes).setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<ListTrashRequest, TrashPage> LIST_TRASH =
+      TABLE.add(
+          MasterServiceGrpc.getListTrashMethod(),
+          (master, request) -> master.listTrash(request.getCursor()),
+          page ->
+              ListTrashResponse.newBuilder()
+                  .addAllEntries(each(page.entries(), MasterCodec::toProto))
+                  .setNextCursor(page.nextCursor())
+                  .build(),
+          response ->
+              new TrashPage(
+                  each(response.getEntriesList(), MasterCodec::toModel), response.getNextCursor()));
+
+  @Override
+  default CompletableFuture<TrashPage> listTrash(long cursor) {
+    return LIST_TRASH.call(calls(), ListTrashRequest.newBuilder().setCursor(cursor).build());
+  }
+
+  Rpc<TrashRequest, List<Trashed>> TRASH =
+      TABLE.add(
+          MasterServiceGrpc.getTrashMethod(),
+          (master, request) -> master.trash(),
+          entries ->
+              TrashResponse.newBuilder().addAllEntries(each(entries, MasterCodec::toProto)).build(),
+          response -> each(response.getEntriesList(), MasterCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<Trashed>> trash() {
+    return TRASH.call(calls(), TrashRequest.getDefaultInstance());
+  }
+
+  Rpc<EmptyTrashRequest, Integer> EMPTY_TRASH =
+      TABLE.add(
+          MasterServiceGrpc.getEmptyTrashMethod(),
+          (master, request) ->
+              master.emptyTrash(ProtoCodec.toModel(request.getId()), request.getOlderThanMillis()),
+          count -> EmptyTrashResponse.newBuilder().setCount(count).build(),
+          EmptyTrashResponse::getCount);
+
+  @Override
+  default CompletableFuture<Integer> emptyTrash(RequestId id, long olderThanMillis) {
+    return EMPTY_TRASH.call(
+        calls(),
+        EmptyTrashRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setOlderThanMillis(olderThanMillis)
+            .build());
+  }
+
+  Rpc<UsageRequest, Usage> USAGE =
+      TABLE.add(
+          MasterServiceGrpc.getUsageMethod(),
+          (master, request) -> master.usage(new FilePath(request.getPath())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<Usage> usage(FilePath path) {
+    return USAGE.call(calls(), UsageRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  private static Optional<ChunkSeal> seal(boolean present, ChunkSealProto seal) {
+    return present ? Optional.of(ProtoCodec.toModel(seal)) : Optional.empty();
+  }
+}

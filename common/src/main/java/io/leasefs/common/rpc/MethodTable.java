@@ -1,0 +1,86 @@
+package io.leasefs.common.rpc;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
+import io.leasefs.proto.v1.Done;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/**
+ * The unary methods of one gRPC service. An entry says how the server calls the API and how the
+ * result is encoded and decoded; the client method next to it builds the request. A new RPC needs
+ * only these two declarations. Filled during class initialization and read-only afterwards.
+ *
+ * @param <A> the API that the service exposes
+ */
+final class MethodTable<A> {
+  /** The client's end of one method. */
+  interface Rpc<Q, T> {
+    /** Calls the method; the server may wait for {@code waitNanos} on top of the timeout. */
+    CompletableFuture<T> call(RemoteCalls calls, Q request, long waitNanos);
+
+    default CompletableFuture<T> call(RemoteCalls calls, Q request) {
+      return call(calls, request, 0);
+    }
+  }
+
+  private final String service;
+  private final boolean cancelsAbandoned;
+  private final List<BiConsumer<A, ServerServiceDefinition.Builder>> bindings = new ArrayList<>();
+
+  /**
+   * Creates an empty table.
+   *
+   * @param cancelsAbandoned whether the API's future is cancelled when the caller disconnects or
+   *     its deadline passes; the API must then return a separate future for each call
+   */
+  MethodTable(String service, boolean cancelsAbandoned) {
+    this.service = service;
+    this.cancelsAbandoned = cancelsAbandoned;
+  }
+
+  <Q, R, T> Rpc<Q, T> add(
+      MethodDescriptor<Q, R> method,
+      BiFunction<A, Q, CompletableFuture<T>> serve,
+      Function<T, R> encode,
+      Function<R, T> decode) {
+    String name = RemoteCalls.name(method);
+    bindings.add(
+        (api, builder) ->
+            builder.addMethod(
+                method,
+                ServerCalls.asyncUnaryCall(
+                    (request, observer) -> {
+                      ServerCallStreamObserver<R> reply = (ServerCallStreamObserver<R>) observer;
+                      CompletableFuture<T> result =
+                          UnaryReply.start(() -> serve.apply(api, request));
+                      if (cancelsAbandoned) {
+                        reply.setOnCancelHandler(() -> result.cancel(false));
+                      }
+                      UnaryReply.send(reply, name, result, encode);
+                    })));
+    return (calls, request, waitNanos) -> calls.unary(method, request, waitNanos, decode);
+  }
+
+  /** The server's end of all methods; the caller adds the streaming ones. */
+  ServerServiceDefinition.Builder bind(A api) {
+    ServerServiceDefinition.Builder builder = ServerServiceDefinition.builder(service);
+    bindings.forEach(binding -> binding.accept(api, builder));
+    return builder;
+  }
+
+  static Done done(Void nothing) {
+    return Done.getDefaultInstance();
+  }
+
+  @SuppressWarnings("NullAway") // null is the only value of Void
+  static Void nothing(Object response) {
+    return null;
+  }
+}
