@@ -1,6 +1,5 @@
 package io.leasefs.common.rpc;
 
-
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.rpc.MethodTable.Rpc;

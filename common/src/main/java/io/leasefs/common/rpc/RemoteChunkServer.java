@@ -1,6 +1,5 @@
 package io.leasefs.common.rpc;
 
-
 import com.google.common.net.InetAddresses;
 import io.grpc.Metadata;
 import io.leasefs.common.api.Frame;

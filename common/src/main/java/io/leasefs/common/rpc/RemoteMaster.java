@@ -1,6 +1,5 @@
 package io.leasefs.common.rpc;
 
-
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.proto.v1.ClusterServiceGrpc;

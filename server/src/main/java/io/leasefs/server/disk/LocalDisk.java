@@ -185,7 +185,8 @@ public final class LocalDisk implements Disk {
     return new IOException(operation + " " + path + ": " + cause.getMessage(), cause);
   }
 
-  static IOException named(String operation, Path path, IOException cause) {
+  /** Names the operation and the file, and classifies the error as transient or not. */
+  public static IOException named(String operation, Path path, IOException cause) {
     String message = operation + " " + path + ": " + reason(cause);
     IOException failure;
     if (Errno.isDiskFull(cause)) {

@@ -2,6 +2,7 @@ package io.leasefs.server.start;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.server.disk.LocalDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -70,7 +71,7 @@ public final class DataFolder implements AutoCloseable {
           ErrorCode.INVALID_ARGUMENT,
           path + ": the data folder cannot be used: " + e,
           "check that it can be written by user " + System.getProperty("user.name"),
-          e);
+          LocalDisk.named("open", path, e));
     }
   }
 

@@ -4,6 +4,7 @@ import io.leasefs.common.config.ConfigKey;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.threads.TimerThread;
+import java.security.Security;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +49,11 @@ final class SampleServer {
     Thread worker = new Thread(() -> await(stopped), "worker");
     worker.start();
     process.onStop("worker", stopped::countDown);
+    System.err.println(
+        "dns "
+            + Security.getProperty("networkaddress.cache.ttl")
+            + " "
+            + Security.getProperty("networkaddress.cache.negative.ttl"));
     process.ready(Map.of("admin", admin.address()));
   }
 

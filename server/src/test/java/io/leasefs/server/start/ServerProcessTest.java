@@ -104,6 +104,12 @@ class ServerProcessTest {
         .endsWith("the log file cannot be opened");
   }
 
+  @Test
+  void serverCachesDnsAnswersForOneSecond() throws Exception {
+    assertThat(readLine(start("--data", data()))).startsWith("ready");
+    assertThat(temporary.resolve("stderr1")).content().contains("dns 1 1\n");
+  }
+
   private String data() {
     return temporary.resolve("data").toString();
   }
