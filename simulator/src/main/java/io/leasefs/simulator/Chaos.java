@@ -110,6 +110,7 @@ final class Chaos {
     loop.goOn();
     world.chunkNodes().forEach(ChunkNode::spare);
     world.chunkNodes().forEach(ChunkNode::acceptOldImage);
+    world.chunkNodes().forEach(world::stopIfDiskFailed);
     world.startAll();
     // Twice: an order to empty one may still be on its way.
     world.chunkNodes().forEach(this::undrain);

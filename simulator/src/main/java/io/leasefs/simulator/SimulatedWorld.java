@@ -6,6 +6,7 @@ import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.ChunkServerConfig;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.store.DiskHealth;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.client.edge.Network;
 import io.leasefs.common.api.AdminApi;
@@ -112,6 +113,8 @@ final class SimulatedWorld {
 
     /** An error of the disk may come at any time, also while the server starts. */
     private boolean troubled;
+
+    private @Nullable DiskHealth health;
 
     private SimulatedDisk.@Nullable Image image;
     private long imageIncarnation;
@@ -612,6 +615,7 @@ final class SimulatedWorld {
               new EventLog(
                   node.id, node.host::monotonicNanos, life::wallMillis, 1_000, this::noted),
               Optional.empty());
+      node.health = store.health();
       life.offer(server);
       checks.started(node.id, server, node.host);
       var _ =
@@ -790,6 +794,13 @@ final class SimulatedWorld {
     loop.note("FULL is the disk of " + node.host + " but for " + room);
     node.troubled = true;
     node.disk.setTotalBytes(used + room);
+  }
+
+  /** A data directory that has failed returns only when the operator restarts its server. */
+  void stopIfDiskFailed(ChunkNode node) {
+    if (node.health != null && node.health.failure().isPresent()) {
+      kill(node.host);
+    }
   }
 
   /** There is room again. */
