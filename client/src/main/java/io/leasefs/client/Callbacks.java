@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
@@ -20,17 +19,11 @@ import java.util.concurrent.RejectedExecutionException;
  * to finish.
  */
 final class Callbacks implements Executor, AutoCloseable {
-  private final ForkJoinPool pool = new ForkJoinPool(1, Worker::new, null, true);
+  private final ForkJoinPool pool =
+      new ForkJoinPool(1, ThreadScheduler.CallbackThread::new, null, true);
 
   /** Keeps submission order, which the pool's per-submitter queues do not. */
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
-
-  private static final class Worker extends ForkJoinWorkerThread {
-    Worker(ForkJoinPool pool) {
-      super(pool);
-      setName("leasefs-client-callback");
-    }
-  }
 
   @Override
   public void execute(Runnable task) {
@@ -68,7 +61,7 @@ final class Callbacks implements Executor, AutoCloseable {
   }
 
   static boolean isCurrentThread() {
-    return Thread.currentThread() instanceof Worker;
+    return Thread.currentThread() instanceof ThreadScheduler.CallbackThread;
   }
 
   @Override

@@ -3,6 +3,8 @@ package io.leasefs.client;
 import io.leasefs.common.edge.Scheduler;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -68,5 +70,15 @@ final class ThreadScheduler implements Scheduler, AutoCloseable {
   public void close() {
     executor.shutdown();
     pending.keySet().forEach(this::run);
+  }
+
+  /**
+   * A thread of {@link Callbacks}; defined here to keep the library's thread creation in one class.
+   */
+  static final class CallbackThread extends ForkJoinWorkerThread {
+    CallbackThread(ForkJoinPool pool) {
+      super(pool);
+      setName("leasefs-client-callback");
+    }
   }
 }
