@@ -298,7 +298,7 @@ public final class Demo {
     tell("warming up");
     String path = FOLDER + "/try-0";
     FileWriter open =
-        client.create(
+        client.createWithChunk(
             path, CreateOptions.DEFAULT.withParents(true)); // closing would seal the chunk
     Writers writers = new Writers(cluster.masters(), path, APPEND_CLIENTS, false, false, 0);
     try {
@@ -324,14 +324,14 @@ public final class Demo {
    * spreads primaries, so tries that do not fit stay open until one fits: the next comes elsewhere.
    */
   private AdminApi.LeaseStatus createFiles() {
-    FileWriter stayingWriter = client.create(Evidence.STAYING, CreateOptions.DEFAULT);
+    FileWriter stayingWriter = client.createWithChunk(Evidence.STAYING, CreateOptions.DEFAULT);
     openFiles.add(stayingWriter); // kept open: closing would seal the chunk
     AdminApi.LeaseStatus staying = leaseOf(Evidence.STAYING);
     List<FileWriter> tries = new ArrayList<>();
     try {
       for (int i = 0; i < TRIES_FOR_ONE_PRIMARY; i++) {
         String path = "/demo/try-" + i;
-        FileWriter writer = client.create(path, CreateOptions.DEFAULT);
+        FileWriter writer = client.createWithChunk(path, CreateOptions.DEFAULT);
         if (leaseOf(path).holder().equals(staying.holder())) {
           openFiles.add(writer);
           var _ = client.rename(path, Evidence.APPENDS, false);

@@ -142,7 +142,7 @@ class RestoreTest {
     assertThat(quarantined()).containsOnly("lost");
     assertThat(shell.run("cat", "/before").mustBe(0).outBytes()).isEqualTo(before);
     shell.run("stat", "/after").mustFail(3, "/after");
-    shell.pipe(noise(500), "put", "-", "/new").mustBe(0);
+    shell.pipe(before, "put", "-", "/new").mustBe(0); // large enough for data files of its own
     assertThat(handle("/new")).isGreaterThan(lost);
     assertThat(Ordinal.generation(handle("/new"))).isEqualTo(1);
     shell.pipe(noise(500), "append", "-", "/before").mustBe(0);
