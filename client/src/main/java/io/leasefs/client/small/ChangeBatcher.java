@@ -46,13 +46,18 @@ final class ChangeBatcher {
   private final Executor serial;
   private final Scheduler scheduler;
   private final MasterRouter router;
+  private final BatchPacer pacer;
   private final Queue<Entry> queue = new ArrayDeque<>();
   private final Queue<ChunkHandle> released = new ArrayDeque<>();
-  private boolean inFlight;
+
+  /** A batch is held by the pacer or in flight. */
+  private boolean busy;
+
   private boolean due;
   private boolean lingering;
 
-  ChangeBatcher(Executor serial, Scheduler scheduler, MasterRouter router) {
+  ChangeBatcher(Executor serial, Scheduler scheduler, MasterRouter router, BatchPacer pacer) {
+    this.pacer = pacer;
     this.serial = serial;
     this.scheduler = scheduler;
     this.router = router;
@@ -74,12 +79,16 @@ final class ChangeBatcher {
     flushSoon();
   }
 
-  /** Sends after the tasks already in the executor, which may add more changes. */
   void flush() {
-    if (!due) {
-      due = true;
-      serial.execute(this::send);
+    due = !queue.isEmpty() || !released.isEmpty();
+    if (due && !busy) {
+      busy = true;
+      serial.execute(() -> pacer.pace(queue.size(), () -> false, this::send));
     }
+  }
+
+  boolean isBusy() {
+    return busy;
   }
 
   void flushSoon() {
@@ -95,18 +104,14 @@ final class ChangeBatcher {
   }
 
   private void send() {
-    if (inFlight || !due) {
-      return;
-    }
+
     List<Entry> entries = takeEntries();
     List<ChunkHandle> reservations = new ArrayList<>();
     while (!released.isEmpty() && reservations.size() < SmallFiles.MAX_BATCH) {
       reservations.add(released.remove());
     }
     due = !queue.isEmpty() || !released.isEmpty();
-    if (entries.isEmpty() && reservations.isEmpty()) {
-      return;
-    }
+
     List<Change> changes = new ArrayList<>(entries.size());
     boolean endSession = false;
     for (Entry entry : entries) {
@@ -114,7 +119,7 @@ final class ChangeBatcher {
       endSession |= entry.endSession;
     }
     Batch batch = new Batch(changes, reservations, endSession);
-    inFlight = true;
+
     Futures.onDone(
         router.change("write", (master, id) -> master.writeFiles(id, batch)),
         result -> serial.execute(() -> answered(entries, result)),
@@ -142,18 +147,18 @@ final class ChangeBatcher {
               ErrorCode.OUTCOME_UNKNOWN, "the master's answer does not match the batch"));
       return;
     }
-    inFlight = false;
+
     for (int i = 0; i < entries.size(); i++) {
       entries
           .get(i)
           .answer
           .complete(new Answer(result.outcomes().get(i), result.session(), result.openNumber()));
     }
-    serial.execute(this::send);
+    finished();
   }
 
   private void failed(List<Entry> entries, LeaseFsException failure) {
-    inFlight = false;
+
     List<Entry> failing = new ArrayList<>(entries);
     if (!entries.isEmpty() && MasterRouter.isUnanswered(failure)) {
       // Otherwise each queued batch would wait for the whole timeout in turn.
@@ -161,6 +166,14 @@ final class ChangeBatcher {
       queue.clear();
     }
     failing.forEach(entry -> entry.answer.completeExceptionally(failure));
-    serial.execute(this::send);
+    finished();
+  }
+
+  private void finished() {
+    busy = false;
+    if (due) {
+      flush();
+    }
+    pacer.check();
   }
 }

@@ -47,6 +47,7 @@ final class ChunkUploader {
   private final MasterRouter router;
   private final ClientSession session;
   private final ChangeBatcher batcher;
+  private final BatchPacer pacer;
   private final WriteLimits limits;
   private final Deque<Entry> queue = new ArrayDeque<>();
 
@@ -65,6 +66,7 @@ final class ChunkUploader {
       MasterRouter router,
       ClientSession session,
       ChangeBatcher batcher,
+      BatchPacer pacer,
       WriteLimits limits) {
     this.replication = replication;
     this.serial = serial;
@@ -72,6 +74,7 @@ final class ChunkUploader {
     this.router = router;
     this.session = session;
     this.batcher = batcher;
+    this.pacer = pacer;
     this.limits = limits;
   }
 
@@ -79,7 +82,6 @@ final class ChunkUploader {
     Entry entry = new Entry(upload, new CompletableFuture<>());
     queue.add(entry);
     if (!busy) {
-      busy = true;
       restart();
     }
     return entry.stored;
@@ -96,13 +98,15 @@ final class ChunkUploader {
     failures = 0;
     avoid.clear();
     progressNanos = edges.clock().nanos();
-    serial.execute(this::next);
+    busy = !queue.isEmpty();
+    if (busy) {
+      // Callers that are waiting for the master will bring more content.
+      pacer.pace(queue.size(), batcher::isBusy, this::next);
+    }
   }
 
   private void next() {
-    if (queue.isEmpty()) {
-      busy = false;
-    } else if (range == null || range.isRetired()) {
+    if (range == null || range.isRetired()) {
       reserve();
     } else {
       new Attempt(range).start();

@@ -47,6 +47,7 @@ public final class SmallFileClient {
   private final Executor serial = SerialExecutor.direct();
   private final OpenFiles openFiles;
   private final ChangeBatcher batcher;
+  private final BatchPacer pacer;
   private final Function<Integer, ChunkUploader> newUploader;
 
   /** Closes that their callers did not wait for. */
@@ -63,10 +64,11 @@ public final class SmallFileClient {
       OpenFiles openFiles,
       WriteLimits limits) {
     this.openFiles = openFiles;
-    this.batcher = new ChangeBatcher(serial, edges.scheduler(), router);
+    this.pacer = new BatchPacer(serial, edges);
+    this.batcher = new ChangeBatcher(serial, edges.scheduler(), router, pacer);
     this.newUploader =
         replication ->
-            new ChunkUploader(replication, serial, edges, router, session, batcher, limits);
+            new ChunkUploader(replication, serial, edges, router, session, batcher, pacer, limits);
   }
 
   /** Creates and opens a file without a chunk. The appender's first write adds one. */
@@ -148,7 +150,11 @@ public final class SmallFileClient {
     if (deferred.isEmpty()) {
       return CompletableFuture.completedFuture(true);
     }
-    serial.execute(batcher::flush);
+    serial.execute(
+        () -> {
+          pacer.callerArrived();
+          batcher.flush();
+        });
     return CompletableFuture.allOf(deferred.values().toArray(new CompletableFuture<?>[0]))
         .handle((done, failure) -> failure == null);
   }
@@ -210,6 +216,7 @@ public final class SmallFileClient {
       serial.execute(
           () -> {
             pendingWrites++;
+            pacer.callerArrived();
             attempt();
           });
       return result;
@@ -251,6 +258,7 @@ public final class SmallFileClient {
         attempt();
       } else {
         pendingWrites--;
+        pacer.callerAnswered();
         result.complete(answer);
       }
     }

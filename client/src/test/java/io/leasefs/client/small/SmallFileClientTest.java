@@ -2,9 +2,11 @@ package io.leasefs.client.small;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.OpenFiles;
 import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
 import io.leasefs.client.fake.FakeChunkServer;
 import io.leasefs.client.fake.FakeMaster;
 import io.leasefs.client.fake.FakeNetwork;
@@ -165,6 +167,43 @@ class SmallFileClientTest {
     var alone = client.closeLater(second.join());
     time.pass(3 * MILLI);
     assertThat(alone).isCompleted();
+  }
+
+  @Test
+  void writersThatStartApartEndUpSharingEveryRequest() {
+    for (int writer = 0; writer < 8; writer++) {
+      writeInTurn(100, 10_000L * (writer + 1));
+      time.pass(700_000);
+    }
+    time.pass(SECOND);
+    assertThat(committed()).hasSize(800);
+    assertThat(batches.size()).isLessThan(2 * 110);
+    assertThat(storeCalls).isLessThan(3 * 110);
+  }
+
+  @Test
+  void loneWriterWaitsOnlyForItsRoundTrips() {
+    writeInTurn(10, 0);
+    time.pass((2 + 3 * 10) * MILLI);
+    assertThat(committed()).hasSize(10);
+  }
+
+  private void writeInTurn(int files, long thinkNanos) {
+    if (files > 0) {
+      Futures.ignore(
+          client
+              .create(FILE)
+              .thenAccept(
+                  appender ->
+                      time.after(thinkNanos, () -> closeInTurn(appender, files, thinkNanos))));
+    }
+  }
+
+  private void closeInTurn(AsyncAppender appender, int files, long thinkNanos) {
+    Futures.ignore(
+        client
+            .close(appender, ByteBuffer.allocate(10), Optional.empty(), false, () -> {})
+            .thenRun(() -> time.after(thinkNanos, () -> writeInTurn(files - 1, thinkNanos))));
   }
 
   private List<CompletableFuture<FileStatus>> put(int files, int bytes) {
