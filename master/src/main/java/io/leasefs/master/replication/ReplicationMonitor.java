@@ -24,7 +24,7 @@ public final class ReplicationMonitor {
   private static final int SLICE = 500;
 
   /** A status request first catches up on this many checks. */
-  private static final int REFRESH_SLICE = 4_000;
+  private static final int REFRESH_SLICE = 2_000;
 
   /** Events are collected for this long, so that one check serves several. */
   private static final long BATCH_NANOS = 5_000_000;
@@ -94,7 +94,8 @@ public final class ReplicationMonitor {
     long now = context.clock.nanos();
     servers.update(now);
     boolean reportsIn = servers.reportsIn();
-    queue.take(REFRESH_SLICE).forEach(chunk -> check(chunk, reportsIn, now));
+    // Checks made while reports are missing have to be repeated, so do few.
+    queue.take(reportsIn ? REFRESH_SLICE : SLICE).forEach(chunk -> check(chunk, reportsIn, now));
     schedule();
     return reportsIn && queue.isEmpty();
   }
