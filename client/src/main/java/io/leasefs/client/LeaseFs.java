@@ -661,7 +661,7 @@ public final class LeaseFs implements AutoCloseable {
    * thread, but sinks and stream listeners run on a network thread and must not block.
    */
   public ChunkApi chunkServer(ServerAddress address) {
-    return callbacks.wrap(ChunkApi.class, edges.network().chunkServer(address));
+    return callbacks.wrap(ChunkApi.class, edges.network().anyChunkServer(address));
   }
 
   /** Returns the id by which the masters know this client. */

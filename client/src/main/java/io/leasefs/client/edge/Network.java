@@ -16,6 +16,13 @@ public interface Network {
 
   ChunkApi chunkServer(ServerAddress address);
 
+  /**
+   * Like {@link #chunkServer}, for an address that the server need not advertise, such as an alias.
+   */
+  default ChunkApi anyChunkServer(ServerAddress address) {
+    return chunkServer(address);
+  }
+
   /** Ends all connections; what is under way fails. */
   void close();
 }

@@ -15,6 +15,7 @@ public final class RemoteNetwork implements Network {
   private final Channels channels = new Channels("leasefs-client", 2);
   private final Map<ServerAddress, RemoteMaster> masters = new ConcurrentHashMap<>();
   private final Map<ServerAddress, RemoteChunkServer> chunkServers = new ConcurrentHashMap<>();
+  private final Map<ServerAddress, RemoteChunkServer> unchecked = new ConcurrentHashMap<>();
   private final long callTimeoutNanos;
 
   /**
@@ -43,6 +44,12 @@ public final class RemoteNetwork implements Network {
   public ChunkApi chunkServer(ServerAddress address) {
     return chunkServers.computeIfAbsent(
         address, a -> new RemoteChunkServer(channels, a, callTimeoutNanos));
+  }
+
+  @Override
+  public ChunkApi anyChunkServer(ServerAddress address) {
+    return unchecked.computeIfAbsent(
+        address, a -> RemoteChunkServer.any(channels, a, callTimeoutNanos));
   }
 
   @Override

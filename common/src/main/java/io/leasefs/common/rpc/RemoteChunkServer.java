@@ -62,6 +62,16 @@ public final class RemoteChunkServer implements ChunkRpcs {
     this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee);
   }
 
+  private RemoteChunkServer(RemoteCalls calls) {
+    this.calls = calls;
+  }
+
+  /** Whichever chunkserver listens at this address. */
+  public static RemoteChunkServer any(Channels channels, ServerAddress address, long timeoutNanos) {
+    return new RemoteChunkServer(
+        new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, null));
+  }
+
   @Override
   public RemoteCalls calls() {
     return calls;

@@ -15,7 +15,6 @@ import io.grpc.protobuf.ProtoUtils;
 import io.leasefs.common.model.ServerId;
 import java.net.URLEncoder;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +36,6 @@ public record ServerIdentity(ServerId name, Supplier<String> cluster, List<Strin
   /** A trailer that marks a call as having reached the wrong server. */
   static final Metadata.Key<String> MISDIRECTED = key("leasefs-misdirected");
 
-  /** Diagnostic calls, which an operator may send to any alias of the host. */
-  private static final Set<String> ANY_HOST = Set.of("Inspect", "ServerEvents", "Fault");
-
   private static Metadata.Key<String> key(String name) {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
@@ -54,7 +50,7 @@ public record ServerIdentity(ServerId name, Supplier<String> cluster, List<Strin
       @Override
       public <Q, R> ServerCall.Listener<Q> interceptCall(
           ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        String meant = otherServer(headers, RemoteCalls.name(call.getMethodDescriptor()));
+        String meant = otherServer(headers);
         return meant == null
             ? next.startCall(call, headers)
             : refuse(
@@ -65,7 +61,7 @@ public record ServerIdentity(ServerId name, Supplier<String> cluster, List<Strin
     };
   }
 
-  private @Nullable String otherServer(Metadata headers, String method) {
+  private @Nullable String otherServer(Metadata headers) {
     String meantCluster = headers.get(CLUSTER);
     if (meantCluster != null) {
       String own = encode(cluster.get());
@@ -78,11 +74,7 @@ public record ServerIdentity(ServerId name, Supplier<String> cluster, List<Strin
       return server.equals(encode(name.name())) ? null : server;
     }
     String host = headers.get(HOST);
-    return host == null
-            || ANY_HOST.contains(method)
-            || hosts.stream().anyMatch(host::equalsIgnoreCase)
-        ? null
-        : host;
+    return host == null || hosts.stream().anyMatch(host::equalsIgnoreCase) ? null : host;
   }
 
   /**
