@@ -74,8 +74,14 @@ class RestoreTest {
   private List<Path> copies() {
     List<Path> found = new ArrayList<>();
     for (String server : cluster.names()) {
-      try (Stream<Path> all = Files.walk(cluster.folder(server).resolve("chunks"))) {
-        all.filter(path -> path.toString().endsWith(".data")).forEach(found::add);
+      // Files.walk fails when a temporary file disappears under it.
+      try (var directories =
+          Files.newDirectoryStream(cluster.folder(server).resolve("chunks"), Files::isDirectory)) {
+        for (Path directory : directories) {
+          try (var data = Files.newDirectoryStream(directory, "*.data")) {
+            data.forEach(found::add);
+          }
+        }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -147,9 +153,9 @@ class RestoreTest {
     assertThat(Ordinal.generation(handle("/new"))).isEqualTo(1);
     shell.pipe(noise(500), "append", "-", "/before").mustBe(0);
     assertThat(copies()).containsAll(all);
-    assertThat(shell.run("status").mustBe(0).out()).contains("quarantine 9 copies");
+    assertThat(shell.run("status").mustBe(0).out()).contains("quarantine 9 replicas");
     assertThat(shell.run("fsck").mustBe(0).err())
-        .contains("9 copies are in quarantine, of no file");
+        .contains("9 replicas are in quarantine, belonging to no known file");
 
     cluster.stopMaster();
     cluster.startMaster();
