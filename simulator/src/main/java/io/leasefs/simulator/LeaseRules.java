@@ -379,6 +379,13 @@ final class LeaseRules {
     }
     if (given != null) {
       renewing.computeIfAbsent(by, s -> new HashSet<>()).addAll(given);
+    } else if (response.ttlNanos() == 0) {
+      // Responses that waited for the term to be stored take effect in one step. A lease granted
+      // after the renewal in that step was not renewed by it.
+      Set<ChunkHandle> pending = renewing.get(by);
+      if (pending != null) {
+        response.grants().forEach(grant -> pending.add(grant.handle()));
+      }
     }
   }
 
