@@ -35,8 +35,9 @@ class MasterOutageTest {
 
   @Test
   void writersSeeNoErrorAndServersKeepTheirSessions(@TempDir Path directory) throws Exception {
-    try (MiniCluster cluster =
-            MiniCluster.start(MiniConfig.in(directory, 3, List.of(), List.of()));
+    MiniConfig config =
+        MiniConfig.in(directory, 3, List.of(), List.of()).withJvmFlags("-XX:TieredStopAtLevel=1");
+    try (MiniCluster cluster = MiniCluster.start(config);
         LeaseFs fs = cluster.connect();
         ExecutorService pool = Executors.newFixedThreadPool(WRITERS)) {
       List<SessionId> sessions = sessions(fs);
