@@ -23,6 +23,13 @@ import io.leasefs.chunkserver.store.ReplicaContent;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.ChunkApi.FrameStream;
+import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.ChunkApi.ReadEnd;
+import io.leasefs.common.api.ChunkApi.ReadPart;
+import io.leasefs.common.api.ChunkApi.ReadRequest;
+import io.leasefs.common.api.ChunkApi.ReplicaStatus;
+import io.leasefs.common.api.ChunkApi.Sink;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.SmallFiles;
@@ -381,8 +388,8 @@ public final class ChunkServer implements ChunkApi {
       return CompletableFuture.failedFuture(
           new LeaseFsException(
               ErrorCode.PERMISSION,
-              "this server does not take orders to fail",
-              "start it with --allow-faults, never in production"));
+              "fault injection is disabled on this server",
+              "start it with --allow-faults or LEASEFS_ALLOW_FAULTS=true, never in production"));
     }
     try {
       faults.get().command(command, arguments);

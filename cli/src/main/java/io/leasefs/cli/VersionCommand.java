@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 
         Examples:
           leasefs version
-          leasefs version --check-cluster    # exit 10 where the two differ
+          leasefs version --check-cluster || test $? = 10   # 10: they differ
         """)
 public final class VersionCommand extends BaseCommand {
   @Option(names = "--check-cluster", description = "Ask the master for its version too.")

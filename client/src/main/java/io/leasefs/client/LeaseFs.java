@@ -345,7 +345,7 @@ public final class LeaseFs implements AutoCloseable {
     FilePath target = FilePath.parse(path);
     Optional<FileStatus> existing = ifFound(() -> loggedStatus(path));
     if (existing.isPresent() && existing.get().folder()) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a folder");
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     }
     if (existing.isPresent() && !replace) {
       throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, path + ": exists already");

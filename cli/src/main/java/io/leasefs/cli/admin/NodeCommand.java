@@ -216,14 +216,15 @@ final class NodeCommand extends CommandGroup {
 
   @Command(
       name = "rm",
-      description = "Remove a dead or drained chunkserver from the cluster.",
+      description = "Remove a stopped chunkserver from the cluster.",
       footer =
           """
+
+          Drain the node, stop its process, then run this command with --yes.
 
           Examples:
             leasefs node drain cs4 --wait
             leasefs node rm cs4 --dry-run
-            leasefs node rm cs4 --yes
           """)
   static final class Rm extends BaseCommand {
     @Option(names = "--dry-run", description = "Only show what would be done.")
@@ -250,7 +251,8 @@ final class NodeCommand extends CommandGroup {
         await(client().admin().removeNode(node.server()));
       } catch (LeaseFsException e) {
         throw e.hint() == null && node.state() != NodeState.DEAD
-            ? e.hinting("drain it first: 'leasefs node drain " + name + " --wait', or shut it down")
+            ? e.hinting(
+                "drain it first: 'leasefs node drain " + name + " --wait', then stop its process")
             : e;
       }
       out().answer(Json.object("removed", name), name + " was removed");

@@ -28,19 +28,25 @@ final class TaskWindow implements AutoCloseable {
   private final BlockingQueue<Runnable> results = new LinkedBlockingQueue<>();
   private int pending;
 
-  /** Starts a task. A handler may submit another in place of the one that it handles. */
-  <T> void submit(
-      Callable<CompletableFuture<T>> task, Consumer<T> onSuccess, Consumer<Throwable> onFailure) {
+  /**
+   * Starts a task once {@code after} has succeeded. A handler may submit another task in place of
+   * the one that it handles.
+   */
+  <T> CompletableFuture<T> submit(
+      CompletableFuture<?> after,
+      Callable<CompletableFuture<T>> task,
+      Consumer<T> onSuccess,
+      Consumer<Throwable> onFailure) {
     pending++;
+    CompletableFuture<T> result = after.thenComposeAsync(_ -> start(task), workers);
     var _ =
-        CompletableFuture.completedFuture(task)
-            .thenComposeAsync(TaskWindow::start, workers)
-            .whenComplete(
-                (value, failure) ->
-                    results.add(
-                        failure == null
-                            ? () -> onSuccess.accept(value)
-                            : () -> onFailure.accept(failure)));
+        result.whenComplete(
+            (value, failure) ->
+                results.add(
+                    failure == null
+                        ? () -> onSuccess.accept(value)
+                        : () -> onFailure.accept(failure)));
+    return result;
   }
 
   private static <T> CompletableFuture<T> start(Callable<CompletableFuture<T>> task) {

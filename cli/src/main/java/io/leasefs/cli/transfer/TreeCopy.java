@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Copies a directory tree, for {@code put -r}, {@code get -r}, {@code cp -r} and {@code sync}.
  *
  * <p>The calling thread walks the sorted listings of source and target together, depth first and
- * without recursion, while a {@link TaskWindow} copies the files. It holds only the listings of the
- * current path and the files in flight. A directory gets its mode and time after its last entry.
+ * without recursion, while a {@link TaskWindow} creates the directories and copies the files. It
+ * holds only the listings of the current path and the files in flight. A directory gets its mode
+ * and time after its last entry.
  */
 final class TreeCopy<S, T> {
   /**
@@ -31,6 +32,8 @@ final class TreeCopy<S, T> {
   record Rules(boolean skipUnchanged, boolean delete, boolean dryRun) {
     static final Rules COPY_ALL = new Rules(false, false, false);
   }
+
+  private static final CompletableFuture<Boolean> DONE = CompletableFuture.completedFuture(true);
 
   private final FileTree<S> from;
   private final FileTree<T> to;
@@ -51,7 +54,7 @@ final class TreeCopy<S, T> {
     try (tasks) {
       TreeEntry<T> existing = to.find(target).orElse(null);
       checkSameKind(source, existing);
-      enter(source, existing == null ? target : existing.path(), existing);
+      enter(null, source, existing == null ? target : existing.path(), existing);
       while (!walk.isEmpty()) {
         tasks.awaitRoom();
         step(walk.element());
@@ -64,15 +67,18 @@ final class TreeCopy<S, T> {
     TreeEntry<S> source;
     TreeEntry<T> existing;
     try {
-      source = directory.sources.hasNext() ? directory.sources.next() : null;
+      source =
+          !directory.created.isCompletedExceptionally() && directory.sources.hasNext()
+              ? directory.sources.next()
+              : null;
       existing = source == null ? null : seek(directory.targets, source.name());
     } catch (LeaseFsException e) {
       report.failed(String.valueOf(directory.source.path()), e);
-      walk.pop().release();
+      release(walk.pop());
       return;
     }
     if (source == null) {
-      walk.pop().release();
+      release(walk.pop());
       return;
     }
     try {
@@ -94,14 +100,17 @@ final class TreeCopy<S, T> {
       if (existing == null) {
         parent.beforeChange();
       }
-      enter(source, target, existing);
+      enter(parent, source, target, existing);
     } else if (existing == null || !isCurrent(existing, source)) {
       copy(parent, source, target);
     } else {
       report.unchanged();
       if (!existing.hasAttributesOf(source)) {
         report.action("chmod", String.valueOf(target));
-        setAttributes(existing.path(), source);
+        if (!rules.dryRun()) {
+          parent.unfinished++;
+          setAttributes(parent, existing.path(), source);
+        }
       }
     }
   }
@@ -127,12 +136,13 @@ final class TreeCopy<S, T> {
         "remove it first, or choose another destination");
   }
 
-  private void enter(TreeEntry<S> source, T target, @Nullable TreeEntry<T> existing)
+  private void enter(
+      @Nullable Directory parent, TreeEntry<S> source, T target, @Nullable TreeEntry<T> existing)
       throws IOException {
-    Directory directory = new Directory(source, target, existing);
+    Directory directory = new Directory(parent, source, target, existing);
     if (existing == null) {
       if (!rules.dryRun()) {
-        to.createDirectory(target, source.mode());
+        create(directory);
       }
       report.action("mkdir", String.valueOf(target));
     } else {
@@ -141,7 +151,31 @@ final class TreeCopy<S, T> {
       }
       directory.targets = Iterators.peekingIterator(to.list(target));
     }
+    if (parent != null) {
+      parent.unfinished++;
+    }
     walk.push(directory);
+  }
+
+  /** The walk waits only for the top directory, whose failure is that of the whole copy. */
+  private void create(Directory directory) throws IOException {
+    if (directory.parent == null) {
+      to.createDirectory(directory.target, directory.source.mode());
+      return;
+    }
+    directory.unfinished++;
+    directory.created =
+        tasks.submit(
+            directory.parent.created,
+            () -> {
+              to.createDirectory(directory.target, directory.source.mode());
+              return DONE;
+            },
+            _ -> release(directory),
+            failure -> {
+              report.failed(String.valueOf(directory.target), failure);
+              release(directory);
+            });
   }
 
   /** A pass of its own, so that a name is free before an entry of another kind takes it. */
@@ -187,48 +221,71 @@ final class TreeCopy<S, T> {
       return;
     }
     parent.unfinished++;
-    tasks.submit(
-        () -> {
-          try (InputStream in = from.open(source)) {
-            return to.write(target, source, in, report::transferred);
-          }
-        },
-        length -> {
-          report.copied(String.valueOf(target), length);
-          parent.release();
-        },
-        failure -> {
-          report.copyFailed(String.valueOf(source.path()), failure);
-          parent.release();
-        });
+    var _ =
+        tasks.submit(
+            parent.created,
+            () -> {
+              try (InputStream in = from.open(source)) {
+                return to.write(target, source, in, report::transferred);
+              }
+            },
+            length -> {
+              report.copied(String.valueOf(target), length);
+              release(parent);
+            },
+            failure -> {
+              report.copyFailed(String.valueOf(source.path()), failure);
+              release(parent);
+            });
   }
 
-  private void setAttributes(T target, TreeEntry<S> source) {
-    if (!rules.dryRun()) {
-      tasks.submit(
-          () -> {
-            to.setAttributes(target, source);
-            return CompletableFuture.completedFuture(target);
-          },
-          _ -> {},
-          failure -> report.failed(String.valueOf(target), failure));
+  /** Sets the attributes of an entry, then releases the directory that holds it. */
+  private void setAttributes(@Nullable Directory parent, T target, TreeEntry<S> source) {
+    var _ =
+        tasks.submit(
+            DONE,
+            () -> {
+              to.setAttributes(target, source);
+              return DONE;
+            },
+            _ -> release(parent),
+            failure -> {
+              report.failed(String.valueOf(target), failure);
+              release(parent);
+            });
+  }
+
+  /** Finishes directories from the bottom up, because a mode may deny access to what is below. */
+  private void release(@Nullable Directory first) {
+    for (Directory directory = first;
+        directory != null && --directory.unfinished == 0;
+        directory = directory.parent) {
+      if (directory.needsAttributes()) {
+        setAttributes(directory.parent, directory.target, directory.source);
+        return;
+      }
     }
   }
 
   /** A directory that is being walked, or has files in flight. */
   private final class Directory {
+    final @Nullable Directory parent;
     final TreeEntry<S> source;
     final T target;
     final @Nullable TreeEntry<T> existing;
     final Iterator<TreeEntry<S>> sources;
     PeekingIterator<TreeEntry<T>> targets = Iterators.peekingIterator(Collections.emptyIterator());
 
-    /** Files in flight, plus one until the walk leaves. */
+    /** Unfinished tasks and subdirectories, plus one until the walk leaves. */
     int unfinished = 1;
 
     boolean changed;
+    CompletableFuture<Boolean> created = DONE;
 
-    Directory(TreeEntry<S> source, T target, @Nullable TreeEntry<T> existing) throws IOException {
+    Directory(
+        @Nullable Directory parent, TreeEntry<S> source, T target, @Nullable TreeEntry<T> existing)
+        throws IOException {
+      this.parent = parent;
       this.source = source;
       this.target = target;
       this.existing = existing;
@@ -242,10 +299,10 @@ final class TreeCopy<S, T> {
       changed = true;
     }
 
-    void release() {
-      if (--unfinished == 0 && (changed || existing == null || !existing.hasAttributesOf(source))) {
-        setAttributes(target, source);
-      }
+    boolean needsAttributes() {
+      return !rules.dryRun()
+          && !created.isCompletedExceptionally()
+          && (changed || existing == null || !existing.hasAttributesOf(source));
     }
   }
 }

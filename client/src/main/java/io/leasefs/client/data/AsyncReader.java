@@ -53,7 +53,7 @@ public final class AsyncReader {
         .thenApply(
             layout -> {
               if (layout.status().folder()) {
-                throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a folder");
+                throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
               }
               source.cache().put(layout, 0, askedAt);
               return new AsyncReader(layout.file(), path, source, mode);

@@ -104,7 +104,7 @@ class BadInputTest {
     shell.pipe(new byte[1], "put", "-", "/file/below").mustFail(4, "/file");
     shell.run("mkdir", "-p", "/file/below").mustFail(4, "/file");
     shell.run("touch", "/file/below").mustFail(4, "/file");
-    shell.run("cat", "/").mustFail(4, "/: is a folder");
+    shell.run("cat", "/").mustFail(4, "/: is a directory");
   }
 
   @Test

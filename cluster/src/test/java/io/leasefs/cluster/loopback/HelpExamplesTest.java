@@ -69,7 +69,7 @@ class HelpExamplesTest {
     cluster.close();
   }
 
-  /** The one page that removes a server comes last. */
+  /** The one page that leaves a server drained comes last. */
   static Stream<String> pages() {
     return Stream.concat(Stream.of(""), CommandTreeTest.commands())
         .sorted(Comparator.comparing("node rm"::equals));

@@ -123,7 +123,8 @@ class LocalFilesTest {
     bash(
         "mkdir inside other; echo keep >kept; cd inside; ln -s ../other d; ln -s ../kept f; mkfifo p");
     assertThat(run("get -r -f /inside").mustBe(1).err()).contains("3 of 3");
-    assertThat(run("get -r -f --links /inside").mustBe(1).err()).contains("2 of 3");
+    assertThat(run("get -r -f --links /inside").mustBe(1).err())
+        .contains("inside/d: the local file exists", "inside/p: is a pipe");
     assertThat(local.resolve("other")).isEmptyDirectory();
     assertThat(bash("test -p inside/p; cat kept")).isEqualTo("keep\n");
   }

@@ -50,7 +50,7 @@ public final class Layouts {
         view.stat(file)
             .orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, file + ": no such file"));
     if (status.folder()) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, status.path() + ": is a folder");
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, status.path() + ": is a directory");
     }
     FileEntry entry = view.file(file).orElseThrow();
     List<ChunkHandle> handles = entry.chunks();

@@ -79,7 +79,7 @@ final class Namespace {
   Inode require(FilePath path) {
     Inode inode = findOrNull(path);
     if (inode == null) {
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": no such file or folder");
+      throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": no such file or directory");
     }
     return inode;
   }
@@ -103,7 +103,7 @@ final class Namespace {
     return switch (require(path)) {
       case Inode.File file -> file;
       case Inode.Folder folder ->
-          throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a folder");
+          throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     };
   }
 
@@ -290,7 +290,7 @@ final class Namespace {
     checkNotReserved(path.name());
     Inode existing = findOrNull(path);
     if (existing instanceof Inode.Folder) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a folder");
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     }
     if (existing != null && replace) {
       moveToTrash(existing, path, ordinal, wallMillis);
@@ -333,7 +333,7 @@ final class Namespace {
           ErrorCode.INVALID_ARGUMENT, from + ": cannot be moved into itself (" + to + ")");
     }
     if (there instanceof Inode.Folder) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, to + ": is a folder");
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, to + ": is a directory");
     }
     if (there != null && (!replace || moved instanceof Inode.Folder)) {
       throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
@@ -475,7 +475,7 @@ final class Namespace {
   }
 
   private static LeaseFsException notAFolder(FilePath path) {
-    return new LeaseFsException(ErrorCode.NOT_A_DIRECTORY, path + ": is a file, not a folder");
+    return new LeaseFsException(ErrorCode.NOT_A_DIRECTORY, path + ": is a file, not a directory");
   }
 
   // ---------------------------------------------------------------- checkpoint

@@ -183,7 +183,7 @@ final class SessionChanges {
     ServerEntry server = require(operation.server());
     if (server.session().isPresent()) {
       throw new LeaseFsException(
-          ErrorCode.NOT_EMPTY, server.server() + ": its session lives; stop it first");
+          ErrorCode.NOT_EMPTY, server.server() + ": is still running; stop it first");
     }
     long onlyLearners =
         chunks.learning().stream()

@@ -60,7 +60,7 @@ public final class ServerKeys {
 
   /** Whether the fault verbs work here. */
   public static final ConfigKey<Boolean> ALLOW_FAULTS =
-      ConfigKey.onOff("allow-faults", "take orders to fail on purpose; never in production");
+      ConfigKey.onOff("allow-faults", "allow fault injection; never in production");
 
   /** How wrong the clock of leases is, on purpose. */
   public static final ConfigKey<Long> FAULT_DRIFT =
