@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The commands of README.md, in order, in one bash, in the unpacked tarball. Each must end with 0;
- * some must say what the page says they do.
+ * Runs the commands of the README and the tutorial, in order, in one bash, in the unpacked tarball.
+ * Each must end with 0; some must say what the page says they do.
  */
 @Timeout(400)
 class ReadmeIT {
@@ -54,6 +54,7 @@ class ReadmeIT {
     map.put(
         "bin/leasefs checksum --replicas /tour/numbers.txt",
         out -> assertThat(out).contains("/tour/numbers.txt"));
+    map.put("bin/leasefs find", out -> assertThat(out).contains("/tour/conf/master.conf"));
     map.put("cmp ", out -> assertThat(out).isEmpty());
     map.put("bin/leasefs why /tour/log", out -> assertThat(out).isNotBlank());
     map.put("bin/leasefs node ls", out -> assertThat(out).contains("cs1", "cs2", "cs3", "cs4"));
@@ -80,7 +81,8 @@ class ReadmeIT {
   @Test
   void commandsOfTheReadmeWorkInOrderAndSayWhatThePageSays() throws Exception {
     Path home = unpackTarball();
-    List<Step> steps = ReadmePage.read().steps();
+    List<Step> steps = new ArrayList<>(ReadmePage.read(ReadmePage.README).steps());
+    steps.addAll(ReadmePage.read(ReadmePage.TUTORIAL).steps());
     Path script = Files.writeString(temporary.resolve("tour.sh"), script(steps), UTF_8);
     Path out = temporary.resolve("out");
     Path err = temporary.resolve("err");
@@ -103,7 +105,7 @@ class ReadmeIT {
     Set<String> met = new LinkedHashSet<>();
     for (int i = 0; i < steps.size(); i++) {
       Step step = steps.get(i);
-      String where = "README.md, line " + step.line() + ": " + step.command();
+      String where = step.page() + ", line " + step.line() + ": " + step.command();
       assertThat(all).as("%s%n%s", where, complaints).contains(END + i + " 0\n");
       String printed =
           all.substring(all.indexOf(BEGIN + i + "\n") + BEGIN.length(), all.indexOf(END + i + " "));
@@ -136,9 +138,11 @@ class ReadmeIT {
       script.append(steps.get(i).command()).append('\n');
       script.append("code=$?; echo \"").append(END).append(i).append(" $code\"\n");
       script.append("[ $code = 0 ] || exit 1\n");
+      if (steps.get(i).command().startsWith("bin/leasefs mini --name")) {
+        script.append("mini=$!\n");
+      }
     }
     script.append("wait \"$mini\"; echo \"@@mini $?\"\n");
-    script.append("unset LEASEFS_CONTEXT\n");
     script.append("bin/leasefs context ls\n");
     return script.toString();
   }

@@ -11,25 +11,30 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The fenced blocks of README.md. A block is one of three: {@code console}, whose lines all begin
- * with "$ " and are run by {@link ReadmeIT}; {@code java}, which another test runs; or one that a
- * comment before it, {@code <!-- not run: REASON -->}, leaves out.
+ * The fenced blocks of the README or the tutorial. {@link ReadmeIT} runs {@code console} blocks,
+ * whose lines all begin with "$ ". Any other block needs {@code <!-- not run: REASON -->} before
+ * it.
  */
 final class ReadmePage {
   private static final Pattern LEFT_OUT = Pattern.compile("<!-- not run: \\S.*-->");
   private static final String FENCE = "```";
   private static final String PROMPT = "$ ";
 
+  static final String README = "README.md";
+  static final String TUTORIAL = "docs/tutorial.md";
+
   /** The folder of this module, which Maven tells, or below the root of the source tree. */
   static final Path MODULE = Path.of(System.getProperty("basedir", "cluster")).toAbsolutePath();
 
   /** A command and the line that it is on, counted from 1. */
-  record Step(int line, String command) {}
+  record Step(String page, int line, String command) {}
 
+  private final String name;
   private final List<Step> steps = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
 
-  private ReadmePage(List<String> lines) {
+  private ReadmePage(String name, List<String> lines) {
+    this.name = name;
     String before = "";
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i);
@@ -48,16 +53,16 @@ final class ReadmePage {
   }
 
   static ReadmePage of(List<String> lines) {
-    return new ReadmePage(lines);
+    return new ReadmePage("test.md", lines);
   }
 
-  static ReadmePage read() throws IOException {
-    return new ReadmePage(Files.readAllLines(MODULE.resolveSibling("README.md"), UTF_8));
+  static ReadmePage read(String name) throws IOException {
+    return new ReadmePage(name, Files.readAllLines(MODULE.resolveSibling(name), UTF_8));
   }
 
   private void block(int line, String kind, String before, List<String> content) {
     Matcher leftOut = LEFT_OUT.matcher(before);
-    if (leftOut.matches() || kind.equals("java")) {
+    if (leftOut.matches()) {
       return;
     }
     if (!kind.equals("console")) {
@@ -67,7 +72,7 @@ final class ReadmePage {
     for (int i = 0; i < content.size(); i++) {
       String text = content.get(i);
       if (text.startsWith(PROMPT)) {
-        steps.add(new Step(line + 1 + i, text.substring(PROMPT.length())));
+        steps.add(new Step(name, line + 1 + i, text.substring(PROMPT.length())));
       } else {
         problems.add("line " + (line + 1 + i) + ": not a command: " + text);
       }

@@ -8,19 +8,25 @@ import org.junit.jupiter.api.Test;
 class ReadmePageTest {
   @Test
   void everyShellBlockOfTheReadmeIsRunOrSaysWhyNot() throws Exception {
-    ReadmePage page = ReadmePage.read();
+    ReadmePage page = ReadmePage.read(ReadmePage.README);
+    assertThat(page.problems()).isEmpty();
+    assertThat(page.steps()).isNotEmpty();
+  }
+
+  @Test
+  void everyShellBlockOfTheTutorialIsRunOrSaysWhyNot() throws Exception {
+    ReadmePage page = ReadmePage.read(ReadmePage.TUTORIAL);
     assertThat(page.problems()).isEmpty();
     assertThat(page.steps()).hasSizeGreaterThan(20);
   }
 
   @Test
   void commandsAreFoundInOrderWithTheirLines() {
-    ReadmePage page =
-        ReadmePage.of(
-            List.of("text", "```console", "$ one", "$ two", "```", "```java", "int x;", "```"));
+    ReadmePage page = ReadmePage.of(List.of("text", "```console", "$ one", "$ two", "```"));
     assertThat(page.problems()).isEmpty();
     assertThat(page.steps())
-        .containsExactly(new ReadmePage.Step(3, "one"), new ReadmePage.Step(4, "two"));
+        .containsExactly(
+            new ReadmePage.Step("test.md", 3, "one"), new ReadmePage.Step("test.md", 4, "two"));
   }
 
   @Test
