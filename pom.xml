@@ -32,7 +32,7 @@
     <leasefs.commit>unknown</leasefs.commit>
     <!-- Set by surefire/failsafe: extra JVM flags for tests. A module on 17 must not get flags that only 25 knows. -->
     <!-- Container tests run in the profile "containers" only, and alone; with them the commands of the
-         README, which take two minutes. -->
+         README and the tutorial, which take two minutes. -->
     <integration.tests>**/*IT.java</integration.tests>
     <integration.tests.left.out>**/*ContainersIT.java,**/ReadmeIT.java</integration.tests.left.out>
     <!-- Tests with these tags run only in the profile of the same name. -->
@@ -58,6 +58,7 @@
     <errorprone.arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true</errorprone.arg>
     <nullaway.version>0.14.3</nullaway.version>
     <junit.version>5.14.4</junit.version>
+    <commonmark.version>0.29.0</commonmark.version>
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <testcontainers.version>2.0.5</testcontainers.version>
@@ -87,6 +88,7 @@
       <dependency><groupId>org.slf4j</groupId><artifactId>jul-to-slf4j</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
+      <dependency><groupId>org.commonmark</groupId><artifactId>commonmark</artifactId><version>${commonmark.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><version>${archunit.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-proto</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-common</artifactId><version>${project.version}</version></dependency>

@@ -70,7 +70,7 @@ public final class ChunkServerMain {
   private static final ConfigKey<String> NAME =
       ConfigKey.text("name", "name of this server in the cluster, such as cs1");
   private static final ConfigKey<String> RACK =
-      ConfigKey.text("rack", "where it stands: copies are spread over racks").withDefault("r1");
+      ConfigKey.text("rack", "rack name; replicas are spread across racks").withDefault("r1");
   private static final ConfigKey<List<ServerAddress>> MASTER =
       ConfigKey.addresses("master", "addresses of the masters, separated by commas");
   private static final ConfigKey<List<Path>> EXTRA_DATA =
@@ -80,15 +80,14 @@ public final class ChunkServerMain {
               ChunkServerMain::parsePaths)
           .optional();
   private static final ConfigKey<DataSize> SCRUB_RATE =
-      ConfigKey.size("scrub.rate", "read so much a second to find damage; 0: do not")
+      ConfigKey.size("scrub.rate", "bytes verified per second and directory; 0 disables")
           .withDefault("4MiB");
   private static final ConfigKey<Duration> SCRUB_EVERY =
-      ConfigKey.duration("scrub.every", "look at everything once in this time, if the rate allows")
+      ConfigKey.duration("scrub.every", "minimum interval between scrubs of all replicas")
           .withDefault("1h");
   private static final ConfigKey<Boolean> ACCEPT_OLD_IMAGE =
       ConfigKey.onOff(
-          "accept-old-image",
-          "of a folder that was put back, keep sealed chunks and give up open ones");
+          "accept-old-image", "start from a restored data directory, discarding its open replicas");
   private static final ConfigKey<ServerAddress> LISTEN = ServerKeys.listen(9810);
 
   private static final int CORE_THREADS = 8;

@@ -29,22 +29,19 @@ record MasterConfig(
       ConfigKey.number("id", "number of this master", 1, 99).withDefault("1");
   static final ConfigKey<ServerAddress> LISTEN = ServerKeys.listen(9800);
   static final ConfigKey<DataSize> CHUNK_SIZE =
-      ConfigKey.size(
-              "chunk.size", "capacity of a chunk where its file does not choose, 1MiB to 1GiB")
-          .withDefault("64MiB");
+      ConfigKey.size("chunk.size", "default chunk size, 1MiB to 1GiB").withDefault("64MiB");
   static final ConfigKey<Long> REPLICATION =
-      ConfigKey.number("replication", "copies of a chunk where its file does not choose", 1, 16)
+      ConfigKey.number("replication", "default number of replicas, 1 to 16", 1, 16)
           .withDefault("3");
   static final ConfigKey<Duration> TRASH_EXPIRY =
-      ConfigKey.duration("trash.expiry", "what lies longer in the trash is dropped")
+      ConfigKey.duration("trash.expiry", "how long deleted files stay in the trash")
           .withDefault("6h");
   static final ConfigKey<Duration> QUARANTINE_EXPIRY =
-      ConfigKey.duration(
-              "quarantine.expiry", "copies of chunks that the log does not know are kept so long")
+      ConfigKey.duration("quarantine.expiry", "how long replicas of unknown chunks are kept")
           .withDefault("24h");
   static final ConfigKey<String> PEERS =
       ConfigKey.text(
-              "peers", "all masters' log addresses, this one's included: 1=HOST:PORT,2=HOST:PORT")
+              "peers", "Raft addresses of all masters (experimental): 1=HOST:PORT,2=HOST:PORT")
           .optional();
 
   /** All keys, in the order in which they are shown. */

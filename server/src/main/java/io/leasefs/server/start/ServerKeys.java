@@ -21,26 +21,25 @@ public final class ServerKeys {
   private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
 
   /** The data folder. */
-  public static final ConfigKey<Path> DATA =
-      ConfigKey.path("data", "folder for everything that this server keeps");
+  public static final ConfigKey<Path> DATA = ConfigKey.path("data", "data directory");
 
   /** Second listener, for clients that reach this host by another address. */
   public static final ConfigKey<ServerAddress> LISTEN_EXTERNAL =
       ConfigKey.address(
               "listen.external",
-              "second listener; who connects here is told the external addresses of all servers")
+              "second gRPC address; its clients are given the servers' external addresses")
           .optional();
 
   /** What other hosts use to reach the first listener. */
   public static final ConfigKey<ServerAddress> ADVERTISE =
-      ConfigKey.address("advertise", "address told to others for --listen, if it is not the same")
+      ConfigKey.address("advertise", "address at which others reach --listen, if different")
           .optional();
 
   /** What other hosts use to reach the second listener. */
   public static final ConfigKey<ServerAddress> ADVERTISE_EXTERNAL =
       ConfigKey.address(
               "advertise.external",
-              "address told to others for --listen-external, if it is not the same")
+              "address at which clients reach --listen-external, if different")
           .optional();
 
   /** Health and metrics. */
@@ -66,7 +65,7 @@ public final class ServerKeys {
   public static final ConfigKey<Long> FAULT_DRIFT =
       ConfigKey.number(
               "fault.drift",
-              "parts per million by which this server's clock is too fast; with --allow-faults",
+              "injected clock drift in parts per million; needs --allow-faults",
               -MOST_DRIFT_PPM,
               MOST_DRIFT_PPM)
           .withDefault("0");
@@ -75,20 +74,21 @@ public final class ServerKeys {
   public static final ConfigKey<Long> FAULT_WALL =
       ConfigKey.number(
               "fault.wall",
-              "seconds by which this server's wall clock is ahead; with --allow-faults",
+              "injected wall clock offset in seconds; needs --allow-faults",
               -MOST_WALL_SECONDS,
               MOST_WALL_SECONDS)
           .withDefault("0");
 
   /** The cluster that this server must be part of. */
   public static final ConfigKey<String> CLUSTER_ID =
-      ConfigKey.text("cluster-id", "cluster that this server must be part of").optional();
+      ConfigKey.text("cluster-id", "expected cluster id; any other is refused").optional();
 
   static final ConfigKey<Boolean> END_WITH_INPUT =
-      ConfigKey.onOff("end-with-input", "end when standard input does: with whoever started it");
+      ConfigKey.onOff("end-with-input", "exit when standard input closes");
 
   static final ConfigKey<Path> LOG_FILE =
-      ConfigKey.path("log.file", "log into this file, 10 of 10 MiB, instead of stderr").optional();
+      ConfigKey.path("log.file", "log file instead of stderr; rotated at 10 MiB, 10 kept")
+          .optional();
 
   static final ConfigKey<String> LOG_LEVEL =
       ConfigKey.of("log.level", "error, warn, info, debug or trace", ServerKeys::logLevel)
@@ -118,7 +118,7 @@ public final class ServerKeys {
 
   /** The first listener, on loopback unless told otherwise. */
   public static ConfigKey<ServerAddress> listen(int defaultPort) {
-    return ConfigKey.address("listen", "address of the listener for servers and clients")
+    return ConfigKey.address("listen", "gRPC address for servers and clients")
         .withDefault("127.0.0.1:" + defaultPort);
   }
 
