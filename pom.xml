@@ -225,6 +225,8 @@
         <artifactId>maven-surefire-plugin</artifactId><version>3.6.1</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
+          <!-- As bin/leasefs sets it: tests use file names that are not ASCII. -->
+          <environmentVariables><LC_ALL>C.UTF-8</LC_ALL></environmentVariables>
           <trimStackTrace>false</trimStackTrace>
         </configuration>
       </plugin>

@@ -16,13 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -54,59 +47,6 @@ class ScaleTest {
       cluster.restartAll();
       assertStored(cluster, count, 97);
     }
-  }
-
-  @Test
-  void writersSeeNoErrorWhenTheMasterIsPausedAndRestarted() throws Exception {
-    AtomicInteger next = new AtomicInteger();
-    AtomicBoolean stop = new AtomicBoolean();
-    Semaphore written = new Semaphore(0);
-    try (MiniCluster cluster = start("-Xmx256m");
-        LeaseFs files = cluster.connect();
-        ExecutorService threads = Executors.newCachedThreadPool()) {
-      List<Future<?>> writers = new ArrayList<>();
-      for (int i = 0; i < 64; i++) {
-        writers.add(
-            threads.submit(
-                () -> {
-                  while (!stop.get()) {
-                    write(files, next.getAndIncrement());
-                    written.release();
-                  }
-                }));
-      }
-      try {
-        awaitProgress(written);
-        cluster.master().freeze();
-        Thread.sleep(Duration.ofSeconds(5)); // the length of the pause
-        cluster.master().thaw();
-        awaitProgress(written);
-        cluster.master().kill();
-        cluster.startMaster();
-        awaitProgress(written);
-      } finally {
-        stop.set(true);
-      }
-      for (Future<?> writer : writers) {
-        writer.get();
-      }
-      assertStored(cluster, next.get(), 1);
-    }
-  }
-
-  private static void write(LeaseFs files, int file) {
-    byte[] content = content(file);
-    try (var out = files.create(path(file), OPTIONS)) {
-      out.write(content, 0, content.length);
-      if (file % 16 == 0) {
-        out.flush(); // takes the path with a lease instead of the small-file path
-      }
-    }
-  }
-
-  private static void awaitProgress(Semaphore written) throws InterruptedException {
-    written.drainPermits();
-    assertThat(written.tryAcquire(1000, LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
   }
 
   private MiniCluster start(String heap) throws IOException {

@@ -6,8 +6,10 @@ import io.leasefs.client.LeaseFs;
 import java.io.IOException;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("slow")
 class LeaseFsExtensionTest {
   @RegisterExtension
   static final LeaseFsExtension LEASEFS = new LeaseFsExtension(1, "--replication", "1");

@@ -210,7 +210,7 @@ public final class MemoryCluster {
             MemoryFile file = new MemoryFile(new FileId(nextId++), false);
             files.put(request.path(), file);
             if (request.firstChunk()) {
-              MemoryChunk unused = MemoryCluster.this.addChunk(file);
+              MemoryCluster.this.addChunk(file);
             }
             return open(file);
           });
@@ -228,7 +228,7 @@ public final class MemoryCluster {
           () -> {
             MemoryFile found = by(file);
             if (found.chunks.size() == afterIndex + 1) {
-              MemoryChunk unused = MemoryCluster.this.addChunk(found);
+              MemoryCluster.this.addChunk(found);
             }
             return new AddedChunk(
                 MemoryCluster.this.layout(found.chunks.get(afterIndex + 1)), Optional.empty());
