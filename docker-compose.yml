@@ -2,7 +2,7 @@
 #
 #   bin/leasefs version && docker-compose up -d        (the first builds the distribution)
 #   bin/leasefs -m 127.0.0.1:9800 ls /                 from this host
-#   docker-compose exec master leasefs -m master:9800 ls /      from inside
+#   docker-compose exec master leasefs ls /            from inside
 #
 # Tested with docker-compose 1.29; written for "docker compose" v2, too: hence no "version", and no
 # key that only one of them knows.
@@ -21,6 +21,7 @@ x-server: &server
       BASE_IMAGE: ${BASE_IMAGE:-eclipse-temurin:25-jre}
   environment: &environment
     LEASEFS_DATA: /data
+    LEASEFS_MASTER: master:9800
     LEASEFS_LEASE_TTL: ${LEASEFS_LEASE_TTL:-10s}
     LEASEFS_ALLOW_FAULTS: ${LEASEFS_ALLOW_FAULTS:-false}
     # Netty unpacks its native transport; /tmp is mounted noexec.

@@ -37,8 +37,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * The client's side of the {@link SmallFiles} protocol. Thread-safe and non-blocking; callers bound
- * how many operations are pending. Content is copied before a call returns.
+ * The client's side of the small-file protocol. Thread-safe and non-blocking; callers bound how
+ * many operations are pending. Content is copied before a call returns.
  */
 public final class SmallFileClient {
   /** Each further attempt means that a server or session failed between storing and committing. */

@@ -136,7 +136,8 @@ class SlowClientsTest {
     for (int i = 0; i < CLIENTS; i++) {
       LeaseFs each = cluster.client();
       open.add(each);
-      writers.add(each.create("/written-" + i, ONE_CHUNK));
+      // Renewals are recorded only while the server holds a lease.
+      writers.add(each.createWithChunk("/written-" + i, ONE_CHUNK));
     }
     LeaseFs.join(client.chunkServer(address).fault("slow-disk", List.of("200")));
     for (FileWriter writer : writers) {
