@@ -217,14 +217,14 @@ public final class ModelCluster {
       if (frame.kind() == MutationKind.SEAL) {
         answerOrJoin(add(MutationKind.SEAL, frame, new byte[0]), answer);
       } else if (tail + frame.payload().remaining() > capacity) {
-        Entry unused = add(MutationKind.SEAL, nobodys(frame), new byte[0]);
+        add(MutationKind.SEAL, nobodys(frame), new byte[0]);
         joinSeal(answer);
       } else {
         byte[] bytes = new byte[frame.payload().remaining()];
         frame.payload().duplicate().get(bytes);
         Entry entry = add(MutationKind.APPEND, frame, bytes);
         if (frame.seals()) {
-          Entry unused = add(MutationKind.SEAL, nobodys(frame), new byte[0]);
+          add(MutationKind.SEAL, nobodys(frame), new byte[0]);
         }
         answerOrJoin(entry, answer);
       }
