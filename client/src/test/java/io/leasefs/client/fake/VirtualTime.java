@@ -72,6 +72,6 @@ public final class VirtualTime implements Clock, Scheduler {
 
   /** Runs all tasks of the next so many nanoseconds. */
   public void pass(long nanos) {
-    boolean unused = runUntil(() -> false, nanos);
+    runUntil(() -> false, nanos);
   }
 }
