@@ -38,8 +38,7 @@ public final class ChunkOpener {
       return;
     }
     boolean reopen =
-        !entry.sealedForEver()
-            && entry.references() == 1
+        mayReopen(entry)
             && entry.seal().get().lengthBytes() < entry.spec().capacityBytes() / 2
             && (entry.pending().isPresent() || changes.driver().canBeReopened(entry));
     if (!reopen) {
@@ -53,10 +52,18 @@ public final class ChunkOpener {
         .waiters()
         .await(
             entry.handle(),
-            now -> now.seal().isEmpty(),
+            now -> now.seal().isEmpty() || !mayReopen(now),
             context.clock.nanos() + REOPEN_NANOS,
             // Another client's reopening may have begun before this token was logged.
             usable -> fence(entry.handle(), token, until, then));
+  }
+
+  /** Another writer may add a chunk while an open waits, or before it is retried. */
+  private boolean mayReopen(ChunkEntry entry) {
+    return !entry.sealedForEver()
+        && entry.references() == 1
+        && context.read(view -> view.file(entry.spec().file())
+            .filter(file -> file.chunks().getLast().equals(entry.handle())).isPresent());
   }
 
   private void fence(ChunkHandle chunk, long token, long until, Consumer<Boolean> then) {

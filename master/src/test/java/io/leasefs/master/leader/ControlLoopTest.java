@@ -1772,6 +1772,28 @@ class ControlLoopTest {
     assertThat(open.last().orElseThrow().primary()).isPresent();
   }
 
+  @Test
+  void openDoesNotWaitToReopenAChunkThatHasASuccessor() {
+    World world = World.with("cs1", "cs2", "cs3");
+    ChunkHandle chunk = closed(world, "/f");
+    world.servers.values().forEach(server -> server.answersSeals = false);
+    var id = world.request();
+    var open = world.client.openForWrite(id, FilePath.parse("/f"), 0);
+    world.pass(100 * MILLIS);
+    assertThat(open).isNotDone();
+
+    var file = world.chunk(chunk).spec().file();
+    var next = new RequestId(id.client(), id.sequence() + 1, id.floor(), 0);
+    var added = world.get(world.client.addChunk(next, file, 0, Optional.empty()));
+    var retry = world.client.openForWrite(id, FilePath.parse("/f"), 0);
+    world.pass(100 * MILLIS);
+
+    for (var answer : List.of(open, retry)) {
+      assertThat(answer).isDone();
+      assertThat(world.get(answer).last().orElseThrow().handle()).isEqualTo(added.layout().handle());
+    }
+  }
+
   /** While it waits, a member without a copy is not given up, and its server takes no other. */
   @Test
   void reopeningThatWaitsForAMemberWithoutACopyIsAbandonedAndAskedForAgain() {
