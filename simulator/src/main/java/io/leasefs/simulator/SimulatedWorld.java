@@ -118,6 +118,7 @@ final class SimulatedWorld {
 
     private SimulatedDisk.@Nullable Image image;
     private long imageIncarnation;
+    private String imageDisk = "";
 
     /** The disk has been put back at some time: masters may refuse it. */
     private boolean putBack;
@@ -897,8 +898,9 @@ final class SimulatedWorld {
    * there is none yet, it only loses power.
    */
   void rollBack(ChunkNode node) {
+    // The incarnations of a replaced disk say nothing about the age of this disk's image.
     long registered =
-        state().read(view -> view.server(node.id)).map(ServerEntry::incarnation).orElse(0L);
+        state().read(view -> view.server(node.id)).filter(server -> server.disks().stream().anyMatch(id -> id.text().equals(node.imageDisk))).map(ServerEntry::incarnation).orElse(0L);
     if (node.image == null || node.imageIncarnation >= registered) {
       cutPower(node);
       return;
@@ -930,15 +932,20 @@ final class SimulatedWorld {
         && number(node.disk, "incarnation") == number(node.disk, "confirmed")
         && (node.image == null || loop.random().nextBoolean())) {
       node.image = node.disk.image();
+      node.imageDisk = field(node.disk, "id");
       node.imageIncarnation = number(node.disk, "incarnation");
     }
   }
 
   /** Of a line of the disk's own file. */
   private static long number(SimulatedDisk disk, String name) {
+    return Long.parseLong(field(disk, name));
+  }
+
+  private static String field(SimulatedDisk disk, String name) {
     try {
       String text = new String(disk.bytes(DISK_FILE), StandardCharsets.UTF_8);
-      return Long.parseLong(text.split(name + " ", 2)[1].split("\n", 2)[0]);
+      return text.split("(?m)^" + name + " ", 2)[1].split("\n", 2)[0];
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
