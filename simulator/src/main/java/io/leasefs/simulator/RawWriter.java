@@ -76,6 +76,12 @@ final class RawWriter implements ChunkWrites.Listener {
 
     private boolean answered;
 
+    /** Where each frame went that was sent before the definite answer. */
+    private final List<ServerAddress> sentTo = new ArrayList<>();
+
+    /** Frames sent to former primaries, whose refusals may arrive after the definite answer. */
+    private long lateRefusals;
+
     /** How often it is asked for once more. */
     private int again;
 
@@ -380,7 +386,11 @@ final class RawWriter implements ChunkWrites.Listener {
       heardAt = now;
     }
     ask.dueAt = now + (300 + random.nextInt(700)) * MILLI;
-    streams.send(to, asksByAbort(ask) ? abort(ask) : frame(ask), this);
+    boolean aborts = asksByAbort(ask);
+    if (!aborts && ask.waits()) {
+      ask.sentTo.add(to);
+    }
+    streams.send(to, aborts ? abort(ask) : frame(ask), this);
   }
 
   private boolean asksByAbort(Ask ask) {
@@ -525,6 +535,7 @@ final class RawWriter implements ChunkWrites.Listener {
       inherited.remove(ask);
     } else if (!ask.answered) {
       ask.answered = true;
+      ask.lateRefusals = ask.sentTo.stream().filter(to -> !to.equals(target)).count();
       ask.aborting = false;
       boolean often = !ask.op.isApplied();
       ask.again = random.nextInt(3) < (often ? 2 : 1) ? 1 + random.nextInt(3) : 0;
@@ -569,7 +580,12 @@ final class RawWriter implements ChunkWrites.Listener {
       case INVALID_ARGUMENT -> {
         boolean leavesGap =
             ask.op.kind() == MutationKind.WRITE || ask.op.kind() == MutationKind.TRUNCATE;
-        if (!leavesGap || ask.answered || refused.message().contains("another mutation")) {
+        boolean gap = leavesGap && !refused.message().contains("another mutation");
+        if (gap && ask.lateRefusals > 0) {
+          ask.lateRefusals--;
+          return;
+        }
+        if (!gap || ask.answered) {
           loop.violated("I9", ask.op + " is refused: " + refused);
         }
         if (!ask.aborting && !ask.inherited) {

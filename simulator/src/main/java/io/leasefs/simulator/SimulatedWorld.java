@@ -900,7 +900,12 @@ final class SimulatedWorld {
   void rollBack(ChunkNode node) {
     // The incarnations of a replaced disk say nothing about the age of this disk's image.
     long registered =
-        state().read(view -> view.server(node.id)).filter(server -> server.disks().stream().anyMatch(id -> id.text().equals(node.imageDisk))).map(ServerEntry::incarnation).orElse(0L);
+        state()
+            .read(view -> view.server(node.id))
+            .filter(
+                server -> server.disks().stream().anyMatch(id -> id.text().equals(node.imageDisk)))
+            .map(ServerEntry::incarnation)
+            .orElse(0L);
     if (node.image == null || node.imageIncarnation >= registered) {
       cutPower(node);
       return;

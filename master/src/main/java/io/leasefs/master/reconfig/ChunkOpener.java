@@ -62,8 +62,11 @@ public final class ChunkOpener {
   private boolean mayReopen(ChunkEntry entry) {
     return !entry.sealedForEver()
         && entry.references() == 1
-        && context.read(view -> view.file(entry.spec().file())
-            .filter(file -> file.chunks().getLast().equals(entry.handle())).isPresent());
+        && context.read(
+            view ->
+                view.file(entry.spec().file())
+                    .filter(file -> file.chunks().getLast().equals(entry.handle()))
+                    .isPresent());
   }
 
   private void fence(ChunkHandle chunk, long token, long until, Consumer<Boolean> then) {

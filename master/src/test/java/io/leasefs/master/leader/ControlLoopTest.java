@@ -1790,7 +1790,8 @@ class ControlLoopTest {
 
     for (var answer : List.of(open, retry)) {
       assertThat(answer).isDone();
-      assertThat(world.get(answer).last().orElseThrow().handle()).isEqualTo(added.layout().handle());
+      assertThat(world.get(answer).last().orElseThrow().handle())
+          .isEqualTo(added.layout().handle());
     }
   }
 
