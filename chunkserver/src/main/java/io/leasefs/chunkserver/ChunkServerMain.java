@@ -94,7 +94,10 @@ public final class ChunkServerMain {
   private static final int DISK_THREADS = 48;
   private static final int PARALLEL_FORCES = 8;
   private static final long PEER_TIMEOUT_NANOS = 5_000_000_000L;
-  private static final long MASTER_TIMEOUT_NANOS = 2_000_000_000L;
+
+  /** Longer than the interval between registration attempts, so that a late answer arrives. */
+  private static final long MASTER_TIMEOUT_NANOS = 10_000_000_000L;
+
   private static final long STOP_SECONDS = 8;
 
   private ChunkServerMain() {}
