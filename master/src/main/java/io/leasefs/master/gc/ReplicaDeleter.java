@@ -52,6 +52,12 @@ public final class ReplicaDeleter {
     }
   }
 
+  /** Whether a delete command for the server's replica is unconfirmed. */
+  public boolean isDeleting(ServerId server, ChunkHandle chunk) {
+    Window window = windows.get(server);
+    return window != null && window.inFlight.containsKey(chunk);
+  }
+
   /** Sends one command regardless of the limit. */
   void send(ServerId server, ReplicaReport report) {
     context.outbox.put(

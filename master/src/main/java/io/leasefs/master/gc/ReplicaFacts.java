@@ -46,7 +46,7 @@ public final class ReplicaFacts {
   }
 
   /** Whether a reachable member holds the whole sealed chunk. */
-  boolean isHeldWhole(ChunkEntry entry) {
+  public boolean isHeldWhole(ChunkEntry entry) {
     return entry.active().members().stream().anyMatch(member -> holdsSeal(entry, member));
   }
 

@@ -9,6 +9,7 @@ import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -95,6 +96,35 @@ final class BlockedWrites {
         return;
       }
     }
+  }
+
+  /**
+   * Frees a server when intact orphans of a sealed chunk occupy every possible target. The
+   * collector keeps them until the chunk is repaired, so repair would never start. A member and
+   * another intact orphan always remain.
+   */
+  void deleteSpareOrphan(ChunkEntry entry, Set<ServerId> withRoom) {
+    if (!entry.learners().isEmpty() || !facts.isHeldWhole(entry)) {
+      return;
+    }
+    List<Map.Entry<ServerId, ReplicaReport>> intact =
+        context.replicas.of(entry.handle()).entrySet().stream()
+            .filter(one -> isIntactOrphan(entry, one.getKey(), one.getValue()))
+            .toList();
+    if (intact.size() >= 2
+        && intact.stream().noneMatch(one -> deleter.isDeleting(one.getKey(), entry.handle()))) {
+      intact.stream()
+          .filter(one -> withRoom.contains(one.getKey()))
+          .findFirst()
+          .ifPresent(one -> deleter.delete(one.getKey(), one.getValue()));
+    }
+  }
+
+  private boolean isIntactOrphan(ChunkEntry entry, ServerId server, ReplicaReport report) {
+    return !context.suspect(server)
+        && facts.isOutside(entry, server, report)
+        && facts.accepted(server, report) <= entry.active().version()
+        && ReplicaFacts.isWhole(entry, report);
   }
 
   /**

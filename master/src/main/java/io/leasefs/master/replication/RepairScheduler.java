@@ -177,6 +177,7 @@ final class RepairScheduler {
           .add(entry.handle(), priority);
       return;
     }
+    blockedWrites.deleteSpareOrphan(entry, servers(candidates));
     Optional<Member> replaced = blockedWrites.toReplace(entry, servers(candidates));
     replaced
         .flatMap(
