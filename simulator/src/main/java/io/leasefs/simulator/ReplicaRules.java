@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.chunkserver.replica.ReplicaCore;
+import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.model.ChunkHandle;
@@ -252,11 +253,26 @@ final class ReplicaRules {
     return report;
   }
 
+  /**
+   * Whether the replica's pack record is unreadable. Its history is then a placeholder, which is
+   * never used: a damaged replica takes no part in recovery.
+   */
+  private static boolean hasLostHistory(ChunkServer.Copy copy) {
+    ReplicaCore core = copy.core();
+    return !(copy.stored() instanceof StoredChunk)
+        && core.certainty() == Heartbeat.Certainty.DAMAGED
+        && !core.isMendable()
+        && core.snapshot().history().size() == 1;
+  }
+
   /** I4: versions start at the same serial in every history. */
   void histories() {
     Map<Version, Long> starts = new LinkedHashMap<>();
     for (Map.Entry<ServerId, ChunkServer> each : cluster.servers.entrySet()) {
       for (ChunkServer.Copy copy : ReplicaProbe.all(each.getValue())) {
+        if (hasLostHistory(copy)) {
+          continue;
+        }
         for (VersionStart start : copy.core().snapshot().history()) {
           Version version = new Version(copy.stored().handle(), start.version());
           Long other = starts.putIfAbsent(version, start.firstSerial());

@@ -27,7 +27,8 @@ class IntactOrphansTest {
     world.pass(120 * SECOND);
     assertThat(world.chunk(chunk).active().members())
         .hasSize(3)
-        .allMatch(one -> world.server(one.server().name()).copy(chunk).replica.equals(one.replica()));
+        .allMatch(
+            one -> world.server(one.server().name()).copy(chunk).replica.equals(one.replica()));
   }
 
   @Test
