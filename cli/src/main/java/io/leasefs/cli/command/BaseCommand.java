@@ -173,7 +173,7 @@ public abstract class BaseCommand implements Callable<Integer> {
   /** Where each setting comes from. */
   protected Settings settings() {
     if (settings == null) {
-      settings = new Settings(options(), streams().environment());
+      settings = new Settings(options(), streams().environment(), this::warn);
     }
     return settings;
   }

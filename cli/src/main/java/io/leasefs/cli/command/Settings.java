@@ -39,9 +39,12 @@ public final class Settings {
 
   private final GlobalOptions options;
   private final Map<String, String> environment;
+  private final Consumer<String> warnings;
   private @Nullable ContextFile snapshot;
+  private boolean fileIgnored;
 
-  Settings(GlobalOptions options, Map<String, String> environment) {
+  Settings(GlobalOptions options, Map<String, String> environment, Consumer<String> warnings) {
+    this.warnings = warnings;
     this.options = options;
     this.environment = environment;
   }
@@ -72,13 +75,33 @@ public final class Settings {
             String.join(",", context(name.text()).masters()), "context " + name.text());
       }
     }
-    if (Files.isReadable(ContextFile.locate(environment))) {
+    if (fileSuppliesDefaults()) {
       ContextFile.Setting setting = snapshot().settings().get(key);
       if (setting != null) {
         return new Sourced(setting.text(), snapshot().path() + ":" + setting.line());
       }
     }
     return new Sourced(Objects.requireNonNull(DEFAULTS.get(key)), "default");
+  }
+
+  /**
+   * A command that is given its master does not need the file, so an invalid one is only a warning.
+   * On a server's host, LEASEFS_CONFIG may name the server's own configuration.
+   */
+  private boolean fileSuppliesDefaults() {
+    if (fileIgnored || !Files.isReadable(ContextFile.locate(environment))) {
+      return false;
+    }
+    try {
+      return !snapshot().settings().isEmpty();
+    } catch (LeaseFsException e) {
+      if (flag(MASTER) == null && environment.getOrDefault("LEASEFS_MASTER", "").isEmpty()) {
+        throw e;
+      }
+      fileIgnored = true;
+      warnings.accept("ignoring the configuration file: " + e.getMessage());
+      return false;
+    }
   }
 
   private ContextFile.Context context(String name) {

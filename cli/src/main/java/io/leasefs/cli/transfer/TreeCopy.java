@@ -133,7 +133,7 @@ final class TreeCopy<S, T> {
     throw new LeaseFsException(
         source.isDirectory() ? ErrorCode.NOT_A_DIRECTORY : ErrorCode.IS_A_DIRECTORY,
         format.formatted(existing.path(), source.path()),
-        "remove it first, or choose another destination");
+        "remove it first (sync --delete does), or choose another destination");
   }
 
   private void enter(

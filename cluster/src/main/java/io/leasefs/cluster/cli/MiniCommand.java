@@ -139,7 +139,7 @@ public final class MiniCommand extends BaseCommand {
                 tookNanos / 1_000_000),
             String.format(
                 "cluster ready: 1 master (%s), %d chunkservers, in %s%n"
-                    + "context '%s' is in use: try 'leasefs status' in another terminal%n"
+                    + "the current context is '%s': try 'leasefs status' in another terminal%n"
                     + "master metrics: http://%s/metrics%n"
                     + "stop it with Ctrl-C or 'leasefs mini stop'",
                 cluster.masterAddress(),

@@ -45,6 +45,15 @@ class ContextFileTest {
   }
 
   @Test
+  void foreignFileIsOnlyAWarningWhenTheMasterIsGiven() throws Exception {
+    Files.writeString(file(), "listen: 127.0.0.1:9800\n");
+    try (InProcessCluster cluster = InProcessCluster.start(0)) {
+      assertThat(run("ls / -m " + cluster.masterAddress()).mustBe(0).err())
+          .containsOnlyOnce(file() + ":1: unknown key 'listen'");
+    }
+  }
+
+  @Test
   void settingsAreReadAndOptionsOverrideThem() throws IOException {
     Files.writeString(file(), "\uFEFFtimeout: 10 s # short\r\n");
     assertThat(run("config view --sources").mustBe(0).out()).contains("10 s", file() + ":1");
