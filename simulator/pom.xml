@@ -6,6 +6,10 @@
   <artifactId>leasefs-simulator</artifactId>
   <description>Deterministic simulation of a whole cluster, and history checkers.</description>
 
+  <properties>
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-master</artifactId></dependency>
