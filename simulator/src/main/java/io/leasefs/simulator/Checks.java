@@ -1,6 +1,5 @@
 package io.leasefs.simulator;
 
-
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;

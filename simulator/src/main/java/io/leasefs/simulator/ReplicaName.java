@@ -1,6 +1,5 @@
 package io.leasefs.simulator;
 
-
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
