@@ -15,6 +15,9 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -26,17 +29,32 @@ class LargeStateTest {
 
   @Test
   @Tag("slow")
-  void fileWithItsChunkTakesAtMost180Bytes() {
+  void fileWithItsChunkTakesAtMost180Bytes() throws JMException {
     load.fill(1000);
-    long before = usedHeap();
+    long before = liveBytes();
     load.fill(300_000);
-    assertThat((usedHeap() - before) / 300_000).isLessThanOrEqualTo(180);
+    assertThat((liveBytes() - before) / 300_000).isBetween(1L, 180L);
     assertThat(state.chunkCount()).isEqualTo(301_000);
   }
 
-  private static long usedHeap() {
-    ManagementFactory.getMemoryMXBean().gc();
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+  /**
+   * Sums reachable objects. Heap usage would also count gaps that the collector leaves in place.
+   */
+  private static long liveBytes() throws JMException {
+    String histogram =
+        (String)
+            ManagementFactory.getPlatformMBeanServer()
+                .invoke(
+                    new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                    "gcClassHistogram",
+                    new Object[] {new String[0]},
+                    new String[] {String[].class.getName()});
+    return Pattern.compile("(?m)^ *\\d+: +\\d+ +(\\d+) +(\\S+)")
+        .matcher(histogram)
+        .results()
+        .filter(row -> !row.group(2).contains("jdk.internal.vm.Filler"))
+        .mapToLong(row -> Long.parseLong(row.group(1)))
+        .sum();
   }
 
   @Test
