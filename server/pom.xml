@@ -8,6 +8,11 @@
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-common</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
+    <dependency>
+      <groupId>io.grpc</groupId><artifactId>grpc-services</artifactId>
+      <!-- Health and reflection do not use it. -->
+      <exclusions><exclusion><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

@@ -227,6 +227,7 @@ public final class ChunkServerMain {
             2,
             new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
     process.onStop("listeners", servers);
+    process.instrument(servers);
     ChunkServerEndpoint endpoint = new ChunkServerEndpoint(server);
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
     Optional<ServerAddress> boundExternal =

@@ -45,6 +45,7 @@ public final class Servers implements AutoCloseable {
   private final EventLoops loops;
   private final List<Server> servers = new ArrayList<>();
 
+  private final List<ListenerExtension> extensions = new ArrayList<>();
   private final @Nullable ServerIdentity identity;
 
   public Servers(String name, int threads) {
@@ -55,6 +56,11 @@ public final class Servers implements AutoCloseable {
   public Servers(String name, int threads, @Nullable ServerIdentity identity) {
     this.identity = identity;
     this.loops = new EventLoops(name, threads);
+  }
+
+  /** Applies an extension to every listener that starts after this call. */
+  public synchronized void extend(ListenerExtension extension) {
+    extensions.add(extension);
   }
 
   /**
@@ -84,10 +90,12 @@ public final class Servers implements AutoCloseable {
             .permitKeepAliveTime(PERMITTED_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true);
     List<String> offered = new ArrayList<>();
-    for (ServerServiceDefinition definition : service.services()) {
+    List<ServerServiceDefinition> definitions = service.services();
+    for (ServerServiceDefinition definition : definitions) {
       builder.addService(definition);
       offered.add(definition.getServiceDescriptor().getName());
     }
+    extensions.forEach(extension -> extension.configure(builder, definitions));
     builder.fallbackHandlerRegistry(ServerIdentity.refuseOtherServices(offered));
     if (identity != null) {
       builder.intercept(identity.check());

@@ -1,6 +1,6 @@
 package io.leasefs.server.admin;
 
-/** A page of the admin port. Called on a virtual thread of its own, several at once. */
+/** A page of the admin port. Called on a thread of its own, several at once. */
 public interface AdminPage {
   /**
    * Answers a request; may block, in bounded time.

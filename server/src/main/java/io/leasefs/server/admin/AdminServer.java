@@ -35,7 +35,9 @@ import org.slf4j.LoggerFactory;
 public final class AdminServer implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(AdminServer.class);
   private static final int MAX_BODY_BYTES = 1 << 20;
-  private static final int MAX_CONNECTIONS = 64;
+  private static final int MAX_CONNECTIONS = 256;
+  private static final String CONTENT_POLICY =
+      "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
   private static final Pattern OWN_HOST =
       Pattern.compile("([A-Za-z0-9_-]+|[0-9.]+|\\[[0-9a-fA-F:.]+])(:\\d+)?");
 
@@ -51,6 +53,11 @@ public final class AdminServer implements AutoCloseable {
   private final ExecutorService requests;
   private final ServerAddress address;
   private final List<String> allowedHosts = new CopyOnWriteArrayList<>();
+  private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
+  private volatile AdminPage home =
+      request ->
+          AdminAnswer.text(
+              request.path().equals("/") ? 200 : 404, "LeaseFS serves /health and /metrics here\n");
 
   private AdminServer(HttpServer server, ExecutorService requests, ServerAddress address) {
     this.server = server;
@@ -88,16 +95,8 @@ public final class AdminServer implements AutoCloseable {
         new AdminServer(
             server, requests, new ServerAddress(listen.host(), server.getAddress().getPort()));
     admin.add("/health", request -> answer(health.get()));
-    admin.add(
-        "/metrics",
-        request ->
-            new AdminAnswer(200, "text/plain; version=0.0.4; charset=utf-8", metrics.scrape()));
-    admin.add(
-        "/",
-        request ->
-            AdminAnswer.text(
-                request.path().equals("/") ? 200 : 404,
-                "LeaseFS serves /health and /metrics here\n"));
+    admin.add("/metrics", request -> admin.scrape(metrics));
+    admin.add("/", request -> admin.home.answer(request));
     admin.allowHosts(List.of(listen.host()));
     server.start();
     return admin;
@@ -136,6 +135,21 @@ public final class AdminServer implements AutoCloseable {
     server.createContext(path, exchange -> serve(exchange, page));
   }
 
+  /** Replaces the page for all paths that have none of their own. */
+  public void setHome(AdminPage page) {
+    home = page;
+  }
+
+  /** Runs a task before each scrape of the metrics. Scrapes do not overlap. */
+  public void beforeScrape(Runnable refresh) {
+    beforeScrape.add(refresh);
+  }
+
+  private synchronized AdminAnswer scrape(PrometheusMeterRegistry metrics) {
+    beforeScrape.forEach(Runnable::run);
+    return new AdminAnswer(200, "text/plain; version=0.0.4; charset=utf-8", metrics.scrape());
+  }
+
   /** Stops listening and waits at most a second for requests under way. */
   @Override
   public void close() {
@@ -156,6 +170,7 @@ public final class AdminServer implements AutoCloseable {
       headers.set("Content-Type", answer.contentType());
       headers.set("Cache-Control", "no-store");
       headers.set("X-Content-Type-Options", "nosniff");
+      headers.set("Content-Security-Policy", CONTENT_POLICY);
       boolean empty = body.length == 0 || exchange.getRequestMethod().equals("HEAD");
       exchange.sendResponseHeaders(answer.status(), empty ? -1 : body.length);
       if (!empty) {
@@ -171,9 +186,8 @@ public final class AdminServer implements AutoCloseable {
       if (host != null && !isAllowed(host)) {
         return AdminAnswer.text(403, "unknown host name: allow it with --admin-hosts\n");
       }
-      String origin = exchange.getRequestHeaders().getFirst("Origin");
-      if (origin != null && !origin.equals("http://" + host)) {
-        return AdminAnswer.text(403, "requests from web pages are refused\n");
+      if (isCrossSite(exchange, host)) {
+        return AdminAnswer.text(403, "requests from other web sites are refused\n");
       }
       byte[] body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
       if (body.length > MAX_BODY_BYTES) {
@@ -191,6 +205,20 @@ public final class AdminServer implements AutoCloseable {
       logger.warn("admin page failed path={}", path, e);
       return AdminAnswer.text(500, "failed: " + e + "\n");
     }
+  }
+
+  /**
+   * Other sites may link to a page, but may not read it or send a request that changes anything.
+   */
+  private static boolean isCrossSite(HttpExchange exchange, @Nullable String host) {
+    String origin = exchange.getRequestHeaders().getFirst("Origin");
+    if (origin != null && !origin.equals("http://" + host) && !origin.equals("https://" + host)) {
+      return true;
+    }
+    String site = exchange.getRequestHeaders().getFirst("Sec-Fetch-Site");
+    return site != null
+        && !site.equals("same-origin")
+        && !exchange.getRequestMethod().equals("GET");
   }
 
   private boolean isAllowed(String host) {

@@ -44,7 +44,8 @@ public final class ServerKeys {
 
   /** Health and metrics. */
   public static final ConfigKey<ServerAddress> ADMIN =
-      ConfigKey.address("admin", "HTTP address of /health and /metrics").withDefault("127.0.0.1:0");
+      ConfigKey.address("admin", "HTTP address of /health, /metrics and a master's web console")
+          .withDefault("127.0.0.1:0");
 
   static final ConfigKey<List<String>> ADMIN_HOSTS =
       ConfigKey.of(

@@ -7,8 +7,12 @@ import io.leasefs.common.config.Config;
 import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.config.ConfigReader;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.rpc.Servers;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
+import io.leasefs.server.rpc.RpcMetrics;
+import io.leasefs.server.rpc.StandardServices;
+import io.leasefs.server.threads.TimerThread;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
@@ -46,6 +50,7 @@ public final class ServerProcess implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(ServerProcess.class);
 
   private static final Duration STOP_LIMIT = Duration.ofSeconds(60);
+  private static final long MONITOR_NANOS = 500_000_000;
 
   /** Builds and starts all parts of a server; returns once it serves. Runs on the main thread. */
   public interface Start {
@@ -65,6 +70,8 @@ public final class ServerProcess implements AutoCloseable {
   private final String role;
   private final Config config;
   private final PrometheusMeterRegistry metrics;
+  private final StandardServices standardServices = new StandardServices();
+  private final TimerThread monitor = new TimerThread("monitor");
 
   /** True where other servers share this JVM: then it is not this one's to print into or to end. */
   private final boolean within;
@@ -198,7 +205,23 @@ public final class ServerProcess implements AutoCloseable {
     onStop("admin", admin);
     admin.allowHosts(advertisedHosts);
     config.find(ServerKeys.ADMIN_HOSTS).ifPresent(admin::allowHosts);
+    monitor(() -> standardServices.setServing(health.get().serving()));
     return admin;
+  }
+
+  /** Adds gRPC health, reflection and RPC metrics. Call it before the servers listen. */
+  public void instrument(Servers servers) {
+    servers.extend(standardServices);
+    servers.extend(new RpcMetrics(metrics));
+  }
+
+  /** Runs a quick task now, and twice a second until the process stops. */
+  public void monitor(Runnable task) {
+    try {
+      task.run();
+    } finally {
+      var _ = monitor.after(MONITOR_NANOS, () -> monitor(task));
+    }
   }
 
   /** The settings. */
@@ -306,6 +329,8 @@ public final class ServerProcess implements AutoCloseable {
 
   private void stop() {
     logger.info("stopping role={}", role);
+    monitor.close();
+    standardServices.stop();
     while (true) {
       Part part;
       synchronized (this) {

@@ -1,0 +1,34 @@
+package io.leasefs.server.admin;
+
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Adds pages to a master's admin port. Implementations are found with {@link
+ * java.util.ServiceLoader}, so they may use modules that the master does not depend on.
+ */
+public interface MasterPlugin {
+  /**
+   * The master that hosts the plugin.
+   *
+   * @param address where clients inside the cluster's network reach it
+   * @param wallMillis the clock that its events are stamped with
+   */
+  record Host(
+      ServerId name,
+      ServerAddress address,
+      AdminApi admin,
+      MasterApi files,
+      BooleanSupplier leading,
+      LongSupplier wallMillis,
+      LeaseTerms terms,
+      boolean allowFaults) {}
+
+  /** Adds the pages. The result is closed when the master stops. */
+  AutoCloseable install(AdminServer server, Host host);
+}
