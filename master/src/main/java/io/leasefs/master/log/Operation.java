@@ -4,6 +4,7 @@ import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
@@ -375,6 +376,19 @@ public sealed interface Operation {
    */
   record RemoveReplica(long term, ChunkHandle chunk, ServerId server, ReplicaId replica)
       implements ChunkOperation {}
+
+  // ---------------------------------------------------------------- cache sessions
+
+  /** Records a client that may hold cache leases. The session id is the ordinal. */
+  record OpenCacheSession(long term, ClientId client, String name, long ttlNanos)
+      implements Operation {}
+
+  /** Removes cache sessions that were closed or have expired. Unknown ones are skipped. */
+  record EndCacheSessions(List<SessionId> sessions) implements Operation {
+    public EndCacheSessions {
+      sessions = List.copyOf(sessions);
+    }
+  }
 
   // ---------------------------------------------------------------- order only
 

@@ -58,6 +58,8 @@ public final class OperationCodec {
       case Operation.RemoveServer o -> to.setRemoveServer(toProto(o)).build();
       case Operation.EndSessions o -> to.setEndSessions(toProto(o)).build();
       case Operation.ForgetClients o -> to.setForgetClients(toProto(o)).build();
+      case Operation.OpenCacheSession o -> to.setOpenCacheSession(toProto(o)).build();
+      case Operation.EndCacheSessions o -> to.setEndCacheSessions(toProto(o)).build();
       case Operation.CreateFile o -> to.setCreateFile(toProto(o)).build();
       case Operation.OpenForWrite o -> to.setOpenForWrite(toProto(o)).build();
       case Operation.AddChunk o -> to.setAddChunk(toProto(o)).build();
@@ -96,6 +98,8 @@ public final class OperationCodec {
       case REMOVE_SERVER -> toModel(from.getRemoveServer());
       case END_SESSIONS -> toModel(from.getEndSessions());
       case FORGET_CLIENTS -> toModel(from.getForgetClients());
+      case OPEN_CACHE_SESSION -> toModel(from.getOpenCacheSession());
+      case END_CACHE_SESSIONS -> toModel(from.getEndCacheSessions());
       case CREATE_FILE -> toModel(from.getCreateFile());
       case OPEN_FOR_WRITE -> toModel(from.getOpenForWrite());
       case ADD_CHUNK -> toModel(from.getAddChunk());
@@ -215,6 +219,31 @@ public final class OperationCodec {
 
   private static Operation toModel(OperationProto.ForgetClients from) {
     return new Operation.ForgetClients(from.getTerm(), from.getEndedThrough());
+  }
+
+  private static OperationProto.OpenCacheSession toProto(Operation.OpenCacheSession o) {
+    return OperationProto.OpenCacheSession.newBuilder()
+        .setTerm(o.term())
+        .setClient(ProtoCodec.toProto(o.client()))
+        .setName(o.name())
+        .setTtlNanos(o.ttlNanos())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.OpenCacheSession from) {
+    return new Operation.OpenCacheSession(
+        from.getTerm(), ProtoCodec.toModel(from.getClient()), from.getName(), from.getTtlNanos());
+  }
+
+  private static OperationProto.EndCacheSessions toProto(Operation.EndCacheSessions o) {
+    return OperationProto.EndCacheSessions.newBuilder()
+        .addAllSessions(o.sessions().stream().map(SessionId::value).toList())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.EndCacheSessions from) {
+    return new Operation.EndCacheSessions(
+        from.getSessionsList().stream().map(SessionId::new).toList());
   }
 
   private static OperationProto.CreateFile toProto(Operation.CreateFile o) {

@@ -33,6 +33,7 @@ final class ChunkTable {
   private final NavigableMap<ChunkHandle, ChunkEntry> active = new TreeMap<>();
   private final PackedChunks packed = new PackedChunks();
   private final SortedMap<ServerId, Integer> countByServer = new TreeMap<>();
+  private final SortedMap<ServerId, Long> bytesByServer = new TreeMap<>();
   private final SortedMap<SessionId, NavigableSet<ChunkHandle>> bySession = new TreeMap<>();
   private final NavigableSet<ChunkHandle> leased = new TreeSet<>();
   private final NavigableSet<ChunkHandle> unsealed = new TreeSet<>();
@@ -96,17 +97,24 @@ final class ChunkTable {
     size += sign;
     for (Member member : entry.active().members()) {
       members += sign;
-      count(member.server(), sign);
+      count(member.server(), entry, sign);
     }
     for (Learner learner : entry.learners()) {
       if (entry.active().memberAt(learner.member().server()).isEmpty()) {
-        count(learner.member().server(), sign);
+        count(learner.member().server(), entry, sign);
       }
     }
   }
 
-  private void count(ServerId server, int sign) {
+  private void count(ServerId server, ChunkEntry entry, int sign) {
+    addBytes(server, sign * entry.seal().map(ChunkSeal::lengthBytes).orElse(0L));
     countByServer.merge(server, sign, (a, b) -> a + b == 0 ? null : a + b);
+  }
+
+  private void addBytes(ServerId server, long bytes) {
+    if (bytes != 0) {
+      bytesByServer.merge(server, bytes, (a, b) -> a + b == 0 ? null : a + b);
+    }
   }
 
   private void index(ChunkEntry entry, boolean add) {
@@ -150,6 +158,11 @@ final class ChunkTable {
   /** The number of chunks with a member or learner at the server. */
   int countAt(ServerId server) {
     return countByServer.getOrDefault(server, 0);
+  }
+
+  /** The total length of the sealed chunks with a member or learner at the server. */
+  long bytesAt(ServerId server) {
+    return bytesByServer.getOrDefault(server, 0L);
   }
 
   /** What the chunk adds to its file's usage; nothing if it is not in the table. */
@@ -229,6 +242,7 @@ final class ChunkTable {
               (server, count) -> {
                 sink.text(server.name());
                 sink.number(count);
+                sink.number(bytesAt(server));
               });
         });
   }
@@ -249,7 +263,14 @@ final class ChunkTable {
     size = source.number();
     members = source.number();
     for (long left = source.number(); left > 0; left--) {
-      countByServer.put(new ServerId(source.text()), (int) source.number());
+      ServerId server = new ServerId(source.text());
+      countByServer.put(server, (int) source.number());
+      addBytes(server, source.format() >= 4 ? source.number() : 0);
+    }
+    if (source.format() == 3) {
+      ChunkTable recounted = new ChunkTable();
+      forEach(entry -> recounted.count(entry, 1));
+      bytesByServer.putAll(recounted.bytesByServer);
     }
   }
 
@@ -264,6 +285,7 @@ final class ChunkTable {
         });
     boolean equal =
         fresh.countByServer.equals(countByServer)
+            && fresh.bytesByServer.equals(bytesByServer)
             && fresh.size == size
             && fresh.bySession.equals(bySession)
             && fresh.leased.equals(leased)

@@ -10,8 +10,10 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Builds the immutable descriptions of files, directories and the trash that readers receive. */
 final class FileReads {
@@ -64,6 +66,31 @@ final class FileReads {
                       .distinct()
                       .count(),
               file.chunks.length);
+    };
+  }
+
+  @Nullable Inode find(FilePath path) {
+    try {
+      return namespace.findOrNull(path);
+    } catch (LeaseFsException notADirectory) {
+      return null;
+    }
+  }
+
+  boolean isCacheable(FilePath path) {
+    return switch (find(path)) {
+      case null -> true;
+      // An unfinished put is deleted with its session, which changes the directory's time.
+      case Inode.Folder directory ->
+          namespace.visibleChildren(directory) == directory.children.size();
+      case Inode.File file ->
+          !Namespace.startsHidden(file.name)
+              && namespace.writers().openings(new FileId(file.id)).isEmpty()
+              && Arrays.stream(file.chunks)
+                  .mapToObj(ChunkHandle::new)
+                  .noneMatch(
+                      chunk ->
+                          chunks.unsealed().contains(chunk) || chunks.changing().contains(chunk));
     };
   }
 

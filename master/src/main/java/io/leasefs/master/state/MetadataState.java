@@ -58,6 +58,7 @@ public final class MetadataState implements StateView {
   private final FileChanges fileChanges;
   private final SmallFileChanges smallFiles;
   private final FileReads files;
+  private final CacheSessionTable cacheSessions = new CacheSessionTable();
   private String clusterId = "";
   private int generation;
   private long forgotten;
@@ -149,6 +150,8 @@ public final class MetadataState implements StateView {
       case FileOperation o ->
           once(o.call(), at, session -> fileChanges.apply(o, session, at, term));
       case ChunkOperation o -> applied(chunkChanges.apply(o, at, term));
+      case Operation.OpenCacheSession o -> applied(cacheSessions.open(o, at, term));
+      case Operation.EndCacheSessions o -> applied(cacheSessions.end(o));
       case Barrier o -> applied(Done.DONE);
     };
   }
@@ -212,6 +215,7 @@ public final class MetadataState implements StateView {
     StateSnapshot snapshot = new StateSnapshot();
     snapshot.add(this::writeSmallTables);
     captureTreeAndChunks(snapshot);
+    snapshot.add(cacheSessions::write);
     return snapshot;
   }
 
@@ -245,6 +249,7 @@ public final class MetadataState implements StateView {
     state.clusterId = clusterId;
     state.generation = generation;
     state.forgotten = forgotten;
+    state.cacheSessions.read(source);
     return state;
   }
 
@@ -333,6 +338,11 @@ public final class MetadataState implements StateView {
   }
 
   @Override
+  public List<CacheSessionEntry> cacheSessions() {
+    return cacheSessions.all();
+  }
+
+  @Override
   public Optional<ClientEntry> client(ClientId client) {
     return Optional.ofNullable(history.client(client));
   }
@@ -374,6 +384,11 @@ public final class MetadataState implements StateView {
   @Override
   public int chunkCountAt(ServerId server) {
     return chunks.countAt(server);
+  }
+
+  @Override
+  public long bytesAt(ServerId server) {
+    return chunks.bytesAt(server);
   }
 
   @Override
@@ -432,6 +447,16 @@ public final class MetadataState implements StateView {
   @Override
   public FileId lookUp(FilePath path) {
     return new FileId(namespace.require(path).id);
+  }
+
+  @Override
+  public boolean exists(FilePath path) {
+    return files.find(path) != null;
+  }
+
+  @Override
+  public boolean isCacheable(FilePath path) {
+    return files.isCacheable(path);
   }
 
   @Override

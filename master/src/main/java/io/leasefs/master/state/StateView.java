@@ -46,6 +46,9 @@ public interface StateView {
   /** All live sessions. */
   List<SessionEntry> sessions();
 
+  /** The clients that may hold cache leases. */
+  List<CacheSessionEntry> cacheSessions();
+
   Optional<ClientEntry> client(ClientId client);
 
   /** Clients whose session has ended and that are not forgotten. */
@@ -66,6 +69,9 @@ public interface StateView {
 
   /** How many these are, without a scan. */
   int chunkCountAt(ServerId server);
+
+  /** The total length of the sealed chunks among them. */
+  long bytesAt(ServerId server);
 
   /** Chunks whose lease, revoked or not, is this session's. */
   List<ChunkHandle> leasesOf(SessionId session);
@@ -97,6 +103,12 @@ public interface StateView {
 
   /** The id of what lies at this path. */
   FileId lookUp(FilePath path);
+
+  /** Whether a file or directory has this path. Never throws. */
+  boolean exists(FilePath path);
+
+  /** False while a write in progress can change the path's status without naming the path. */
+  boolean isCacheable(FilePath path);
 
   FileStatus stat(FilePath path);
 

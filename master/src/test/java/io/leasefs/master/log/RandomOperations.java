@@ -24,6 +24,7 @@ import io.leasefs.master.log.Operation.LeaseId;
 import io.leasefs.master.log.Operation.Participant;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.Operation.Seed;
+import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.ChunkEntry;
 import io.leasefs.master.state.ChunkEntry.Learner;
 import io.leasefs.master.state.ChunkEntry.Pending;
@@ -102,6 +103,13 @@ public final class RandomOperations {
           switch (random.nextInt(8)) {
             case 0 -> new Operation.FoundCluster("cluster", wall);
             case 1 -> new Operation.RaiseGeneration(state.generation() + random.nextInt(2));
+            case 6 -> new Operation.OpenCacheSession(3, new ClientId(wall, 1), "reader", wall);
+            case 7 ->
+                new Operation.EndCacheSessions(
+                    state.cacheSessions().stream()
+                        .skip(1)
+                        .map(CacheSessionEntry::session)
+                        .toList());
             default -> new Operation.Barrier();
           };
     };
