@@ -95,8 +95,25 @@ final class Pack {
     for (PackEntry entry : entries) {
       liveBytes += entry.recordBytes();
     }
-    dataDirty = !additions.isEmpty();
+    rewriteUnindexed();
     return entries;
+  }
+
+  /**
+   * After a failed fsync, the kernel may keep unwritten pages in its cache and mark them clean. They
+   * pass verification after a process restart, but reach the disk only if they are written again.
+   */
+  private void rewriteUnindexed() {
+    try {
+      for (Slot slot : additions.values()) {
+        PackEntry entry = slot.entry();
+        dataDirty = true;
+        data.write(read(entry.offset(), entry.recordBytes()), entry.offset());
+      }
+    } catch (IOException e) {
+      LOG.warn("pack cannot be rewritten pack={} error={}", number, e.getMessage());
+      failed = true;
+    }
   }
 
   /**

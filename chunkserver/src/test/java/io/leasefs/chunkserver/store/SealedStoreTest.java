@@ -258,6 +258,18 @@ class SealedStoreTest {
   }
 
   @Test
+  void recordsFoundAfterAFailedFsyncAndARestartSurviveAPowerCut() throws IOException {
+    put(chunks(1, 5, 3_000), false);
+    fixture.disk.failForces(PACK, 1);
+    assertThatThrownBy(first()::force).isInstanceOf(IOException.class);
+
+    restart(false);
+    restart(true);
+
+    assertHolds(store, chunks(1, 5, 3_000));
+  }
+
+  @Test
   void aFullDiskRefusesWritesButFreesSpaceOnDeletion() throws IOException {
     put(chunks(1, 5, 3_000), false);
     fixture.disk.setTotalBytes(fixture.disk.totalBytes() - fixture.disk.freeBytes());
