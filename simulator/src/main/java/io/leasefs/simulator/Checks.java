@@ -141,9 +141,10 @@ final class Checks implements Watch {
   public void heard(
       ServerId by,
       long incarnation,
+      long sentBootNanos,
       Heartbeat.Response response,
       @Nullable Set<ChunkHandle> given) {
-    leases.heard(by, incarnation, response, given);
+    leases.heard(by, incarnation, sentBootNanos, response, given);
   }
 
   @Override

@@ -201,7 +201,7 @@ final class FarMaster implements ClusterApi {
           if (renews) {
             watch.sessions().renewalArrives(server, came.sentBootNanos());
           }
-          watch.heard(server, incarnation, response, given);
+          watch.heard(server, incarnation, came.sentBootNanos(), response, given);
           responses.accept(response);
         });
   }

@@ -73,9 +73,7 @@ final class LeaseRules {
 
   private final Map<ServerId, Standing> standing = new TreeMap<>();
 
-  /** What the log gave to servers when renewals left that have just come. */
-  private final Map<ServerId, Set<ChunkHandle>> renewing = new TreeMap<>();
-
+  private final Map<ServerId, Renewals> renewing = new TreeMap<>();
   private final Map<ServerId, Map<ChunkHandle, Hold>> holds = new TreeMap<>();
   private final Map<ServerId, Long> incarnations = new TreeMap<>();
   private final Map<ChunkHandle, ServerId> newest = new TreeMap<>();
@@ -367,6 +365,7 @@ final class LeaseRules {
   void heard(
       ServerId by,
       long incarnation,
+      long sentBootNanos,
       Heartbeat.Response response,
       @Nullable Set<ChunkHandle> given) {
     if (response.term() < terms.getOrDefault(by, 0L)) {
@@ -377,21 +376,20 @@ final class LeaseRules {
           new ServerVersion(
               by, incarnation, new Heartbeat.LeaseName(grant.handle(), grant.version())));
     }
-    if (given != null) {
-      renewing.computeIfAbsent(by, s -> new HashSet<>()).addAll(given);
-    } else if (response.ttlNanos() == 0) {
-      // Responses that waited for the term to be stored take effect in one step. A lease granted
-      // after the renewal in that step was not renewed by it.
-      Set<ChunkHandle> pending = renewing.get(by);
-      if (pending != null) {
-        response.grants().forEach(grant -> pending.add(grant.handle()));
-      }
+    Renewals renewals = renewing.computeIfAbsent(by, s -> new Renewals());
+    response.grants().forEach(grant -> renewals.granted(grant.handle()));
+    if (response.ttlNanos() > 0) {
+      renewals.arrived(
+          sentBootNanos + response.ttlNanos() - guardNanos, Optional.ofNullable(given));
     }
   }
 
   /** E4: what the log does not give is not renewed, unless the same response takes it away. */
   private void renewed(ServerId id, ChunkServer server) {
-    Set<ChunkHandle> given = renewing.remove(id);
+    Host host = requireNonNull(cluster.hosts.get(id));
+    long end = host.bootNanos() + (server.leaseEndNanos() - host.nanos());
+    Set<ChunkHandle> given =
+        renewing.computeIfAbsent(id, s -> new Renewals()).applied(end).orElse(null);
     if (given == null) {
       return;
     }

@@ -46,7 +46,11 @@ interface Watch {
    * @param given as it was when the response left, where it renews
    */
   void heard(
-      ServerId by, long incarnation, Heartbeat.Response response, @Nullable Set<ChunkHandle> given);
+      ServerId by,
+      long incarnation,
+      long sentBootNanos,
+      Heartbeat.Response response,
+      @Nullable Set<ChunkHandle> given);
 
   /** A request for a file's layout leaves a client. */
   void asksForLayout(Host client);

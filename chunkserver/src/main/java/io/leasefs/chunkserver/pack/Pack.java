@@ -100,8 +100,9 @@ final class Pack {
   }
 
   /**
-   * After a failed fsync, the kernel may keep unwritten pages in its cache and mark them clean. They
-   * pass verification after a process restart, but reach the disk only if they are written again.
+   * After a failed fsync, the kernel may keep unwritten pages in its cache and mark them clean.
+   * They pass verification after a process restart, but reach the disk only if they are written
+   * again.
    */
   private void rewriteUnindexed() {
     try {
