@@ -1,24 +1,14 @@
-# A LeaseFS cluster on one host: a master and four chunkservers, each with a volume of its own.
+# A LeaseFS cluster on one host: a master and four chunkservers, each with its own volume.
 #
-#   bin/leasefs version && docker-compose up -d        (the first builds the distribution)
-#   bin/leasefs -m 127.0.0.1:9800 ls /                 from this host
-#   docker-compose exec master leasefs ls /            from inside
+#   docker compose up -d                       builds the image on first use
+#   docker compose exec master leasefs ls /
+#   http://127.0.0.1:9801/                     the web console
 #
-# Tested with docker-compose 1.29; written for "docker compose" v2, too: hence no "version", and no
-# key that only one of them knows.
-#
-# Every server has two listeners. Servers and clients inside the network use the first; the second is
-# published on this host's loopback, and who comes in there is told the 127.0.0.1 addresses of all.
-#
-#   LEASEFS_IMAGE         image to run (leasefs:latest)      LEASEFS_LEASE_TTL     T (10s)
-#   BASE_IMAGE            to build it from                   LEASEFS_ALLOW_FAULTS  for demos: true
+# Works with Compose 1.29 and later. docs/docker.md describes the ports and variables.
 
 x-server: &server
   image: ${LEASEFS_IMAGE:-leasefs:latest}
-  build:
-    context: .
-    args:
-      BASE_IMAGE: ${BASE_IMAGE:-eclipse-temurin:25-jre}
+  pull_policy: never
   environment: &environment
     LEASEFS_DATA: /data
     LEASEFS_MASTER: master:9800
@@ -43,6 +33,10 @@ x-server: &server
 services:
   master:
     <<: *server
+    # Only this service builds the image: parallel builds of one tag conflict.
+    build:
+      context: .
+      args: [BUILD_IMAGE, BASE_IMAGE, LEASEFS_NO_AOT]
     command:
       - master
       - --id=1
@@ -61,7 +55,6 @@ services:
       - chunkserver
       - --name=cs1
       - --rack=r1
-      - --master=master:9800
       - --listen=0.0.0.0:9800
       - --advertise=cs1:9800
       - --listen-external=0.0.0.0:9802
@@ -76,7 +69,6 @@ services:
       - chunkserver
       - --name=cs2
       - --rack=r2
-      - --master=master:9800
       - --listen=0.0.0.0:9800
       - --advertise=cs2:9800
       - --listen-external=0.0.0.0:9802
@@ -91,7 +83,6 @@ services:
       - chunkserver
       - --name=cs3
       - --rack=r1
-      - --master=master:9800
       - --listen=0.0.0.0:9800
       - --advertise=cs3:9800
       - --listen-external=0.0.0.0:9802
@@ -106,7 +97,6 @@ services:
       - chunkserver
       - --name=cs4
       - --rack=r2
-      - --master=master:9800
       - --listen=0.0.0.0:9800
       - --advertise=cs4:9800
       - --listen-external=0.0.0.0:9802
