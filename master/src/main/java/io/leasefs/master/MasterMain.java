@@ -1,5 +1,7 @@
 package io.leasefs.master;
 
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.server.events.ReassignmentLog;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.config.Config;
 import io.leasefs.common.edge.Clock;
@@ -80,9 +82,11 @@ public final class MasterMain {
 
     Clock clock = ServerKeys.clock(config, SystemClock.grantor());
     EventLines lines = new EventLines(new LocalDisk(data).open(EVENTS, true));
+    List<ClusterEvent> earlier = lines.recent();
     EventLog events =
         new EventLog(
-            mine.self(), System::nanoTime, clock::wallMillis, EventLog.DEFAULT_CAPACITY, lines);
+            mine.self(), System::nanoTime, clock::wallMillis, EventLog.DEFAULT_CAPACITY, lines.andThen(new ReassignmentLog(earlier)));
+    events.restore(earlier);
 
     ReplicatedState state = new ReplicatedState();
     OperationLog log = RatisOperationLog.open(ratis(mine, logFolder), state, process::halt);

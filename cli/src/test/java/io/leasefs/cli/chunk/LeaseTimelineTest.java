@@ -1,5 +1,6 @@
 package io.leasefs.cli.chunk;
 
+import io.leasefs.common.lease.LeaseHistory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.model.ChunkHandle;
@@ -50,7 +51,7 @@ class LeaseTimelineTest {
     event(10_000, EventKind.LEASE_GRANTED, "cs1", 1);
     event(20_000, EventKind.LEASE_GRANTED, "cs1", 2);
     assertThat(timeline().tenures())
-        .extracting(LeaseTimeline.Tenure::endMillis)
+        .extracting(LeaseHistory.Tenure::endMillis)
         .containsExactly(Optional.of(20_000L), Optional.empty());
     assertThat(timeline().gapsMillis()).containsExactly(0L);
     assertThat(timeline().draw(40).lines().filter(line -> line.contains("▶"))).hasSize(1);
@@ -122,5 +123,46 @@ class LeaseTimelineTest {
     assertThat(timeline().gapsMillis()).containsExactly(9_650L);
     assertThat(timeline().draw(40))
         .contains("9.65s", "cs1 stopped sending heartbeats", "lease granted to cs2");
+  }
+
+  @Test
+  void reopeningASealedChunkIsNoGap() {
+    event(10_000, EventKind.LEASE_GRANTED, "cs1", 1);
+    event(11_000, EventKind.CHUNK_SEALED, "cs1", 1);
+    event(50_000, EventKind.LEASE_GRANTED, "cs2", 2);
+
+    assertThat(timeline().gapsMillis()).containsExactly(0L);
+    assertThat(timeline().draw(40)).contains("sealed").doesNotContain("gap");
+  }
+
+  @Test
+  void gapEndsAtTheSealIfNoWriterContinues() {
+    event(10_000, EventKind.LEASE_GRANTED, "cs1", 1);
+    event(20_000, EventKind.LEASE_EXPIRED, "cs1", 1);
+    assertThat(timeline().draw(40)).contains("gap so far", "80.00s");
+
+    event(20_400, EventKind.CHUNK_SEALED, "cs2", 2);
+    event(90_000, EventKind.LEASE_GRANTED, "cs2", 3);
+    assertThat(timeline().gapsMillis()).containsExactly(400L);
+  }
+
+  @Test
+  void silenceThatEndedIsNotPartOfALaterGap() {
+    event(10_000, EventKind.LEASE_GRANTED, "cs1", 1);
+    event(15_000, EventKind.SERVER_SILENT, "cs1", Optional.empty(), 0, Map.of());
+    event(60_000, EventKind.CHANGE_BEGUN, "cs1", Optional.of(CHUNK), 2, Map.of("reason", "EARLY_SEAL", "primaryReachable", "true"));
+    event(60_100, EventKind.CHUNK_SEALED, "cs2", 2);
+    event(60_200, EventKind.LEASE_GRANTED, "cs2", 3);
+
+    assertThat(timeline().gapsMillis()).containsExactly(200L);
+  }
+
+  @Test
+  void gapIsShownWhenTheGrantIsOlderThanTheHistory() {
+    event(20_000, EventKind.SERVER_SILENT, "cs1", Optional.empty(), 0, Map.of());
+    event(29_000, EventKind.LEASE_EXPIRED, "cs1", 1);
+    event(29_100, EventKind.LEASE_GRANTED, "cs2", 2);
+
+    assertThat(timeline().gapsMillis()).containsExactly(9_100L);
   }
 }

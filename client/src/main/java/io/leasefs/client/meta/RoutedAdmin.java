@@ -115,4 +115,9 @@ public final class RoutedAdmin implements AdminApi {
         0,
         admin -> admin.deleteQuarantined(copy, replica));
   }
+
+  @Override
+  public CompletableFuture<Void> moveLease(ChunkHandle chunk, long version, Optional<ServerId> to) {
+    return ask("move of the lease of " + chunk, 0, admin -> admin.moveLease(chunk, version, to));
+  }
 }

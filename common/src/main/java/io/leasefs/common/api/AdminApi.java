@@ -97,6 +97,16 @@ public interface AdminApi {
     return leases(server);
   }
 
+  /**
+   * Starts revoking a chunk's lease and granting it to another replica; {@link #chunk} shows the
+   * result. Does nothing if the lease of this version has ended, so it is safe to retry.
+   *
+   * @param to the new primary; the master chooses if this is empty or that server fails
+   */
+  default CompletableFuture<Void> moveLease(ChunkHandle chunk, long version, Optional<ServerId> to) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("moveLease"));
+  }
+
   /** One chunk lease as the grantor sees it. */
   record LeaseStatus(
       ChunkHandle chunk,

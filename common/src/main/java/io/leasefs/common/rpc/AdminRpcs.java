@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc;
 
+import io.leasefs.proto.v1.MoveLeaseRequest;
 import static io.leasefs.common.rpc.ProtoCodec.each;
 
 import io.leasefs.common.api.AdminApi;
@@ -122,6 +123,19 @@ interface AdminRpcs extends AdminApi {
       Optional<ServerId> server, LeasesRequest.Builder request) {
     server.ifPresent(value -> request.setServer(value.name()));
     return LEASES.call(calls(), request.build());
+  }
+
+  Rpc<MoveLeaseRequest, Void> MOVE_LEASE =
+      TABLE.add(AdminServiceGrpc.getMoveLeaseMethod(),
+          (admin, request) -> admin.moveLease(new ChunkHandle(request.getChunk()), request.getVersion(),
+              request.hasTo() ? Optional.of(new ServerId(request.getTo())) : Optional.empty()),
+          MethodTable::done, MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> moveLease(ChunkHandle chunk, long version, Optional<ServerId> to) {
+    MoveLeaseRequest.Builder request = MoveLeaseRequest.newBuilder().setChunk(chunk.value()).setVersion(version);
+    to.ifPresent(server -> request.setTo(server.name()));
+    return MOVE_LEASE.call(calls(), request.build());
   }
 
   Rpc<ChunkRequest, ChunkStatus> CHUNK =

@@ -34,6 +34,7 @@ public final class ServerRegistry {
   public static final class Server {
     private ServerEntry logged;
     private long heardNanos;
+    private long disconnectedNanos;
     private boolean linked;
     private boolean everLinked;
     private boolean reportedInFull;
@@ -104,6 +105,12 @@ public final class ServerRegistry {
     /** Its stream was there and is gone: reset by a kernel, or closed by the process. */
     public boolean streamLost() {
       return everLinked && !linked;
+    }
+
+    /** Event fields for a suspected server: the time since its last heartbeat and since it failed. */
+    public Map<String, String> silence(long now) {
+      long failed = streamLost() ? disconnectedNanos : heardNanos;
+      return Map.of("silentNanos", Long.toString(now - heardNanos), "downNanos", Long.toString(now - failed));
     }
 
     /** Whether its current incarnation has an open heartbeat stream to this master. */
@@ -247,12 +254,21 @@ public final class ServerRegistry {
                 + server.endpoints().internal()));
   }
 
-  /** The stream of its heartbeats was opened or ended. */
-  public void linked(ServerId id, boolean linked) {
+  /** Its heartbeat stream was opened. */
+  public void connected(ServerId id) {
     Server server = servers.get(id);
     if (server != null) {
-      server.linked = linked;
-      server.everLinked |= linked;
+      server.linked = true;
+      server.everLinked = true;
+    }
+  }
+
+  /** Its heartbeat stream ended. */
+  public void disconnected(ServerId id, long now) {
+    Server server = servers.get(id);
+    if (server != null) {
+      server.linked = false;
+      server.disconnectedNanos = now;
     }
   }
 

@@ -79,7 +79,7 @@ public final class HeartbeatService {
         (server, stream) -> {
           stream.newest = null;
           stream.backed = null;
-          context.servers.linked(server, true);
+          context.servers.connected(server);
         });
   }
 
@@ -91,7 +91,7 @@ public final class HeartbeatService {
     stream.broken.accept("closed");
     ServerId server = stream.server;
     if (server != null && streams.remove(server, stream)) {
-      context.servers.linked(server, false);
+      context.servers.disconnected(server, context.clock.nanos());
       if (context.serving()) {
         changes.driver().serverChanged(server);
       }
@@ -153,7 +153,7 @@ public final class HeartbeatService {
     Stream before = streams.put(id, stream);
     if (before != stream) {
       stream.server = id;
-      context.servers.linked(id, true);
+      context.servers.connected(id);
       context.outbox.resend(id);
       if (before != null && before.open) {
         before.open = false;

@@ -158,7 +158,7 @@ final class SessionMonitor {
         Optional.of(server.id()),
         Optional.empty(),
         0,
-        Map.of("silentNanos", Long.toString(context.clock.nanos() - server.heardNanos())));
+        server.silence(context.clock.nanos()));
     changes.driver().serverChanged(server.id());
   }
 }

@@ -158,6 +158,9 @@ public final class Reconfiguration {
   /** Targets that this version's seed said it could not bring to its history. */
   private final Set<ServerId> refused = new TreeSet<>();
 
+  /** An operator's choices for the next primary. Not logged: a new leader chooses freely. */
+  private Set<ServerId> preferred = Set.of();
+
   /** Who seeds, or would, as of the last plan. */
   private @Nullable ServerId leading;
 
@@ -190,6 +193,7 @@ public final class Reconfiguration {
   public Reconfiguration(long version, Reconfiguration before, long now) {
     this(version, before.blamed, now);
     gaps.putAll(before.gaps);
+    preferred = before.preferred;
     sourceReplaced = before.sourceReplaced;
   }
 
@@ -210,6 +214,11 @@ public final class Reconfiguration {
   /** Somebody could not reach this member. */
   public void blame(ServerId server) {
     blamed.add(server);
+  }
+
+  /** Makes one of these servers the primary, if one of them starts the version. */
+  public void prefer(Set<ServerId> successors) {
+    preferred = successors;
   }
 
   /** A replica has promised; false where the answer is of another version. */
@@ -750,7 +759,7 @@ public final class Reconfiguration {
         Long.MAX_VALUE);
   }
 
-  private static Optional<Participant> choosePrimary(
+  private Optional<Participant> choosePrimary(
       ChunkEntry chunk, Pending pending, List<Participant> started, Servers servers) {
     Participant best = null;
     for (Participant participant : started) {
@@ -773,12 +782,15 @@ public final class Reconfiguration {
     return Optional.ofNullable(best);
   }
 
-  private static boolean isBetterPrimary(ServerId one, ServerId other, Servers servers) {
+  private boolean isBetterPrimary(ServerId one, ServerId other, Servers servers) {
     if (servers.suspect(one) != servers.suspect(other)) {
       return servers.suspect(other);
     }
     if (servers.draining(one) != servers.draining(other)) {
       return servers.draining(other);
+    }
+    if (preferred.contains(one) != preferred.contains(other)) {
+      return preferred.contains(one);
     }
     return servers.leases(one) < servers.leases(other);
   }

@@ -150,8 +150,17 @@ public final class ChangeDriver {
           Optional.empty(),
           Optional.of(chunk),
           version,
-          Map.of("reason", entry.pending().get().reason().name()));
+          describeChange(entry, now));
     }
+  }
+
+  /** The reason, and the state of the primary, from which the start of an outage is derived. */
+  private Map<String, String> describeChange(ChunkEntry entry, long now) {
+    Map<String, String> fields = new HashMap<>();
+    fields.put("reason", entry.pending().orElseThrow().reason().name());
+    entry.lease().map(lease -> context.servers.find(lease.server())).ifPresent(primary ->
+        fields.putAll(context.suspect(primary.id()) ? primary.silence(now) : Map.of("primaryReachable", "true")));
+    return fields;
   }
 
   private void rememberLeftBehind(ChunkEntry entry, Reconfiguration change) {

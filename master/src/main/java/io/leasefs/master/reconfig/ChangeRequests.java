@@ -18,7 +18,11 @@ import java.util.Set;
 /** Queues requests for configuration changes and begins them, a limited number per server. */
 public final class ChangeRequests {
 
-  private record Wanted(ChangeReason reason, boolean revoke, boolean seal, Set<ServerId> blamed) {}
+  private record Wanted(ChangeReason reason, boolean revoke, boolean seal, Set<ServerId> blamed, Set<ServerId> successors) {
+    Wanted(ChangeReason reason, boolean revoke, boolean seal, Set<ServerId> blamed) {
+      this(reason, revoke, seal, blamed, Set.of());
+    }
+  }
 
   private final Map<ChunkHandle, Wanted> wanted = new LinkedHashMap<>();
   private final LeaderContext context;
@@ -44,6 +48,17 @@ public final class ChangeRequests {
     }
     wanted.put(chunk, new Wanted(reason, revoke, seal, blamed));
     beginQueued();
+  }
+
+  /** Revokes the lease in favour of one of these servers; false if another change is under way. */
+  boolean handOver(ChunkEntry entry, Set<ServerId> successors) {
+    ChunkHandle chunk = entry.handle();
+    if (entry.pending().isPresent() || isQueued(chunk) || proposals.isInFlight(chunk)) {
+      return false;
+    }
+    wanted.put(chunk, new Wanted(ChangeReason.HAND_OVER, true, false, Set.of(), successors));
+    beginQueued();
+    return true;
   }
 
   /** Requests a primary for an open chunk that has none. */
@@ -118,6 +133,7 @@ public final class ChangeRequests {
     Reconfiguration change = driver.moving(chunk).orElse(null);
     if (change != null) {
       asked.blamed.forEach(change::blame);
+      change.prefer(asked.successors);
       driver.step(entry);
     }
   }

@@ -1,5 +1,6 @@
 package io.leasefs.master.service;
 
+import io.leasefs.master.reconfig.LeaseMover;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
@@ -36,6 +37,7 @@ public final class AdminService implements AdminApi {
   private final ControlLoop loop;
   private final Layouts layouts;
   private final EventLog events;
+  private final LastReassignment lastReassignment;
   private final Scheduler scheduler;
   private final LongSupplier nanos;
 
@@ -44,6 +46,7 @@ public final class AdminService implements AdminApi {
     this.loop = loop;
     this.layouts = layouts;
     this.events = events;
+    this.lastReassignment = new LastReassignment(events);
     this.scheduler = scheduler;
     this.nanos = nanos;
     this.startedNanos = nanos.getAsLong();
@@ -53,7 +56,7 @@ public final class AdminService implements AdminApi {
   public CompletableFuture<ClusterStatus> status() {
     long upMillis = (nanos.getAsLong() - startedNanos) / 1_000_000;
     return loop.ask(
-        leader -> ClusterSummary.status(leader, upMillis, ClusterSummary.lastReassignment(events)));
+        leader -> ClusterSummary.status(leader, upMillis, lastReassignment.find()));
   }
 
   @Override
@@ -130,6 +133,14 @@ public final class AdminService implements AdminApi {
                 .filter(lease -> server.isEmpty() || lease.holder().equals(server.get()))
                 .limit(limit)
                 .toList());
+  }
+
+  @Override
+  public CompletableFuture<Void> moveLease(ChunkHandle chunk, long version, Optional<ServerId> to) {
+    return loop.later((leader, reply) -> {
+      LeaseMover.move(leader.context(), leader.changes().requests(), chunk, version, to);
+      reply.complete(null);
+    });
   }
 
   @Override

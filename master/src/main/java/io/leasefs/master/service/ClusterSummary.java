@@ -128,32 +128,4 @@ final class ClusterSummary {
         : NodeState.LIVE;
   }
 
-  /** The primary of a version. */
-  private record Led(long version, Optional<ServerId> primary) {}
-
-  /** The most recent change that gave a chunk a different primary. */
-  static Optional<ClusterEvent> lastReassignment(EventLog events) {
-    Optional<ClusterEvent> last = Optional.empty();
-    Map<ChunkHandle, Led> newest = new HashMap<>();
-    Map<ChunkHandle, Led> before = new HashMap<>();
-    for (ClusterEvent event : events.after(0, Integer.MAX_VALUE)) {
-      boolean activated = event.kind() == EventKind.CHANGE_ACTIVATED;
-      if (event.chunk().isEmpty() || !(activated || event.kind() == EventKind.LEASE_GRANTED)) {
-        continue;
-      }
-      ChunkHandle chunk = event.chunk().get();
-      Led led = newest.get(chunk);
-      if (led == null || led.version < event.version()) {
-        if (led != null) {
-          before.put(chunk, led);
-        }
-        newest.put(chunk, new Led(event.version(), event.subject()));
-      }
-      Led previous = before.get(chunk);
-      if (activated && (previous == null || !previous.primary.equals(event.subject()))) {
-        last = Optional.of(event);
-      }
-    }
-    return last;
-  }
 }

@@ -1,5 +1,14 @@
 package io.leasefs.server.events;
 
+import io.leasefs.common.model.ChunkHandle;
+import java.util.TreeMap;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import io.leasefs.common.model.ServerId;
+import java.util.Map;
+import io.leasefs.common.model.EventKind;
+import com.google.gson.JsonParser;
 import com.google.gson.JsonObject;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ClusterEvent;
@@ -29,19 +38,41 @@ public final class EventLines implements Consumer<ClusterEvent> {
   /** The most bytes the file grows to. */
   public static final long MAX_BYTES = 64L << 20;
 
+  /** Enough for {@link EventLog#DEFAULT_CAPACITY} typical events. */
+  private static final int RECENT_BYTES = 4 << 20;
+
   private final DiskFile file;
   private long length;
   private boolean failed;
+
+  /** A crash cut the last line short. */
+  private boolean torn;
 
   /** Goes on at the end of the file. */
   public EventLines(DiskFile file) throws IOException {
     this.file = file;
     this.length = file.size();
+    this.torn = length > 0 && !tail(1).equals("\n");
+  }
+
+  /** The last events in the file, oldest first. */
+  public List<ClusterEvent> recent() throws IOException {
+    return tail(RECENT_BYTES).lines().flatMap(line -> parse(line).stream()).toList();
+  }
+
+  private String tail(int maxBytes) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(maxBytes, length));
+    while (bytes.hasRemaining()) {
+      if (file.read(bytes, length - bytes.remaining()) < 0) {
+        break;
+      }
+    }
+    return StandardCharsets.UTF_8.decode(bytes.flip()).toString();
   }
 
   @Override
   public void accept(ClusterEvent event) {
-    byte[] line = (toJson(event) + "\n").getBytes(StandardCharsets.UTF_8);
+    byte[] line = ((torn ? "\n" : "") + toJson(event) + "\n").getBytes(StandardCharsets.UTF_8);
     try {
       if (length + line.length > MAX_BYTES) {
         file.truncate(0);
@@ -50,6 +81,7 @@ public final class EventLines implements Consumer<ClusterEvent> {
       file.write(ByteBuffer.wrap(line), length);
       length += line.length;
       failed = false;
+      torn = false;
     } catch (IOException e) {
       if (!failed) {
         logger.warn("events are not written reason=\"{}\"", e.toString());
@@ -77,5 +109,37 @@ public final class EventLines implements Consumer<ClusterEvent> {
       json.add("fields", fields);
     }
     return json.toString();
+  }
+
+  /** The event on a line; empty if the line is incomplete or corrupt. */
+  public static Optional<ClusterEvent> parse(String line) {
+    try {
+      return Optional.of(fromJson(line));
+    } catch (RuntimeException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** The inverse of {@link #toJson}; throws an unchecked exception on any other input. */
+  public static ClusterEvent fromJson(String line) {
+    JsonObject json = JsonParser.parseString(line).getAsJsonObject();
+    Map<String, String> fields = new TreeMap<>();
+    if (json.has("fields")) {
+      json.getAsJsonObject("fields").asMap().forEach((k, v) -> fields.put(k, v.getAsString()));
+    }
+    return new ClusterEvent(
+        json.get("number").getAsLong(),
+        new ServerId(json.get("recorder").getAsString()),
+        json.get("wallMillis").getAsLong(),
+        json.get("monotonicNanos").getAsLong(),
+        EventKind.valueOf(json.get("kind").getAsString()),
+        Optional.ofNullable(text(json, "subject")).map(ServerId::new),
+        Optional.ofNullable(text(json, "chunk")).map(ChunkHandle::parse),
+        json.has("version") ? json.get("version").getAsLong() : 0,
+        fields);
+  }
+
+  private static @Nullable String text(JsonObject json, String key) {
+    return json.has(key) ? json.get(key).getAsString() : null;
   }
 }

@@ -1,22 +1,18 @@
-package io.leasefs.cli.chunk;
+package io.leasefs.common.lease;
 
-import io.leasefs.cli.output.HumanValues;
-import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ServerId;
 
-/** Describes the events of a lease timeline in plain words. */
-final class EventSentences {
-  private EventSentences() {}
+/** Describes the master's events in plain words. */
+public final class EventText {
+  private EventText() {}
 
-  static String of(ClusterEvent event) {
-    return Quantities.timeOfDay(event.wallMillis())
-        + "  "
-        + event.chunk().map(chunk -> "chunk " + chunk + ": ").orElse("")
-        + describe(event);
+  /** For example, {@code chunk 0x7: lease granted to cs2 (version 2)}. */
+  public static String describe(ClusterEvent event) {
+    return event.chunk().map(chunk -> "chunk " + chunk + ": ").orElse("") + what(event);
   }
 
-  private static String describe(ClusterEvent event) {
+  private static String what(ClusterEvent event) {
     String node = event.subject().map(ServerId::name).orElse("a server");
     return switch (event.kind()) {
       case SERVER_REGISTERED -> node + " registered";
@@ -35,7 +31,10 @@ final class EventSentences {
       case REPLICA_ADDED -> "replica added on " + node;
       case REPLICA_REMOVED -> "replica removed from " + node;
       case REPLICA_DAMAGED -> "the replica on " + node + " is corrupt";
-      default -> event.kind() + " " + HumanValues.inline(event.fields());
+      case REPLICA_MENDED -> "the replica on " + node + " was repaired";
+      case SERVER_DRAINING -> node + " is being drained";
+      case MASTER_READY -> "the master started serving";
+      default -> event.kind() + " " + event.fields();
     };
   }
 
