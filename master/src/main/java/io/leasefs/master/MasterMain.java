@@ -1,12 +1,11 @@
 package io.leasefs.master;
 
-import io.leasefs.common.model.ClusterEvent;
-import io.leasefs.server.events.ReassignmentLog;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.config.Config;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.MasterServer;
@@ -24,6 +23,7 @@ import io.leasefs.server.clock.SystemClock;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
+import io.leasefs.server.events.ReassignmentLog;
 import io.leasefs.server.start.Advertised;
 import io.leasefs.server.start.DataFolder;
 import io.leasefs.server.start.ServerKeys;
@@ -85,7 +85,11 @@ public final class MasterMain {
     List<ClusterEvent> earlier = lines.recent();
     EventLog events =
         new EventLog(
-            mine.self(), System::nanoTime, clock::wallMillis, EventLog.DEFAULT_CAPACITY, lines.andThen(new ReassignmentLog(earlier)));
+            mine.self(),
+            System::nanoTime,
+            clock::wallMillis,
+            EventLog.DEFAULT_CAPACITY,
+            lines.andThen(new ReassignmentLog(earlier)));
     events.restore(earlier);
 
     ReplicatedState state = new ReplicatedState();

@@ -1,25 +1,23 @@
 package io.leasefs.cli.chunk;
 
-import java.util.Set;
-import java.util.HashSet;
-import io.leasefs.common.lease.EventText;
-import io.leasefs.common.lease.LeaseHistory.Outage;
-import io.leasefs.common.lease.LeaseHistory.Tenure;
-import io.leasefs.common.lease.LeaseHistory;
 import io.leasefs.cli.output.EventRows;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.lease.EventText;
+import io.leasefs.common.lease.LeaseHistory;
+import io.leasefs.common.lease.LeaseHistory.Outage;
+import io.leasefs.common.lease.LeaseHistory.Tenure;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Draws the {@link LeaseHistory} of one chunk, or of a file's chunks in order. */
 final class LeaseTimeline {
@@ -65,7 +63,8 @@ final class LeaseTimeline {
       }
     }
     List<Tenure> tenures =
-        chunks.stream().flatMap(chunk -> history.tenures(chunk).stream())
+        chunks.stream()
+            .flatMap(chunk -> history.tenures(chunk).stream())
             .filter(t -> t.endMillis().orElse(nowMillis) >= nowMillis - sinceMillis)
             .toList();
     long first = tenures.stream().mapToLong(Tenure::fromMillis).min().orElse(nowMillis);
@@ -75,7 +74,8 @@ final class LeaseTimeline {
 
   private static boolean concerns(ClusterEvent event, Set<ServerId> holders) {
     return switch (event.kind()) {
-      case SERVER_SILENT, SERVER_REGISTERED, SESSION_ENDED -> event.subject().filter(holders::contains).isPresent();
+      case SERVER_SILENT, SERVER_REGISTERED, SESSION_ENDED ->
+          event.subject().filter(holders::contains).isPresent();
       case MASTER_READY -> !holders.isEmpty();
       default -> event.chunk().isPresent();
     };
@@ -89,7 +89,8 @@ final class LeaseTimeline {
   List<Long> gapsMillis() {
     List<Long> gaps = new ArrayList<>();
     for (int i = 1; i < tenures.size(); i++) {
-      gaps.add(LeaseHistory.outage(tenures.get(i - 1), tenures.get(i)).map(Outage::millis).orElse(0L));
+      gaps.add(
+          LeaseHistory.outage(tenures.get(i - 1), tenures.get(i)).map(Outage::millis).orElse(0L));
     }
     return gaps;
   }
@@ -138,13 +139,17 @@ final class LeaseTimeline {
         Tenure before = tenures.get(i - 1);
         Optional<Outage> outage = LeaseHistory.outage(before, tenure);
         if (outage.isPresent()) {
-          text.append(period(row, "gap", outage.get().fromMillis(), outage.get().toMillis(), width));
+          text.append(
+              period(row, "gap", outage.get().fromMillis(), outage.get().toMillis(), width));
         } else if (before.how().equals("RELEASED")) {
-          text.append(period(row, "free", before.endMillis().orElseThrow(), tenure.fromMillis(), width));
+          text.append(
+              period(row, "free", before.endMillis().orElseThrow(), tenure.fromMillis(), width));
         }
       }
       int from = column(tenure.fromMillis(), width);
-      int to = Math.max(from + 1, column(tenure.lostMillis().or(tenure::endMillis).orElse(nowMillis), width));
+      int to =
+          Math.max(
+              from + 1, column(tenure.lostMillis().or(tenure::endMillis).orElse(nowMillis), width));
       text.append(
           String.format(
               row,
@@ -153,16 +158,24 @@ final class LeaseTimeline {
               "┝" + "━".repeat(to - from),
               end(tenure)));
     }
-    LeaseHistory.interruptedSince(tenures.getLast()).ifPresent(since -> text.append(period(row, "gap so far", since, nowMillis, width)));
+    LeaseHistory.interruptedSince(tenures.getLast())
+        .ifPresent(since -> text.append(period(row, "gap so far", since, nowMillis, width)));
     for (ClusterEvent mark : marks) {
-      text.append(Quantities.timeOfDay(mark.wallMillis())).append("  ").append(EventText.describe(mark)).append('\n');
+      text.append(Quantities.timeOfDay(mark.wallMillis()))
+          .append("  ")
+          .append(EventText.describe(mark))
+          .append('\n');
     }
     return text.toString().stripTrailing();
   }
 
   private String period(String row, String label, long startMillis, long endMillis, int width) {
     int from = column(startMillis, width);
-    return String.format(row, label, " ".repeat(from), "░".repeat(Math.max(1, column(endMillis, width) - from)),
+    return String.format(
+        row,
+        label,
+        " ".repeat(from),
+        "░".repeat(Math.max(1, column(endMillis, width) - from)),
         String.format(Locale.ROOT, " %.2fs", Math.max(0, endMillis - startMillis) / 1000.0));
   }
 

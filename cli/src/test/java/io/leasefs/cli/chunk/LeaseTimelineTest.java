@@ -1,8 +1,8 @@
 package io.leasefs.cli.chunk;
 
-import io.leasefs.common.lease.LeaseHistory;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.lease.LeaseHistory;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.EventKind;
@@ -150,7 +150,13 @@ class LeaseTimelineTest {
   void silenceThatEndedIsNotPartOfALaterGap() {
     event(10_000, EventKind.LEASE_GRANTED, "cs1", 1);
     event(15_000, EventKind.SERVER_SILENT, "cs1", Optional.empty(), 0, Map.of());
-    event(60_000, EventKind.CHANGE_BEGUN, "cs1", Optional.of(CHUNK), 2, Map.of("reason", "EARLY_SEAL", "primaryReachable", "true"));
+    event(
+        60_000,
+        EventKind.CHANGE_BEGUN,
+        "cs1",
+        Optional.of(CHUNK),
+        2,
+        Map.of("reason", "EARLY_SEAL", "primaryReachable", "true"));
     event(60_100, EventKind.CHUNK_SEALED, "cs2", 2);
     event(60_200, EventKind.LEASE_GRANTED, "cs2", 3);
 

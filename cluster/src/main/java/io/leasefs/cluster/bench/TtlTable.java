@@ -3,6 +3,7 @@ package io.leasefs.cluster.bench;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cluster.demo.Demo;
+import io.leasefs.cluster.demo.DemoStage;
 import io.leasefs.cluster.demo.Demos;
 import io.leasefs.cluster.demo.Verdict;
 import io.leasefs.testkit.MiniCluster;
@@ -75,9 +76,10 @@ public final class TtlTable {
   /** Measures for this T: takes about T and half a minute. */
   public Row row(long ttlNanos) throws IOException, InterruptedException {
     double[] load = renewals(ttlNanos);
-    Verdict verdict =
-        new Demos((seconds, line) -> progress.accept(line), null, null, false)
-            .onOwn(Demo.Kind.FAILOVER, ttlNanos);
+    Verdict verdict;
+    try (DemoStage stage = new DemoStage(DemoStage.config(ttlNanos, false), ttlNanos, progress)) {
+      verdict = new Demos(progress, null, null).onOwn(Demo.Kind.FAILOVER, stage);
+    }
     return new Row(ttlNanos, load[0], load[1], verdict);
   }
 

@@ -5,9 +5,10 @@ import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cluster.demo.Demo;
+import io.leasefs.cluster.demo.DemoStage;
 import io.leasefs.cluster.demo.Demos;
 import io.leasefs.cluster.demo.Verdict;
-import io.leasefs.common.api.AdminApi;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -18,7 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs demo failover|pause|partition|drain|secondary|verify}. */
+/** {@code leasefs demo NAME}. */
 @Command(
     description = "Inject a failure and verify that no data is lost.",
     subcommands = {
@@ -34,8 +35,8 @@ import picocli.CommandLine.Parameters;
 
         Each demo starts its own cluster. With --here it uses the current one, which must
         allow faults (--allow-faults or LEASEFS_ALLOW_FAULTS=true) and run on this machine,
-        because the servers' clocks are compared. It then writes to /demo, and a killed server
-        stays down.
+        because the servers' clocks are compared. It then writes to a new directory, /demo or
+        /demo-N, and says how to restart a server that it killed.
 
         Exit 0: no record was lost, duplicated or reordered, no two primaries overlapped, and
         the outage was within its limit. Otherwise the exit code is 10.
@@ -45,15 +46,8 @@ import picocli.CommandLine.Parameters;
           leasefs demo pause --json --evidence /tmp/pause
         """)
 public final class DemoCommand extends CommandGroup {
-  /** What all demos share. */
-  abstract static class Run extends BaseCommand {
-    @Option(
-        names = "--ttl",
-        paramLabel = "DURATION",
-        defaultValue = "10s",
-        description = "Lease duration of the demo's own cluster. Default: 10s.")
-    private String ttl = "10s";
-
+  /** The demos that inject one fault while clients append records. */
+  abstract static class Run extends NarratedCommand {
     @Option(names = "--file", paramLabel = "F", description = "Local file to write and read back.")
     private @Nullable Path file;
 
@@ -63,20 +57,13 @@ public final class DemoCommand extends CommandGroup {
         description = "Save the evidence in this directory, for 'demo verify'.")
     private @Nullable Path evidence;
 
-    @Option(names = "--keep", description = "Keep the cluster's directory.")
-    private boolean keep;
-
     @Option(names = "--here", description = "Use the current cluster instead of starting one.")
     private boolean here;
 
-    private void nameStoppedServers() {
-      for (AdminApi.NodeStatus node : await(client().admin().nodes())) {
-        if (node.state() == AdminApi.NodeState.DEAD || node.state() == AdminApi.NodeState.SILENT) {
-          note(
-              String.format(
-                  "%s is down; start it with 'leasefs mini restart %<s' or 'docker compose start %<s'",
-                  node.server()));
-        }
+    private Verdict onOwnCluster(Demos demos, Demo.Kind kind)
+        throws IOException, InterruptedException {
+      try (DemoStage stage = startStage()) {
+        return demos.onOwn(kind, stage);
       }
     }
 
@@ -85,33 +72,21 @@ public final class DemoCommand extends CommandGroup {
 
     @Override
     protected int run() throws Exception {
-      long ttlNanos = LeaseTimes.parse("--ttl", ttl);
       boolean passed = true;
       for (Demo.Kind kind : kinds()) {
         Demos demos =
             new Demos(
-                (seconds, line) -> {
-                  if (!out().isJson()) {
-                    out().line(String.format(Locale.ROOT, "[%5.1fs] %s", seconds, line));
-                    out().flush();
-                  } else if (!quiet()) {
-                    streams().err().println(line);
-                  }
-                },
+                this::say,
                 file,
                 kinds().size() > 1 && evidence != null
                     ? evidence.resolve(kind.name().toLowerCase(Locale.ROOT))
-                    : evidence,
-                keep);
+                    : evidence);
         Verdict verdict =
             here
                 ? demos.onRunning(kind, settings().masters(), settings().miniFolder().map(Path::of))
-                : demos.onOwn(kind, ttlNanos);
+                : onOwnCluster(demos, kind);
         print(this, kind.name().toLowerCase(Locale.ROOT), verdict);
         passed &= verdict.passed();
-      }
-      if (here) {
-        nameStoppedServers();
       }
       return passed ? ExitCode.DONE : ExitCode.CHECK_FAILED;
     }

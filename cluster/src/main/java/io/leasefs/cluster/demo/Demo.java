@@ -17,27 +17,24 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
-import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ServerId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiConsumer;
-import java.util.regex.Pattern;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes, does harm to a server in the middle of it, reads everything back and gathers the
- * evidence. Runs on the caller's thread.
+ * Writes, injects a fault in the middle of it, reads everything back and gathers the evidence. Runs
+ * on the caller's thread.
  */
 public final class Demo {
   /** What is done to whom. */
@@ -60,8 +57,6 @@ public final class Demo {
 
   private static final long SECOND = 1_000_000_000;
   private static final long MILLION = 1_000_000;
-  private static final int MOST_WARM_UP_SECONDS = 15;
-  private static final int WARM_UP_HAND_OVERS = 3;
   private static final int APPEND_CLIENTS = 4;
   private static final int STAYING_CLIENTS = 2;
 
@@ -73,33 +68,22 @@ public final class Demo {
 
   private static final int TRIES_FOR_ONE_PRIMARY = 20;
   private static final int REAL_FILE_BYTES = 8 << 20;
-  private static final String FOLDER = "/demo";
-  private static final String REAL_FILE = FOLDER + "/file";
-  private static final Pattern OWN_FILES =
-      Pattern.compile(FOLDER + "/(file|appends|staying|try-[0-9]+)");
 
   private final Kind kind;
   private final DemoCluster cluster;
   private final LeaseFs client;
   private final ReadBack back;
-  private final BiConsumer<Double, String> lines;
+  private final Consumer<String> lines;
   private final @Nullable Path file;
-  private final long beganNanos;
+  private String directory = "";
 
   /**
    * A demo on this cluster.
    *
-   * @param beganNanos the beginning: before the cluster was started, where it is an own one
-   * @param lines gets seconds since the beginning and what has happened
+   * @param lines receives the narration, from several threads
    * @param file a local file to write and read back; null: a random one
    */
-  Demo(
-      Kind kind,
-      DemoCluster cluster,
-      long beganNanos,
-      BiConsumer<Double, String> lines,
-      @Nullable Path file) {
-    this.beganNanos = beganNanos;
+  Demo(Kind kind, DemoCluster cluster, Consumer<String> lines, @Nullable Path file) {
     this.kind = kind;
     this.cluster = cluster;
     this.client = LeaseFs.connect(LeaseFsConfig.of(cluster.masters()));
@@ -120,56 +104,63 @@ public final class Demo {
   private Evidence runWith(LeaseTerms terms) throws IOException, InterruptedException {
     cluster.check();
     var status = LeaseFs.join(client.admin().status());
-    tell("cluster ready: 1 master, " + status.nodesLive() + " nodes");
-    clearFolder();
+    directory = createDirectory();
+    tell(
+        String.format(
+            Locale.ROOT,
+            "%d chunkservers are ready, and a lease lasts %.1f s. The demo's files go to %s.",
+            status.nodesLive(),
+            terms.ttlNanos() / 1e9,
+            directory));
     Optional<DemoCluster.Rehearsal> rehearsal = cluster.rehearsal();
     if (rehearsal.isPresent()) {
-      warmUp(rehearsal.get());
+      tell("Warming up the servers.");
+      new WarmUp(cluster.masters(), client, directory + "/warm-up")
+          .run(Bounds.of(kind, terms), rehearsal.get());
     }
     byte[] content = writeRealFile();
     AdminApi.LeaseStatus lease = createFiles();
     String chunk = lease.chunk().toString();
-    String appendsChunk = lastChunk(Evidence.APPENDS).handle().toString();
+    String appendsChunk = lastChunk(appendsFile()).handle().toString();
     Writers appends =
-        new Writers(cluster.masters(), Evidence.APPENDS, APPEND_CLIENTS, true, false, REST_NANOS);
+        new Writers(cluster.masters(), appendsFile(), APPEND_CLIENTS, true, false, REST_NANOS);
     Writers staying =
-        new Writers(cluster.masters(), Evidence.STAYING, STAYING_CLIENTS, false, false, REST_NANOS);
-    try (Story story = new Story(client, Set.of(chunk, appendsChunk), beganNanos, lines)) {
-      story.tell(
-          "writing records to "
-              + Evidence.APPENDS
-              + " (chunk "
-              + appendsChunk
-              + ", may go on in a new one) and "
-              + Evidence.STAYING
-              + " (chunk "
-              + chunk
-              + ", must wait for it); primary of both is "
-              + lease.holder());
+        new Writers(cluster.masters(), stayingFile(), STAYING_CLIENTS, false, false, REST_NANOS);
+    try (Story _ = new Story(client, Set.of(chunk, appendsChunk), lines)) {
+      tell(
+          String.format(
+              "%d clients append to %s (chunk %s). After a failure they continue in a new chunk.",
+              APPEND_CLIENTS, appendsFile(), appendsChunk));
+      tell(
+          String.format(
+              "%d clients append to %s (chunk %s). They wait for that chunk's next primary.",
+              STAYING_CLIENTS, stayingFile(), chunk));
+      tell(lease.holder() + " holds both leases, so it is the primary of both chunks.");
       awaitAcknowledgements(appends, staying, System.nanoTime(), 2 * SECOND, () -> {});
-      story.tell(awaitPace(List.of(appends, staying)) + " acknowledged a second");
+      if (WarmUp.needsFullSpeed(Bounds.of(kind, terms))) {
+        WarmUp.awaitSteadyRate(() -> appends.count() + staying.count());
+      }
       String victim = victim(lease);
       long hit = System.nanoTime();
-      hit(story, victim, terms);
+      hit(victim, terms);
       long limit = terms.grantorValidityNanos() + 2 * terms.heartbeatNanos();
-      WentOn wentOn = new WentOn(story, appends, appendsChunk);
+      WentOn wentOn = new WentOn(appends, appendsChunk);
       awaitAcknowledgements(appends, staying, hit + limit(terms), limit + 10 * SECOND, wentOn);
-      heal(story, victim, hit, terms);
+      heal(victim, hit, terms);
       List<Acknowledged> acknowledged = new ArrayList<>(appends.stop());
       acknowledged.addAll(staying.stop());
       for (Writers writers : List.of(appends, staying)) {
         for (String failure : writers.failures()) {
-          story.tell("a client failed: " + failure);
+          tell("A client failed: " + failure);
         }
       }
-      story.tell("reading everything back");
+      tell("Reading every record back and comparing the replicas.");
       compareRealFile(content);
-      List<Found> found = new ArrayList<>(back.records(Evidence.APPENDS));
-      found.addAll(back.records(Evidence.STAYING));
-      List<Copy> copies = new ArrayList<>(copies(Evidence.APPENDS));
-      copies.addAll(copies(Evidence.STAYING));
-      copies.addAll(copies(REAL_FILE));
-      story.tell("done");
+      List<Found> found = new ArrayList<>(back.records(appendsFile()));
+      found.addAll(back.records(stayingFile()));
+      List<Copy> copies = new ArrayList<>(copies(appendsFile()));
+      copies.addAll(copies(stayingFile()));
+      copies.addAll(copies(plainFile()));
       return new Evidence(
           facts(chunk, victim, hit, terms),
           acknowledged,
@@ -185,12 +176,10 @@ public final class Demo {
 
   /** Tells when an append is acknowledged in another chunk than those before. */
   private final class WentOn implements Runnable {
-    private final Story story;
     private final Writers appends;
     private String chunk;
 
-    WentOn(Story story, Writers appends, String chunk) {
-      this.story = story;
+    WentOn(Writers appends, String chunk) {
       this.appends = appends;
       this.chunk = chunk;
     }
@@ -202,24 +191,18 @@ public final class Demo {
         return;
       }
       String at =
-          Optional.of(lastChunk(Evidence.APPENDS))
+          Optional.of(lastChunk(appendsFile()))
               .filter(last -> last.handle().toString().equals(newest))
               .flatMap(ChunkLayout::primary)
-              .map(primary -> " at " + primary.member().server())
+              .map(primary -> ", whose primary is " + primary.member().server())
               .orElse("");
-      story.tell(
-          "appends go on in chunk "
-              + newest
-              + at
-              + "; chunk "
-              + chunk
-              + " is sealed where it stood");
+      tell("Appends continue in the new chunk " + newest + at + ".");
       chunk = newest;
     }
   }
 
   private void tell(String line) {
-    lines.accept((System.nanoTime() - beganNanos) / 1e9, line);
+    lines.accept(line);
   }
 
   /** How long after the hit the next acknowledgements of every file are sure to be new ones. */
@@ -248,24 +231,31 @@ public final class Demo {
         bounds.newPrimary());
   }
 
-  /** Only what a demo has left there: the cluster may be in use. */
-  private void clearFolder() {
-    if (client.find(FOLDER).isPresent()) {
-      for (Iterator<FileStatus> each = client.list(FOLDER); each.hasNext(); ) {
-        FileStatus there = each.next();
-        if (!OWN_FILES.matcher(there.path().toString()).matches()) {
-          throw new LeaseFsException(
-              ErrorCode.ALREADY_EXISTS,
-              there.path() + " was not created by a demo; nothing was changed",
-              "demos write to " + FOLDER + ": move it away");
+  /** Creates a directory that did not exist, so that no file of a user is touched. */
+  private String createDirectory() {
+    for (int i = 1; ; i++) {
+      String path = i == 1 ? "/demo" : "/demo-" + i;
+      try {
+        var _ = client.mkdir(path, false, 0755);
+        return path;
+      } catch (LeaseFsException e) {
+        if (e.code() != ErrorCode.ALREADY_EXISTS) {
+          throw e;
         }
       }
-      // A user's file may have one of these names too, so it must stay recoverable.
-      client.delete(FOLDER, true, false);
-      lines.accept(
-          (System.nanoTime() - beganNanos) / 1e9, "moved the existing " + FOLDER + " to the trash");
     }
-    var _ = client.mkdir(FOLDER, true, 0755);
+  }
+
+  private String appendsFile() {
+    return directory + Evidence.APPENDS;
+  }
+
+  private String stayingFile() {
+    return directory + Evidence.STAYING;
+  }
+
+  private String plainFile() {
+    return directory + "/file";
   }
 
   private byte[] writeRealFile() throws IOException {
@@ -273,49 +263,20 @@ public final class Demo {
     if (file == null) {
       new Random(7).nextBytes(content);
     }
-    try (FileWriter writer = client.create(REAL_FILE)) {
+    try (FileWriter writer = client.create(plainFile())) {
       writer.write(content);
     }
-    tell("wrote " + REAL_FILE + ", " + content.length + " bytes");
+    tell("Wrote " + content.length + " bytes to " + plainFile() + ".");
     return content;
   }
 
   private void compareRealFile(byte[] content) throws IOException {
-    try (FileReader reader = client.open(REAL_FILE)) {
+    try (FileReader reader = client.open(plainFile())) {
       byte[] back = reader.stream().readAllBytes();
       if (!Arrays.equals(content, back)) {
         throw new LeaseFsException(
-            ErrorCode.CORRUPT, REAL_FILE + ": what is read back is not what was written");
+            ErrorCode.CORRUPT, plainFile() + ": what is read back is not what was written");
       }
-    }
-  }
-
-  /**
-   * What is measured is a cluster at work, not JVMs that run code for the first time: some writing,
-   * the death of a server, and some hand-overs in good order, of a file that is not judged.
-   */
-  private void warmUp(DemoCluster.Rehearsal rehearsal) throws InterruptedException {
-    tell("warming up");
-    String path = FOLDER + "/try-0";
-    FileWriter open =
-        client.createWithChunk(
-            path, CreateOptions.DEFAULT.withParents(true)); // closing would seal the chunk
-    Writers writers = new Writers(cluster.masters(), path, APPEND_CLIENTS, false, false, 0);
-    try {
-      awaitAcknowledgements(writers, writers, System.nanoTime() + SECOND, 10 * SECOND, () -> {});
-      rehearsal.killAndRestart(secondaries(path, leaseOf(path).holder().name()).get(0));
-      for (int i = 0; i < WARM_UP_HAND_OVERS; i++) {
-        int _ = awaitPace(List.of(writers));
-        ServerId holder = leaseOf(path).holder();
-        LeaseFs.join(client.admin().drain(holder, false));
-        long drained = System.nanoTime();
-        awaitAcknowledgements(writers, writers, drained + SECOND / 2, 10 * SECOND, () -> {});
-        LeaseFs.join(client.admin().drain(holder, true));
-      }
-    } finally {
-      List<Acknowledged> _ = writers.stop();
-      open.abort();
-      client.delete(path, false, true);
     }
   }
 
@@ -324,17 +285,17 @@ public final class Demo {
    * spreads primaries, so tries that do not fit stay open until one fits: the next comes elsewhere.
    */
   private AdminApi.LeaseStatus createFiles() {
-    FileWriter stayingWriter = client.createWithChunk(Evidence.STAYING, CreateOptions.DEFAULT);
+    FileWriter stayingWriter = client.createWithChunk(stayingFile(), CreateOptions.DEFAULT);
     openFiles.add(stayingWriter); // kept open: closing would seal the chunk
-    AdminApi.LeaseStatus staying = leaseOf(Evidence.STAYING);
+    AdminApi.LeaseStatus staying = leaseOf(stayingFile());
     List<FileWriter> tries = new ArrayList<>();
     try {
       for (int i = 0; i < TRIES_FOR_ONE_PRIMARY; i++) {
-        String path = "/demo/try-" + i;
+        String path = directory + "/try-" + i;
         FileWriter writer = client.createWithChunk(path, CreateOptions.DEFAULT);
         if (leaseOf(path).holder().equals(staying.holder())) {
           openFiles.add(writer);
-          var _ = client.rename(path, Evidence.APPENDS, false);
+          var _ = client.rename(path, appendsFile(), false);
           return staying;
         }
         tries.add(writer);
@@ -342,7 +303,7 @@ public final class Demo {
     } finally {
       for (int i = 0; i < tries.size(); i++) {
         tries.get(i).abort();
-        client.delete("/demo/try-" + i, false, true);
+        client.delete(directory + "/try-" + i, false, true);
       }
     }
     throw new LeaseFsException(
@@ -372,10 +333,10 @@ public final class Demo {
       return now.holder().name();
     }
     // a secondary of both chunks, so that both files feel it
-    List<String> members = secondaries(Evidence.STAYING, now.holder().name());
-    members.retainAll(secondaries(Evidence.APPENDS, now.holder().name()));
+    List<String> members = secondaries(stayingFile(), now.holder().name());
+    members.retainAll(secondaries(appendsFile(), now.holder().name()));
     if (members.isEmpty()) {
-      members = secondaries(Evidence.STAYING, now.holder().name());
+      members = secondaries(stayingFile(), now.holder().name());
     }
     return members.get(0);
   }
@@ -392,56 +353,55 @@ public final class Demo {
     return names;
   }
 
-  private void hit(Story story, String victim, LeaseTerms terms) {
+  private void hit(String victim, LeaseTerms terms) {
     switch (kind) {
       case FAILOVER, SECONDARY_KILLED -> {
-        story.tell("SIGKILL " + victim);
+        tell("Killing " + victim + " with SIGKILL.");
         cluster.kill(victim);
       }
       case PAUSE -> {
-        story.tell("SIGSTOP " + victim);
+        tell("Freezing " + victim + " with SIGSTOP.");
         cluster.freeze(victim, terms.grantorValidityNanos() + SECOND);
       }
       case SECONDARY_FROZEN -> {
-        story.tell("SIGSTOP " + victim);
+        tell("Freezing " + victim + " with SIGSTOP.");
         cluster.freeze(victim, limit(terms) + SECOND);
       }
       case PARTITION_MASTER -> {
-        story.tell("cut " + victim + " off from the master");
+        tell("Cutting " + victim + " off from the master.");
         fault(victim, "cut", List.of("master", "both"));
       }
       case PARTITION_PEERS -> {
-        story.tell("cut " + victim + " off from its secondaries");
-        Set<String> peers = new TreeSet<>(secondaries(Evidence.STAYING, victim));
-        peers.addAll(secondaries(Evidence.APPENDS, victim));
+        tell("Cutting " + victim + " off from its secondaries.");
+        Set<String> peers = new TreeSet<>(secondaries(stayingFile(), victim));
+        peers.addAll(secondaries(appendsFile(), victim));
         for (String peer : peers) {
           fault(victim, "cut", List.of(peer, "both"));
         }
       }
       case DRAIN -> {
-        story.tell("drain " + victim);
+        tell("Draining " + victim + ".");
         LeaseFs.join(client.admin().drain(new ServerId(victim), false));
       }
     }
   }
 
-  private void heal(Story story, String victim, long hit, LeaseTerms terms)
-      throws InterruptedException {
+  private void heal(String victim, long hit, LeaseTerms terms) throws InterruptedException {
     switch (kind) {
       case PAUSE -> {
         long past = hit + terms.grantorValidityNanos() + SECOND - System.nanoTime();
         NANOSECONDS.sleep(Math.max(0, past));
         cluster.thaw(victim);
-        story.tell("SIGCONT " + victim + ": its lease is over");
+        tell("Resuming " + victim + ". Its lease has expired, so it must refuse writes.");
         NANOSECONDS.sleep(2 * SECOND); // what it still held back must be refused now
       }
       case SECONDARY_FROZEN -> {
         cluster.thaw(victim);
-        story.tell("SIGCONT " + victim);
+        tell("Resuming " + victim + ".");
         NANOSECONDS.sleep(SECOND);
       }
       case PARTITION_MASTER, PARTITION_PEERS -> {
-        story.tell("heal");
+        tell("Restoring the network.");
         fault(victim, "heal", List.of());
         NANOSECONDS.sleep(SECOND);
       }
@@ -476,26 +436,6 @@ public final class Demo {
     look.run();
     NANOSECONDS.sleep(SECOND);
     look.run();
-  }
-
-  /**
-   * Until writing is as fast as it gets: servers that have just started run code for the first
-   * time, and what is measured is a cluster at work. A cluster that was at work already is so at
-   * once.
-   *
-   * @return records acknowledged in the last second
-   */
-  private static int awaitPace(List<Writers> writers) throws InterruptedException {
-    int before = 0;
-    for (int second = 1; ; second++) {
-      int begun = writers.stream().mapToInt(Writers::count).sum();
-      NANOSECONDS.sleep(SECOND);
-      int pace = writers.stream().mapToInt(Writers::count).sum() - begun;
-      if (second >= MOST_WARM_UP_SECONDS || (before > 0 && pace <= before * 11 / 10)) {
-        return pace;
-      }
-      before = pace;
-    }
   }
 
   /** Every replica's bytes, as that very server gives them. */

@@ -1,43 +1,30 @@
 package io.leasefs.cluster.demo;
 
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.testkit.MiniCluster;
-import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiConsumer;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Sets a demo up, runs it, keeps its evidence and judges. One thread. */
 public final class Demos {
-  private static final int NODES = 4;
-
-  private final long beganNanos = System.nanoTime();
-  private final BiConsumer<Double, String> lines;
+  private final Consumer<String> lines;
   private final @Nullable Path file;
   private final @Nullable Path evidence;
-  private final boolean keep;
 
   /**
    * What all demos of one command share.
    *
-   * @param lines gets seconds since the beginning and what has happened
+   * @param lines receives the narration, from several threads
    * @param file local file to write and read back; null: a random one
    * @param evidence where to keep the evidence; null: nowhere
-   * @param keep whether the own cluster's folder stays
    */
-  public Demos(
-      BiConsumer<Double, String> lines,
-      @Nullable Path file,
-      @Nullable Path evidence,
-      boolean keep) {
+  public Demos(Consumer<String> lines, @Nullable Path file, @Nullable Path evidence) {
     this.lines = lines;
     this.file = file;
     this.evidence = evidence;
-    this.keep = keep;
   }
 
   /** A verdict and which demo it is of. */
@@ -50,27 +37,15 @@ public final class Demos {
   }
 
   /** On a cluster of its own: one master, four chunkservers. */
-  public Verdict onOwn(Demo.Kind kind, long ttlNanos) throws IOException, InterruptedException {
-    MiniConfig config =
-        MiniConfig.inNewFolder(
-                "leasefs-demo-",
-                keep,
-                NODES,
-                Stream.concat(MiniConfig.leaseTtl(ttlNanos).stream(), Stream.of("--allow-faults"))
-                    .toList(),
-                List.of("--allow-faults"))
-            .withJvmFlags("-XX:TieredStopAtLevel=1");
-    lines.accept(0.0, "starting 1 master and " + NODES + " chunkservers in " + config.folder());
-    try (MiniCluster cluster = MiniCluster.start(config)) {
-      return run(new Demo(kind, new MiniDemoCluster(cluster), beganNanos, lines, file));
-    }
+  public Verdict onOwn(Demo.Kind kind, DemoStage stage) throws IOException, InterruptedException {
+    return run(new Demo(kind, new MiniDemoCluster(stage.cluster()), lines, file));
   }
 
   /** On a cluster that runs already. */
   public Verdict onRunning(Demo.Kind kind, List<ServerAddress> masters, Optional<Path> folder)
       throws IOException, InterruptedException {
-    try (RunningDemoCluster cluster = new RunningDemoCluster(masters, folder)) {
-      return run(new Demo(kind, cluster, beganNanos, lines, file));
+    try (RunningDemoCluster cluster = new RunningDemoCluster(masters, folder, lines)) {
+      return run(new Demo(kind, cluster, lines, file));
     }
   }
 

@@ -25,11 +25,13 @@ public record Evidence(
     List<Found> found,
     List<Copy> copies,
     List<ClusterEvent> events) {
-  /** The file whose appends may go on in a new chunk when the primary falls silent. */
-  public static final String APPENDS = "/demo/appends";
+  /**
+   * Path suffix of the file whose appends may go on in a new chunk when the primary falls silent.
+   */
+  public static final String APPENDS = "/appends";
 
-  /** The file whose appends stay in their chunk and wait for its next primary. */
-  public static final String STAYING = "/demo/staying";
+  /** Path suffix of the file whose appends stay in their chunk and wait for its next primary. */
+  public static final String STAYING = "/staying";
 
   /**
    * What was done.

@@ -3,7 +3,6 @@ package io.leasefs.cluster.demo;
 import static java.util.Objects.requireNonNull;
 
 import com.google.gson.Gson;
-import com.google.gson.JsonObject;
 import io.leasefs.cluster.demo.Evidence.Acknowledged;
 import io.leasefs.cluster.demo.Evidence.Copy;
 import io.leasefs.cluster.demo.Evidence.Facts;
@@ -11,10 +10,7 @@ import io.leasefs.cluster.demo.Evidence.Found;
 import io.leasefs.cluster.demo.Evidence.Refused;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
-import io.leasefs.common.model.EventKind;
-import io.leasefs.common.model.ServerId;
 import io.leasefs.server.events.EventLines;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -24,11 +20,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Evidence as files that anyone can read: {@code facts.json}, and JSON lines in {@code
@@ -85,7 +77,7 @@ final class EvidenceFolder {
         parse("refused.jsonl", text -> of(text, Refused.class)),
         parse("found.jsonl", text -> of(text, Found.class)),
         parse("copies.jsonl", text -> of(text, Copy.class)),
-        parse("events.jsonl", text -> event(of(text, JsonObject.class))));
+        parse("events.jsonl", EventLines::fromJson));
   }
 
   private static <T> T of(String text, Class<T> type) {
@@ -126,31 +118,8 @@ final class EvidenceFolder {
   static List<ClusterEvent> readEvents(Path file) throws IOException {
     List<ClusterEvent> events = new ArrayList<>();
     for (String line : Files.readAllLines(file)) {
-      if (line.endsWith("}")) {
-        events.add(event(GSON.fromJson(line, JsonObject.class)));
-      }
+      EventLines.parse(line).ifPresent(events::add);
     }
     return events;
-  }
-
-  private static ClusterEvent event(JsonObject json) {
-    Map<String, String> fields = new TreeMap<>();
-    if (json.has("fields")) {
-      json.getAsJsonObject("fields").asMap().forEach((k, v) -> fields.put(k, v.getAsString()));
-    }
-    return new ClusterEvent(
-        json.get("number").getAsLong(),
-        new ServerId(json.get("recorder").getAsString()),
-        json.get("wallMillis").getAsLong(),
-        json.get("monotonicNanos").getAsLong(),
-        EventKind.valueOf(json.get("kind").getAsString()),
-        Optional.ofNullable(text(json, "subject")).map(ServerId::new),
-        Optional.ofNullable(text(json, "chunk")).map(ChunkHandle::parse),
-        json.has("version") ? json.get("version").getAsLong() : 0,
-        fields);
-  }
-
-  private static @Nullable String text(JsonObject json, String key) {
-    return json.has(key) ? json.get(key).getAsString() : null;
   }
 }

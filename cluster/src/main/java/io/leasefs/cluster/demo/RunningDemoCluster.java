@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 
 /**
  * A cluster that runs already and allows faults: its servers end or freeze themselves when told to.
@@ -32,11 +33,14 @@ final class RunningDemoCluster implements DemoCluster {
   private final List<ServerAddress> masters;
   private final Optional<Path> folder;
   private final LeaseFs client;
+  private final Consumer<String> lines;
+  private final List<String> killed = new ArrayList<>();
 
   /** Records seen so far, by server; those of a server about to be killed are fetched first. */
   private final Map<String, List<ClusterEvent>> fetched = new TreeMap<>();
 
-  RunningDemoCluster(List<ServerAddress> masters, Optional<Path> folder) {
+  RunningDemoCluster(List<ServerAddress> masters, Optional<Path> folder, Consumer<String> lines) {
+    this.lines = lines;
     this.masters = masters;
     this.folder = folder;
     this.client = LeaseFs.connect(LeaseFsConfig.of(masters));
@@ -87,6 +91,7 @@ final class RunningDemoCluster implements DemoCluster {
   @Override
   public void kill(String server) {
     fetch(server);
+    killed.add(server);
     LeaseFs.join(server(server).fault("kill", List.of()));
   }
 
@@ -159,6 +164,12 @@ final class RunningDemoCluster implements DemoCluster {
 
   @Override
   public void close() {
+    for (String server : killed) {
+      lines.accept(
+          String.format(
+              "%s is still down. Start it with 'leasefs mini restart %<s' or 'docker compose start %<s'.",
+              server));
+    }
     client.close();
   }
 }

@@ -130,12 +130,12 @@ public record Verdict(
     for (Acknowledged record : records) {
       files.add(record.file());
       boolean counts =
-          inChunk ? record.chunk().equals(facts.chunk()) : record.file().equals(Evidence.APPENDS);
+          inChunk ? record.chunk().equals(facts.chunk()) : record.file().endsWith(Evidence.APPENDS);
       if (counts) {
         times.add(record.atNanos());
       }
     }
-    if (!inChunk && !files.contains(Evidence.APPENDS)) {
+    if (!inChunk && files.stream().noneMatch(file -> file.endsWith(Evidence.APPENDS))) {
       return -1;
     }
     // what was under way at the hit may still be answered: the gap that counts is the longest one

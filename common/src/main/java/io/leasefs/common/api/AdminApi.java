@@ -103,7 +103,8 @@ public interface AdminApi {
    *
    * @param to the new primary; the master chooses if this is empty or that server fails
    */
-  default CompletableFuture<Void> moveLease(ChunkHandle chunk, long version, Optional<ServerId> to) {
+  default CompletableFuture<Void> moveLease(
+      ChunkHandle chunk, long version, Optional<ServerId> to) {
     return CompletableFuture.failedFuture(new UnsupportedOperationException("moveLease"));
   }
 

@@ -1,26 +1,26 @@
 package io.leasefs.common.lease;
 
-import java.util.Iterator;
-import java.util.stream.Stream;
-import java.util.Objects;
 import io.leasefs.common.model.ChunkHandle;
-import java.util.List;
-import java.util.ArrayDeque;
 import io.leasefs.common.model.ClusterEvent;
-import java.util.Optional;
-import java.util.HashMap;
-import io.leasefs.common.model.ServerId;
-import java.util.Map;
-import java.util.LinkedHashMap;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.ServerId;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Derives each chunk's primaries, and the outages between them, from the master's events. Keeps the
  * most recent tenures only. Times are the master's wall clock. Not thread-safe.
  *
  * <p>An outage starts when the primary's connection broke, at its last heartbeat if it went silent,
- * or when a hand-over began. It ends when writers have a primary again. The time after a normal seal
- * or the release of an idle lease is no outage.
+ * or when a hand-over began. It ends when writers have a primary again. The time after a normal
+ * seal or the release of an idle lease is no outage.
  */
 public final class LeaseHistory {
   /** {@link Tenure#how} of a tenure that was followed directly by another grant. */
@@ -41,8 +41,17 @@ public final class LeaseHistory {
    * @param handOverMillis when a hand-over began, if one did
    * @param sealedMillis when the chunk was sealed, if that happened before its next grant
    */
-  public record Tenure(ChunkHandle chunk, ServerId holder, long version, long fromMillis, Optional<Long> endMillis, String how,
-      Optional<Long> lostMillis, Optional<Long> heardMillis, Optional<Long> handOverMillis, Optional<Long> sealedMillis) {}
+  public record Tenure(
+      ChunkHandle chunk,
+      ServerId holder,
+      long version,
+      long fromMillis,
+      Optional<Long> endMillis,
+      String how,
+      Optional<Long> lostMillis,
+      Optional<Long> heardMillis,
+      Optional<Long> handOverMillis,
+      Optional<Long> sealedMillis) {}
 
   /** A period after the tenure {@code before} in which writers had no primary. */
   public record Outage(Tenure before, long fromMillis, long toMillis) {
@@ -87,7 +96,10 @@ public final class LeaseHistory {
     static Silence of(ClusterEvent event) {
       String silent = event.fields().getOrDefault("silentNanos", "0");
       String down = event.fields().getOrDefault("downNanos", silent);
-      return new Silence(event.wallMillis(), event.wallMillis() - Long.parseLong(silent) / 1_000_000, event.wallMillis() - Long.parseLong(down) / 1_000_000);
+      return new Silence(
+          event.wallMillis(),
+          event.wallMillis() - Long.parseLong(silent) / 1_000_000,
+          event.wallMillis() - Long.parseLong(down) / 1_000_000);
     }
   }
 
@@ -108,7 +120,8 @@ public final class LeaseHistory {
     Draft last = event.chunk().map(byChunk::get).map(ArrayDeque::peekLast).orElse(null);
     if (event.kind() == EventKind.LEASE_GRANTED) {
       silences.remove(begin(event, now).holder);
-    } else if (last == null && (event.kind() == EventKind.LEASE_EXPIRED || event.kind() == EventKind.LEASE_REVOKED)) {
+    } else if (last == null
+        && (event.kind() == EventKind.LEASE_EXPIRED || event.kind() == EventKind.LEASE_REVOKED)) {
       last = begin(event, startMillis); // granted before the history begins
     }
     return last == null || last.sealed.isPresent() ? Optional.empty() : update(last, event);
@@ -143,7 +156,10 @@ public final class LeaseHistory {
       silences.remove(last.holder); // it has recovered from any earlier silence
     } else if (event.fields().containsKey("silentNanos")) {
       // A server that went silent and disconnected later failed at the earlier time.
-      silences.merge(last.holder, Silence.of(event), (known, latest) -> known.noticedMillis >= latest.heardMillis ? known : latest);
+      silences.merge(
+          last.holder,
+          Silence.of(event),
+          (known, latest) -> known.noticedMillis >= latest.heardMillis ? known : latest);
     }
     switch (event.fields().getOrDefault("reason", "")) {
       case "PRIMARY_LOST", "EARLY_SEAL" -> markLost(last, event.wallMillis());
@@ -162,7 +178,8 @@ public final class LeaseHistory {
 
   private Draft begin(ClusterEvent event, long fromMillis) {
     Draft draft = new Draft(event, fromMillis);
-    ArrayDeque<Draft> drafts = Objects.requireNonNullElseGet(byChunk.remove(draft.chunk), () -> new ArrayDeque<>(1));
+    ArrayDeque<Draft> drafts =
+        Objects.requireNonNullElseGet(byChunk.remove(draft.chunk), () -> new ArrayDeque<>(1));
     drafts.add(draft);
     byChunk.put(draft.chunk, drafts);
     if (++size > MAX_TENURES) {
@@ -216,7 +233,11 @@ public final class LeaseHistory {
   }
 
   private static Optional<Long> interruption(Tenure tenure) {
-    return Stream.of(tenure.lostMillis(), tenure.handOverMillis(), tenure.endMillis().filter(end -> tenure.how().equals("REVOKED")))
-        .flatMap(Optional::stream).min(Long::compare);
+    return Stream.of(
+            tenure.lostMillis(),
+            tenure.handOverMillis(),
+            tenure.endMillis().filter(end -> tenure.how().equals("REVOKED")))
+        .flatMap(Optional::stream)
+        .min(Long::compare);
   }
 }

@@ -1,6 +1,5 @@
 package io.leasefs.common.rpc;
 
-import io.leasefs.proto.v1.MoveLeaseRequest;
 import static io.leasefs.common.rpc.ProtoCodec.each;
 
 import io.leasefs.common.api.AdminApi;
@@ -20,6 +19,7 @@ import io.leasefs.proto.v1.EventsRequest;
 import io.leasefs.proto.v1.EventsResponse;
 import io.leasefs.proto.v1.LeasesRequest;
 import io.leasefs.proto.v1.LeasesResponse;
+import io.leasefs.proto.v1.MoveLeaseRequest;
 import io.leasefs.proto.v1.NodesRequest;
 import io.leasefs.proto.v1.NodesResponse;
 import io.leasefs.proto.v1.QuarantinedRequest;
@@ -126,14 +126,21 @@ interface AdminRpcs extends AdminApi {
   }
 
   Rpc<MoveLeaseRequest, Void> MOVE_LEASE =
-      TABLE.add(AdminServiceGrpc.getMoveLeaseMethod(),
-          (admin, request) -> admin.moveLease(new ChunkHandle(request.getChunk()), request.getVersion(),
-              request.hasTo() ? Optional.of(new ServerId(request.getTo())) : Optional.empty()),
-          MethodTable::done, MethodTable::nothing);
+      TABLE.add(
+          AdminServiceGrpc.getMoveLeaseMethod(),
+          (admin, request) ->
+              admin.moveLease(
+                  new ChunkHandle(request.getChunk()),
+                  request.getVersion(),
+                  request.hasTo() ? Optional.of(new ServerId(request.getTo())) : Optional.empty()),
+          MethodTable::done,
+          MethodTable::nothing);
 
   @Override
-  default CompletableFuture<Void> moveLease(ChunkHandle chunk, long version, Optional<ServerId> to) {
-    MoveLeaseRequest.Builder request = MoveLeaseRequest.newBuilder().setChunk(chunk.value()).setVersion(version);
+  default CompletableFuture<Void> moveLease(
+      ChunkHandle chunk, long version, Optional<ServerId> to) {
+    MoveLeaseRequest.Builder request =
+        MoveLeaseRequest.newBuilder().setChunk(chunk.value()).setVersion(version);
     to.ifPresent(server -> request.setTo(server.name()));
     return MOVE_LEASE.call(calls(), request.build());
   }

@@ -107,10 +107,13 @@ public final class ServerRegistry {
       return everLinked && !linked;
     }
 
-    /** Event fields for a suspected server: the time since its last heartbeat and since it failed. */
+    /**
+     * Event fields for a suspected server: the time since its last heartbeat and since it failed.
+     */
     public Map<String, String> silence(long now) {
       long failed = streamLost() ? disconnectedNanos : heardNanos;
-      return Map.of("silentNanos", Long.toString(now - heardNanos), "downNanos", Long.toString(now - failed));
+      return Map.of(
+          "silentNanos", Long.toString(now - heardNanos), "downNanos", Long.toString(now - failed));
     }
 
     /** Whether its current incarnation has an open heartbeat stream to this master. */

@@ -158,8 +158,15 @@ public final class ChangeDriver {
   private Map<String, String> describeChange(ChunkEntry entry, long now) {
     Map<String, String> fields = new HashMap<>();
     fields.put("reason", entry.pending().orElseThrow().reason().name());
-    entry.lease().map(lease -> context.servers.find(lease.server())).ifPresent(primary ->
-        fields.putAll(context.suspect(primary.id()) ? primary.silence(now) : Map.of("primaryReachable", "true")));
+    entry
+        .lease()
+        .map(lease -> context.servers.find(lease.server()))
+        .ifPresent(
+            primary ->
+                fields.putAll(
+                    context.suspect(primary.id())
+                        ? primary.silence(now)
+                        : Map.of("primaryReachable", "true")));
     return fields;
   }
 

@@ -18,7 +18,12 @@ import java.util.Set;
 /** Queues requests for configuration changes and begins them, a limited number per server. */
 public final class ChangeRequests {
 
-  private record Wanted(ChangeReason reason, boolean revoke, boolean seal, Set<ServerId> blamed, Set<ServerId> successors) {
+  private record Wanted(
+      ChangeReason reason,
+      boolean revoke,
+      boolean seal,
+      Set<ServerId> blamed,
+      Set<ServerId> successors) {
     Wanted(ChangeReason reason, boolean revoke, boolean seal, Set<ServerId> blamed) {
       this(reason, revoke, seal, blamed, Set.of());
     }

@@ -1,29 +1,38 @@
 package io.leasefs.master.reconfig;
 
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.state.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
 import java.util.Optional;
-import io.leasefs.common.model.ServerId;
-import io.leasefs.common.error.ErrorCode;
-import java.util.stream.Collectors;
 import java.util.Set;
-import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.Member;
 import java.util.TreeSet;
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.master.state.ChunkEntry;
+import java.util.stream.Collectors;
 
 /** Validates an operator's request to move a lease, and starts the hand-over. */
 public final class LeaseMover {
   private LeaseMover() {}
 
   /** Does nothing if the lease of this version has ended or is already revoked. */
-  public static void move(LeaderContext context, ChangeRequests requests, ChunkHandle chunk, long version, Optional<ServerId> to) {
+  public static void move(
+      LeaderContext context,
+      ChangeRequests requests,
+      ChunkHandle chunk,
+      long version,
+      Optional<ServerId> to) {
     ChunkEntry entry = context.chunk(chunk);
     if (entry == null) {
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk", "see 'leasefs lease ls'");
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, chunk + ": no such chunk", "see 'leasefs lease ls'");
     }
     ChunkEntry.Lease lease = entry.lease().orElse(null);
-    if (lease == null || lease.version() != version || lease.revoked() || to.equals(Optional.of(lease.server()))) {
+    if (lease == null
+        || lease.version() != version
+        || lease.revoked()
+        || to.equals(Optional.of(lease.server()))) {
       return;
     }
     Set<ServerId> successors = new TreeSet<>();
@@ -37,18 +46,27 @@ public final class LeaseMover {
       throw unsuitable(context, entry, to.get(), successors);
     }
     if (!requests.handOver(entry, to.map(Set::of).orElse(successors))) {
-      throw new LeaseFsException(ErrorCode.BUSY, "chunk " + chunk + " is being reconfigured", "see 'leasefs why " + chunk + "', then try again");
+      throw new LeaseFsException(
+          ErrorCode.BUSY,
+          "chunk " + chunk + " is being reconfigured",
+          "see 'leasefs why " + chunk + "', then try again");
     }
   }
 
-  private static LeaseFsException unsuitable(LeaderContext context, ChunkEntry entry, ServerId server, Set<ServerId> successors) {
-    String hint = successors.isEmpty() ? "no other replica is available"
-        : "choose " + successors.stream().map(ServerId::name).collect(Collectors.joining(" or "));
+  private static LeaseFsException unsuitable(
+      LeaderContext context, ChunkEntry entry, ServerId server, Set<ServerId> successors) {
+    String hint =
+        successors.isEmpty()
+            ? "no other replica is available"
+            : "choose "
+                + successors.stream().map(ServerId::name).collect(Collectors.joining(" or "));
     if (context.servers.find(server) == null) {
       return new LeaseFsException(ErrorCode.NOT_FOUND, server + ": no such chunkserver", hint);
     }
-    String problem = entry.active().memberAt(server).isEmpty() ? " has no replica of chunk " + entry.handle()
-        : context.draining(server) ? " is being drained" : " is not responding";
+    String problem =
+        entry.active().memberAt(server).isEmpty()
+            ? " has no replica of chunk " + entry.handle()
+            : context.draining(server) ? " is being drained" : " is not responding";
     return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, server + problem, hint);
   }
 }

@@ -1,6 +1,5 @@
 package io.leasefs.master.service;
 
-import io.leasefs.master.reconfig.LeaseMover;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
@@ -17,6 +16,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.DrainServer;
 import io.leasefs.master.log.Operation.RemoveServer;
 import io.leasefs.master.log.OperationResult.Rejected;
+import io.leasefs.master.reconfig.LeaseMover;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.server.events.EventLog;
@@ -55,8 +55,7 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<ClusterStatus> status() {
     long upMillis = (nanos.getAsLong() - startedNanos) / 1_000_000;
-    return loop.ask(
-        leader -> ClusterSummary.status(leader, upMillis, lastReassignment.find()));
+    return loop.ask(leader -> ClusterSummary.status(leader, upMillis, lastReassignment.find()));
   }
 
   @Override
@@ -137,10 +136,11 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<Void> moveLease(ChunkHandle chunk, long version, Optional<ServerId> to) {
-    return loop.later((leader, reply) -> {
-      LeaseMover.move(leader.context(), leader.changes().requests(), chunk, version, to);
-      reply.complete(null);
-    });
+    return loop.later(
+        (leader, reply) -> {
+          LeaseMover.move(leader.context(), leader.changes().requests(), chunk, version, to);
+          reply.complete(null);
+        });
   }
 
   @Override

@@ -4,22 +4,16 @@ import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.Heartbeat.DiskReport;
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
-import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Ordinal;
-import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.replication.HealthCounts;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.LeaderContext;
-import io.leasefs.server.events.EventLog;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Builds the cluster status and the list of servers, at a cost independent of the chunk count. */
@@ -127,5 +121,4 @@ final class ClusterSummary {
         ? NodeState.SILENT
         : NodeState.LIVE;
   }
-
 }

@@ -1,10 +1,10 @@
 package io.leasefs.master.service;
 
+import io.leasefs.common.lease.LeaseHistory;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.EventKind;
 import io.leasefs.server.events.EventLog;
 import java.util.Optional;
-import io.leasefs.common.model.EventKind;
-import io.leasefs.common.model.ClusterEvent;
-import io.leasefs.common.lease.LeaseHistory;
 
 /** Finds the most recent change that gave a chunk a different primary. Reads each event once. */
 final class LastReassignment {
@@ -22,7 +22,9 @@ final class LastReassignment {
       seen = event.number();
       history.add(event);
       if (event.kind() == EventKind.CHANGE_ACTIVATED
-          && !history.holderBefore(event.chunk().orElseThrow(), event.version()).equals(event.subject())) {
+          && !history
+              .holderBefore(event.chunk().orElseThrow(), event.version())
+              .equals(event.subject())) {
         last = Optional.of(event);
       }
     }

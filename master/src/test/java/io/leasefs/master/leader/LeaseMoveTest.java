@@ -1,18 +1,19 @@
 package io.leasefs.master.leader;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import io.leasefs.common.model.Member;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.model.ServerId;
-import java.util.Optional;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.CompletableFuture;
-import io.leasefs.common.model.ChunkHandle;
-import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import static io.leasefs.master.leader.World.MILLIS;
 import static io.leasefs.master.leader.World.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.lease.LeaseHistory;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** Leases that an operator or a failure moves, and the outages that the events then show. */
 class LeaseMoveTest {
@@ -38,7 +39,10 @@ class LeaseMoveTest {
 
   private List<Long> outages() {
     LeaseHistory history = new LeaseHistory();
-    return world.events.stream().flatMap(event -> history.add(event).stream()).map(LeaseHistory.Outage::millis).toList();
+    return world.events.stream()
+        .flatMap(event -> history.add(event).stream())
+        .map(LeaseHistory.Outage::millis)
+        .toList();
   }
 
   @Test
@@ -92,11 +96,17 @@ class LeaseMoveTest {
 
   @Test
   void unsuitableSuccessorIsRefusedAndTheLeaseStays() {
-    ServerId outsider = world.servers.keySet().stream().map(ServerId::new).filter(id -> !members().contains(id)).findAny().orElseThrow();
+    ServerId outsider =
+        world.servers.keySet().stream()
+            .map(ServerId::new)
+            .filter(id -> !members().contains(id))
+            .findAny()
+            .orElseThrow();
     ServerId dead = members().getLast();
     world.server(dead.name()).kill();
 
-    assertThat(world.refusal(move(Optional.of(new ServerId("cs9"))))).isEqualTo(ErrorCode.NOT_FOUND);
+    assertThat(world.refusal(move(Optional.of(new ServerId("cs9")))))
+        .isEqualTo(ErrorCode.NOT_FOUND);
     assertThat(world.refusal(move(Optional.of(outsider)))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
     assertThat(world.refusal(move(Optional.of(dead)))).isEqualTo(ErrorCode.INVALID_ARGUMENT);
     assertThat(world.chunk(chunk).lease().orElseThrow().revoked()).isFalse();

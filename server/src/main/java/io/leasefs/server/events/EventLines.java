@@ -1,21 +1,21 @@
 package io.leasefs.server.events;
 
-import io.leasefs.common.model.ChunkHandle;
-import java.util.TreeMap;
-import java.util.List;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import io.leasefs.common.model.ServerId;
-import java.util.Map;
-import io.leasefs.common.model.EventKind;
-import com.google.gson.JsonParser;
 import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.ServerId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

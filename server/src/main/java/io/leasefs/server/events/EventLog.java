@@ -62,10 +62,20 @@ public final class EventLog implements EventSink {
    * Numbers continue from theirs, and are raised where an earlier run began again at 1.
    */
   public synchronized void restore(List<ClusterEvent> earlier) {
-    for (ClusterEvent event : earlier.subList(Math.max(0, earlier.size() - capacity), earlier.size())) {
+    for (ClusterEvent event :
+        earlier.subList(Math.max(0, earlier.size() - capacity), earlier.size())) {
       lastNumber = Math.max(lastNumber + 1, event.number());
-      newest.addLast(new ClusterEvent(lastNumber, event.recorder(), event.wallMillis(), event.monotonicNanos(), event.kind(),
-          event.subject(), event.chunk(), event.version(), event.fields()));
+      newest.addLast(
+          new ClusterEvent(
+              lastNumber,
+              event.recorder(),
+              event.wallMillis(),
+              event.monotonicNanos(),
+              event.kind(),
+              event.subject(),
+              event.chunk(),
+              event.version(),
+              event.fields()));
     }
   }
 

@@ -1,14 +1,14 @@
 package io.leasefs.server.events;
 
+import io.leasefs.common.lease.LeaseHistory;
 import io.leasefs.common.model.ClusterEvent;
-import java.util.Optional;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.function.Consumer;
 import io.leasefs.common.model.EventKind;
 import java.util.List;
 import java.util.Locale;
-import io.leasefs.common.lease.LeaseHistory;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Logs one line for each failover and hand-over. Called under the lock of its {@link EventLog}. */
 public final class ReassignmentLog implements Consumer<ClusterEvent> {
@@ -32,10 +32,17 @@ public final class ReassignmentLog implements Consumer<ClusterEvent> {
 
   private static String describe(LeaseHistory.Outage outage, ClusterEvent end) {
     LeaseHistory.Tenure before = outage.before();
-    String outcome = end.kind() == EventKind.CHUNK_SEALED
-        ? "lease of " + before.holder() + " ended, writes continue in a new chunk"
-        : "lease moved from " + before.holder() + " to " + end.subject().orElseThrow();
-    return String.format(Locale.ROOT, "chunk %s: %s (%s, version %d, %.2f s without a primary)", before.chunk(), outcome,
-        before.lostMillis().isPresent() ? before.holder() + " failed" : "hand-over", end.version(), outage.millis() / 1000.0);
+    String outcome =
+        end.kind() == EventKind.CHUNK_SEALED
+            ? "lease of " + before.holder() + " ended, writes continue in a new chunk"
+            : "lease moved from " + before.holder() + " to " + end.subject().orElseThrow();
+    return String.format(
+        Locale.ROOT,
+        "chunk %s: %s (%s, version %d, %.2f s without a primary)",
+        before.chunk(),
+        outcome,
+        before.lostMillis().isPresent() ? before.holder() + " failed" : "hand-over",
+        end.version(),
+        outage.millis() / 1000.0);
   }
 }
