@@ -8,6 +8,7 @@ import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.gc.TrashCollector;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
+import io.leasefs.master.lock.LockManager;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ChunkOpener;
 import io.leasefs.master.reconfig.Reconfigurator;
@@ -44,6 +45,7 @@ public final class LeaderState {
   private final ClientMutations mutations;
   private final ServerRegistrar registrar;
   private final RollbackGuard rollbackGuard;
+  private final LockManager locks;
   private long nextExpiryNanos = Long.MAX_VALUE;
   private long nextRepeatNanos = Long.MIN_VALUE;
 
@@ -54,6 +56,7 @@ public final class LeaderState {
       Runnable onServingChanged) {
     this.context = context;
     changes = new Reconfigurator(context);
+    locks = new LockManager(context);
     placer = new ReplicaPlacer(context, environment.placement(), environment.random());
     opener = new ChunkOpener(context, changes);
     closer = new ChunkCloser(context, changes);
@@ -79,6 +82,7 @@ public final class LeaderState {
     context.syncServers();
     heartbeats.start();
     changes.start();
+    locks.start();
     context.event(
         EventKind.MASTER_READY,
         Optional.of(context.settings.self()),
@@ -92,6 +96,7 @@ public final class LeaderState {
   void close() {
     context.close();
     changes.close();
+    locks.close();
   }
 
   /** Rereads the log's state after a proposal of an earlier term has committed late. */
@@ -108,6 +113,7 @@ public final class LeaderState {
     heartbeats.pumpBarrier();
     nextExpiryNanos = sessions.expire(now);
     changes.tick(now);
+    locks.tick(now);
     if (now >= nextRepeatNanos) {
       nextRepeatNanos = now + context.settings.terms().heartbeatNanos() / 2;
       heartbeats.repeat();
@@ -118,6 +124,7 @@ public final class LeaderState {
   /** When the next tick is needed; at least twice per heartbeat interval. */
   long nextDeadline(long now) {
     long next = Math.min(now + context.settings.terms().heartbeatNanos() / 2, nextExpiryNanos);
+    next = Math.min(next, locks.nextDeadline());
     return Math.min(next, Math.min(changes.nextDeadline(now), heartbeats.nextDeadline()));
   }
 
@@ -137,6 +144,10 @@ public final class LeaderState {
 
   public Reconfigurator changes() {
     return changes;
+  }
+
+  public LockManager locks() {
+    return locks;
   }
 
   public ReplicaPlacer placer() {

@@ -390,6 +390,18 @@ public sealed interface Operation {
     }
   }
 
+  // ---------------------------------------------------------------- locks
+
+  /** Opens a lock session whose id is the ordinal. */
+  record OpenLockSession(String owner, long ttlNanos, boolean detached) implements Operation {}
+
+  /** Applies the changes in order, then grants each free lock with the ordinal as its token. */
+  record ChangeLocks(long term, List<LockChange> changes, long wallMillis) implements Operation {
+    public ChangeLocks {
+      changes = List.copyOf(changes);
+    }
+  }
+
   // ---------------------------------------------------------------- order only
 
   /** Changes nothing: what was applied before it is up to date. */

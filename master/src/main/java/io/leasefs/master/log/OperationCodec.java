@@ -84,6 +84,9 @@ public final class OperationCodec {
       case Operation.OrderReplica o -> to.setOrderReplica(toProto(o)).build();
       case Operation.JoinReplica o -> to.setJoinReplica(toProto(o)).build();
       case Operation.RemoveReplica o -> to.setRemoveReplica(toProto(o)).build();
+      case Operation.OpenLockSession o ->
+          to.setOpenLockSession(LockOperationCodec.toProto(o)).build();
+      case Operation.ChangeLocks o -> to.setChangeLocks(LockOperationCodec.toProto(o)).build();
       case Operation.Barrier o ->
           to.setBarrier(OperationProto.Barrier.getDefaultInstance()).build();
     };
@@ -124,6 +127,8 @@ public final class OperationCodec {
       case ORDER_REPLICA -> toModel(from.getOrderReplica());
       case JOIN_REPLICA -> toModel(from.getJoinReplica());
       case REMOVE_REPLICA -> toModel(from.getRemoveReplica());
+      case OPEN_LOCK_SESSION -> LockOperationCodec.toModel(from.getOpenLockSession());
+      case CHANGE_LOCKS -> LockOperationCodec.toModel(from.getChangeLocks());
       case BARRIER -> new Operation.Barrier();
       case OPERATION_NOT_SET ->
           throw new IllegalArgumentException("of a kind that this version does not know");

@@ -58,6 +58,7 @@ public final class MetadataState implements StateView {
   private final FileChanges fileChanges;
   private final SmallFileChanges smallFiles;
   private final FileReads files;
+  private final LockTable locks = new LockTable();
   private final CacheSessionTable cacheSessions = new CacheSessionTable();
   private String clusterId = "";
   private int generation;
@@ -152,6 +153,8 @@ public final class MetadataState implements StateView {
       case ChunkOperation o -> applied(chunkChanges.apply(o, at, term));
       case Operation.OpenCacheSession o -> applied(cacheSessions.open(o, at, term));
       case Operation.EndCacheSessions o -> applied(cacheSessions.end(o));
+      case Operation.OpenLockSession o -> applied(locks.open(o, at));
+      case Operation.ChangeLocks o -> applied(locks.apply(o, at, term));
       case Barrier o -> applied(Done.DONE);
     };
   }
@@ -188,6 +191,7 @@ public final class MetadataState implements StateView {
       server.session().ifPresent(session -> sessionChanges.end(session, ordinal, 0));
     }
     sessions.reservations().clear();
+    locks.clear();
     chunkChanges.raise(generation);
     return Done.DONE;
   }
@@ -215,6 +219,7 @@ public final class MetadataState implements StateView {
     StateSnapshot snapshot = new StateSnapshot();
     snapshot.add(this::writeSmallTables);
     captureTreeAndChunks(snapshot);
+    locks.capture(snapshot);
     snapshot.add(cacheSessions::write);
     return snapshot;
   }
@@ -249,6 +254,9 @@ public final class MetadataState implements StateView {
     state.clusterId = clusterId;
     state.generation = generation;
     state.forgotten = forgotten;
+    if (source.format() >= 4) {
+      state.locks.read(source);
+    }
     state.cacheSessions.read(source);
     return state;
   }
@@ -258,6 +266,7 @@ public final class MetadataState implements StateView {
     sessions.invariant();
     history.invariant(sessions);
     chunks.invariant();
+    locks.invariant();
     long[] held = new long[1];
     namespace.invariant(
         file -> {
@@ -340,6 +349,11 @@ public final class MetadataState implements StateView {
   @Override
   public List<CacheSessionEntry> cacheSessions() {
     return cacheSessions.all();
+  }
+
+  @Override
+  public LockTable locks() {
+    return locks;
   }
 
   @Override

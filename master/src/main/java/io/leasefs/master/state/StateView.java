@@ -46,6 +46,9 @@ public interface StateView {
   /** All live sessions. */
   List<SessionEntry> sessions();
 
+  /** The locks. The table itself must not be kept beyond the read. */
+  LockTable locks();
+
   /** The clients that may hold cache leases. */
   List<CacheSessionEntry> cacheSessions();
 

@@ -1,5 +1,7 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.api.LockApi.ClaimId;
+import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
@@ -30,6 +32,7 @@ import io.leasefs.master.state.ChunkEntry.Learner;
 import io.leasefs.master.state.ChunkEntry.Pending;
 import io.leasefs.master.state.FileEntry;
 import io.leasefs.master.state.FileEntry.Opening;
+import io.leasefs.master.state.LockTable;
 import io.leasefs.master.state.ServerEntry;
 import io.leasefs.master.state.SessionEntry;
 import io.leasefs.master.state.StateView;
@@ -65,6 +68,9 @@ public final class RandomOperations {
   /** The next operation; the term of an entry is 3, of a stale clock decision 2. */
   public Operation next() {
     wall += random.nextInt(50);
+    if (random.nextInt(12) == 0) {
+      return lockOperation();
+    }
     return switch (random.nextInt(37)) {
       case 0, 1 -> register();
       case 2 -> new Operation.EndSessions(term(), someSessions(), wall);
@@ -551,5 +557,31 @@ public final class RandomOperations {
     return type.isRecord()
         ? List.of(type)
         : Arrays.stream(type.getPermittedSubclasses()).flatMap(sub -> kinds(sub).stream()).toList();
+  }
+
+  private Operation lockOperation() {
+    List<LockTable.Session> sessions = state.locks().sessions();
+    if (sessions.size() < 2) {
+      return new Operation.OpenLockSession("été", 5_000_000_000L, random.nextBoolean());
+    }
+    List<LockChange> changes = new ArrayList<>();
+    for (int left = 1 + random.nextInt(4); left > 0; left--) {
+      SessionId session = sessions.get(random.nextInt(sessions.size())).id();
+      String name = NAMES[random.nextInt(2)];
+      ClaimId claim = new ClaimId(session, wall + random.nextInt(10));
+      Optional<LockTable.Claim> holder = state.locks().holder(name);
+      changes.add(
+          switch (random.nextInt(10)) {
+            case 0 -> new LockChange.EndSession(session);
+            case 1 -> new LockChange.Elapsed(session, random.nextInt(1_000));
+            case 2 -> new LockChange.Revoke(name, holder.map(LockTable.Claim::token).orElse(0L));
+            case 3, 4 ->
+                new LockChange.Release(name, holder.map(LockTable.Claim::id).orElse(claim));
+            default ->
+                new LockChange.Acquire(
+                    new LockRequest(claim, name, "v" + left, random.nextInt(4) > 0));
+          });
+    }
+    return new Operation.ChangeLocks(term(), changes, wall);
   }
 }

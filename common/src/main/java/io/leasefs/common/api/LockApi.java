@@ -1,0 +1,98 @@
+package io.leasefs.common.api;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.SessionId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The master's lock protocol. Applications use {@code LeaseFs.locks()} instead.
+ *
+ * <p>Locks belong to a lock session, and one renewal extends them all. Every request is safe to
+ * repeat. Renewing or acquiring in a session that has ended fails with UNKNOWN_SESSION.
+ */
+public interface LockApi {
+  /** Identifies one attempt to hold a lock. Numbers start at 1 and increase within a session. */
+  record ClaimId(SessionId session, long number) {}
+
+  /**
+   * A request for a lock.
+   *
+   * @param value shown to observers while the lock is held
+   * @param queue whether to join the queue if the lock is held
+   */
+  record LockRequest(ClaimId claim, String name, String value, boolean queue) {}
+
+  /**
+   * A held lock.
+   *
+   * @param token the holder's fencing token
+   * @param remainingNanos the time until the master ends the lock unless it is renewed
+   * @param acquiredMillis the wall time of the grant
+   */
+  record LockStatus(
+      String name,
+      long token,
+      String owner,
+      String value,
+      long ttlNanos,
+      long remainingNanos,
+      long acquiredMillis,
+      int waiters) {}
+
+  /**
+   * Opens a session. A repeated request leaves an unused session behind, which expires.
+   *
+   * @param detached whether the client stops renewing after the grant
+   */
+  default CompletableFuture<SessionId> openLockSession(
+      String owner, long ttlNanos, boolean detached) {
+    return unsupported();
+  }
+
+  /** Extends a session by its TTL and returns the numbers of its revoked claims. */
+  default CompletableFuture<List<Long>> renewLockSession(SessionId session) {
+    return unsupported();
+  }
+
+  /** Ends a session and releases all its claims. */
+  default CompletableFuture<Void> closeLockSession(SessionId session) {
+    return unsupported();
+  }
+
+  /**
+   * Returns the token once the lock is granted, or 0 if it is not granted in time. A queued claim
+   * keeps its place. Fails with STALE_VERSION if the number can no longer be used.
+   */
+  default CompletableFuture<Long> acquireLock(LockRequest request, long waitNanos) {
+    return unsupported();
+  }
+
+  /** Ends a claim, whether it is granted, queued or still on its way to the master. */
+  default CompletableFuture<Void> releaseLock(String name, ClaimId claim) {
+    return unsupported();
+  }
+
+  /** Tells the holder with this token to release the lock. A detached lock is released at once. */
+  default CompletableFuture<Void> revokeLock(String name, long token) {
+    return unsupported();
+  }
+
+  /** Returns a lock's holder, after waiting for a token other than the known one (0 for free). */
+  default CompletableFuture<Optional<LockStatus>> getLock(
+      String name, long knownToken, long waitNanos) {
+    return unsupported();
+  }
+
+  /** Returns held locks whose names sort after {@code after}; at most 1,000. */
+  default CompletableFuture<List<LockStatus>> listLocks(String after, int limit) {
+    return unsupported();
+  }
+
+  private static <T> CompletableFuture<T> unsupported() {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "this master does not support locks"));
+  }
+}

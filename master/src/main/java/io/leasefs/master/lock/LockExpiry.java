@@ -1,0 +1,118 @@
+package io.leasefs.master.lock;
+
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.lease.LeaseTable;
+import io.leasefs.master.log.LockChange;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+
+/**
+ * Decides when lock sessions expire, by the same {@link LeaseTable} rules as chunk leases.
+ *
+ * <p>A new leader must assume that a session was renewed just before it took over. To keep repeated
+ * elections from extending a dead holder's lock forever, the time that has passed without a renewal
+ * is logged at intervals. No I/O and no clock.
+ */
+final class LockExpiry {
+  private static final long MAX_RECORD_INTERVAL_NANOS = 30_000_000_000L;
+
+  private static final class Timing {
+    final long recordIntervalNanos;
+
+    /** When elapsed time that may still be in the log was last proposed or adopted. */
+    OptionalLong recordedAt = OptionalLong.empty();
+
+    Timing(long ttlNanos) {
+      recordIntervalNanos = Math.min(MAX_RECORD_INTERVAL_NANOS, ttlNanos / 2);
+    }
+  }
+
+  private final LeaseTerms terms;
+  private final LeaseTable leases;
+  private final Map<SessionId, Timing> sessions = new LinkedHashMap<>();
+  private long nextDeadline = Long.MAX_VALUE;
+
+  LockExpiry(LeaseTerms terms) {
+    this.terms = terms;
+    this.leases = new LeaseTable(terms);
+  }
+
+  /** Starts timing a session that was just opened, or that an earlier leader left. */
+  void add(SessionId id, long ttlNanos, long elapsedNanos, long now) {
+    leases.adopt(id, ttlNanos, now - elapsedNanos);
+    Timing timing = new Timing(ttlNanos);
+    if (elapsedNanos > 0) {
+      timing.recordedAt = OptionalLong.of(now);
+    }
+    sessions.put(id, timing);
+    schedule(id, timing);
+  }
+
+  void remove(SessionId id) {
+    leases.ended(id);
+    sessions.remove(id);
+  }
+
+  /** Returns false if the session is unknown or its end has been proposed. */
+  boolean renew(SessionId id, long now) {
+    return leases.heard(id, now);
+  }
+
+  /** Whether a renewal must reset the elapsed time in the log before it is answered. */
+  boolean needsReset(SessionId id) {
+    Timing timing = sessions.get(id);
+    return timing != null && timing.recordedAt.isPresent();
+  }
+
+  /** A reset has been applied. It does not cover elapsed time that was proposed after it. */
+  void resetApplied(SessionId id, long proposedAt) {
+    Timing timing = sessions.get(id);
+    if (timing != null && timing.recordedAt.orElse(proposedAt) <= proposedAt) {
+      timing.recordedAt = OptionalLong.empty();
+    }
+  }
+
+  long remainingNanos(SessionId id, long now) {
+    return leases.knows(id) ? Math.max(0, leases.endOf(id) - now) : 0;
+  }
+
+  /** Returns the changes to log now. Sessions that end here cannot be renewed any more. */
+  List<LockChange> due(long now) {
+    if (now < nextDeadline) {
+      return List.of();
+    }
+    List<LockChange> changes = new ArrayList<>();
+    for (SessionId id : leases.expire(now)) {
+      remove(id);
+      changes.add(new LockChange.EndSession(id));
+    }
+    nextDeadline = Long.MAX_VALUE;
+    sessions.forEach(
+        (id, timing) -> {
+          if (now >= nextRecord(id, timing)) {
+            timing.recordedAt = OptionalLong.of(now);
+            long elapsed = now - leases.lastHeard(id) - terms.readingErrorNanos();
+            changes.add(new LockChange.Elapsed(id, Math.max(0, elapsed)));
+          }
+          schedule(id, timing);
+        });
+    return changes;
+  }
+
+  long nextDeadline() {
+    return nextDeadline;
+  }
+
+  private void schedule(SessionId id, Timing timing) {
+    nextDeadline = Math.min(nextDeadline, Math.min(leases.endOf(id), nextRecord(id, timing)));
+  }
+
+  private long nextRecord(SessionId id, Timing timing) {
+    return Math.max(leases.lastHeard(id), timing.recordedAt.orElse(Long.MIN_VALUE))
+        + timing.recordIntervalNanos;
+  }
+}

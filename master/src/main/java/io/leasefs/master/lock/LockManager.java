@@ -1,0 +1,329 @@
+package io.leasefs.master.lock;
+
+import io.leasefs.common.api.LockApi.ClaimId;
+import io.leasefs.common.api.LockApi.LockRequest;
+import io.leasefs.common.api.LockApi.LockStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.lease.LockLimits;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.LockChange;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.LockTable;
+import io.leasefs.master.term.LeaderContext;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Serves the requests of {@code LockApi} during one term. Control loop only.
+ *
+ * <p>A request that can only join a queue is not urgent, so it waits briefly to share the log write
+ * of the next release. A contended lock therefore costs one write per hand-over.
+ */
+public final class LockManager {
+  private static final int MAX_SESSIONS = 20_000;
+  private static final int MAX_CLAIMS = 100_000;
+  private static final int MAX_BATCH = 256;
+  private static final long BATCH_DELAY_NANOS = 20_000_000;
+  private static final long MAX_WAIT_NANOS = 60_000_000_000L;
+
+  private record Pending(LockChange change, CompletableFuture<?> reply, Runnable onApplied) {}
+
+  private final LeaderContext context;
+  private final LockExpiry expiry;
+  private final WaitingRequests<ClaimId, Long> acquirers = new WaitingRequests<>();
+  private final WaitingRequests<String, Optional<LockStatus>> observers = new WaitingRequests<>();
+  private final List<Pending> batch = new ArrayList<>();
+  private long flushDeadline = Long.MAX_VALUE;
+
+  public LockManager(LeaderContext context) {
+    this.context = context;
+    this.expiry = new LockExpiry(context.settings.terms());
+  }
+
+  /** Adopts the sessions of earlier terms. */
+  public void start() {
+    for (LockTable.Session session : read(LockTable::sessions)) {
+      expiry.add(session.id(), session.ttlNanos(), session.elapsedNanos(), context.startNanos);
+    }
+  }
+
+  /** Sends all waiting clients to the next leader. */
+  public void close() {
+    LeaseFsException failure = context.notServing();
+    fail(batch, failure);
+    acquirers.failAll(failure);
+    observers.failAll(failure);
+  }
+
+  public void tick(long now) {
+    if (now >= Math.min(flushDeadline, expiry.nextDeadline())) {
+      flush();
+    }
+    acquirers.expire(now);
+    observers.expire(now);
+  }
+
+  public long nextDeadline() {
+    return Math.min(
+        Math.min(flushDeadline, expiry.nextDeadline()),
+        Math.min(acquirers.nextDeadline(), observers.nextDeadline()));
+  }
+
+  public void openSession(
+      String owner, long ttlNanos, boolean detached, CompletableFuture<SessionId> reply) {
+    LockLimits.checkOwner(owner);
+    LockLimits.checkTtl(Duration.ofNanos(ttlNanos));
+    requireRoom(read(LockTable::sessionCount), MAX_SESSIONS, "lock sessions");
+    context.propose(
+        new Operation.OpenLockSession(owner, ttlNanos, detached),
+        reply,
+        (committed, failure) -> {
+          if (committed == null) {
+            reply.completeExceptionally(failure);
+            return;
+          }
+          SessionId id = ((OperationResult.Registered) committed.result().valueOrThrow()).session();
+          expiry.add(id, ttlNanos, 0, context.clock.nanos());
+          reply.complete(id);
+        });
+  }
+
+  public void renew(SessionId session, CompletableFuture<List<Long>> reply) {
+    long now = context.clock.nanos();
+    boolean renewed = expiry.renew(session, now);
+    Runnable answer =
+        () ->
+            read(locks -> locks.revoked(session))
+                .filter(_ -> renewed)
+                .ifPresentOrElse(
+                    reply::complete, () -> reply.completeExceptionally(ended(session)));
+    if (expiry.needsReset(session)) {
+      log(
+          new LockChange.Elapsed(session, 0),
+          reply,
+          () -> {
+            expiry.resetApplied(session, now);
+            answer.run();
+          });
+    } else {
+      whenCurrent(reply, answer);
+    }
+  }
+
+  public void closeSession(SessionId session, CompletableFuture<Void> reply) {
+    log(new LockChange.EndSession(session), reply);
+  }
+
+  public void acquire(LockRequest request, long waitNanos, CompletableFuture<Long> reply) {
+    LockLimits.checkName(request.name());
+    LockLimits.checkValue(request.value());
+    long deadline = deadline(waitNanos);
+    Runnable await =
+        () ->
+            acquirers.add(
+                request.claim(),
+                deadline,
+                () -> read(locks -> tokenOf(locks, request)),
+                token -> token != 0 || !request.queue(),
+                reply);
+    if (read(locks -> locks.claim(request.name(), request.claim())).isPresent()) {
+      await.run();
+      return;
+    }
+    requireRoom(
+        read(locks -> locks.heldCount() + locks.waiterCount()),
+        MAX_CLAIMS,
+        "lock holders and waiters");
+    Pending pending = new Pending(new LockChange.Acquire(request), reply, await);
+    batch.add(pending);
+    if (canWait(pending) && batch.size() < MAX_BATCH) {
+      flushDeadline = Math.min(flushDeadline, context.clock.nanos() + BATCH_DELAY_NANOS);
+    } else {
+      flush();
+    }
+  }
+
+  public void release(String name, ClaimId claim, CompletableFuture<Void> reply) {
+    LockLimits.checkName(name);
+    log(new LockChange.Release(name, claim), reply);
+  }
+
+  public void revoke(String name, long token, CompletableFuture<Void> reply) {
+    LockLimits.checkName(name);
+    log(new LockChange.Revoke(name, token), reply);
+  }
+
+  public void get(
+      String name, long knownToken, long waitNanos, CompletableFuture<Optional<LockStatus>> reply) {
+    LockLimits.checkName(name);
+    long deadline = deadline(waitNanos);
+    whenCurrent(
+        reply,
+        () ->
+            observers.add(
+                name,
+                deadline,
+                () -> read(locks -> locks.holder(name).map(holder -> status(locks, holder))),
+                lock -> waitNanos <= 0 || lock.map(LockStatus::token).orElse(0L) != knownToken,
+                reply));
+  }
+
+  public void list(String after, int limit, CompletableFuture<List<LockStatus>> reply) {
+    int size = Math.clamp(limit, 1, LockLimits.PAGE);
+    Function<LockTable, List<LockStatus>> page =
+        locks -> locks.holders(after, size).stream().map(holder -> status(locks, holder)).toList();
+    whenCurrent(reply, () -> reply.complete(read(page)));
+  }
+
+  /** The outcome of a request that has been applied. */
+  private static long tokenOf(LockTable locks, LockRequest request) {
+    Optional<LockTable.Claim> claim = locks.claim(request.name(), request.claim());
+    if (claim.isPresent()) {
+      return claim.get().token();
+    }
+    if (locks.session(request.claim().session()).isEmpty()) {
+      throw ended(request.claim().session());
+    }
+    if (!request.queue() && locks.holder(request.name()).isPresent()) {
+      return 0;
+    }
+    throw new LeaseFsException(
+        ErrorCode.STALE_VERSION,
+        "lock " + request.name() + ": the claim was released or arrived out of order");
+  }
+
+  private LockStatus status(LockTable locks, LockTable.Claim holder) {
+    LockTable.Session session = locks.session(holder.id().session()).orElseThrow();
+    return new LockStatus(
+        holder.name(),
+        holder.token(),
+        session.owner(),
+        holder.value(),
+        session.ttlNanos(),
+        expiry.remainingNanos(session.id(), context.clock.nanos()),
+        holder.acquiredMillis(),
+        locks.waiters(holder.name()));
+  }
+
+  private boolean canWait(Pending pending) {
+    return pending.change() instanceof LockChange.Acquire(LockRequest request)
+        && request.queue()
+        && read(locks -> locks.holder(request.name())).isPresent();
+  }
+
+  @SuppressWarnings("NullAway") // null is the only value of Void
+  private void log(LockChange change, CompletableFuture<Void> reply) {
+    log(change, reply, () -> reply.complete(null));
+  }
+
+  private void log(LockChange change, CompletableFuture<?> reply, Runnable onApplied) {
+    batch.add(new Pending(change, reply, onApplied));
+    flush();
+  }
+
+  /** Logs the batch together with the expiries that are due, so no expired waiter is granted. */
+  private void flush() {
+    List<Pending> requests = List.copyOf(batch);
+    batch.clear();
+    flushDeadline = Long.MAX_VALUE;
+    propose(requests, expiry.due(context.clock.nanos()));
+  }
+
+  private void propose(List<Pending> requests, List<LockChange> due) {
+    List<LockChange> changes =
+        Stream.concat(requests.stream().map(Pending::change), due.stream()).toList();
+    if (changes.isEmpty()) {
+      return;
+    }
+    CompletableFuture<Boolean> failed = new CompletableFuture<>();
+    var _ = failed.whenComplete((_, failure) -> fail(requests, failure));
+    context.propose(
+        new Operation.ChangeLocks(context.role().term(), changes, context.clock.wallMillis()),
+        failed,
+        (committed, failure) -> {
+          if (committed != null && committed.result().isApplied()) {
+            applied(changes, requests);
+            return;
+          }
+          failed.completeExceptionally(failure != null ? failure : context.notServing());
+          // Elapsed time is not retried, because a renewal may make it wrong meanwhile.
+          List<LockChange> ends =
+              due.stream().filter(LockChange.EndSession.class::isInstance).toList();
+          context.after(context.settings.terms().heartbeatNanos(), () -> propose(List.of(), ends));
+        });
+  }
+
+  private void applied(List<LockChange> changes, List<Pending> requests) {
+    for (LockChange change : changes) {
+      switch (change) {
+        case LockChange.Acquire c -> wake(c.request().name());
+        case LockChange.Revoke c -> wake(c.name());
+        case LockChange.Release c -> {
+          wake(c.name());
+          acquirers.wake(c.claim());
+        }
+        case LockChange.EndSession c -> expiry.remove(c.session());
+        case LockChange.Elapsed _ -> {}
+      }
+    }
+    if (changes.stream().anyMatch(LockChange.EndSession.class::isInstance)) {
+      acquirers.wakeAll();
+      observers.wakeAll();
+    }
+    requests.forEach(request -> request.onApplied().run());
+    if (!batch.stream().allMatch(this::canWait)) {
+      flush();
+    }
+  }
+
+  /** Wakes the lock's holder and observers, but none of its other waiters. */
+  private void wake(String name) {
+    read(locks -> locks.holder(name)).ifPresent(holder -> acquirers.wake(holder.id()));
+    observers.wake(name);
+  }
+
+  /** Continues once this master is known to have been the leader after the request arrived. */
+  private void whenCurrent(CompletableFuture<?> reply, Runnable then) {
+    context.afterBarrier(
+        (current, failure) -> {
+          if (current) {
+            then.run();
+          } else {
+            reply.completeExceptionally(failure != null ? failure : context.notServing());
+          }
+        });
+  }
+
+  private long deadline(long waitNanos) {
+    return context.clock.nanos() + Math.clamp(waitNanos, 0, MAX_WAIT_NANOS);
+  }
+
+  private <T> T read(Function<LockTable, T> query) {
+    return context.read(view -> query.apply(view.locks()));
+  }
+
+  private static void fail(List<Pending> requests, Throwable failure) {
+    requests.forEach(request -> request.reply().completeExceptionally(failure));
+  }
+
+  private static void requireRoom(int count, int limit, String what) {
+    if (count >= limit) {
+      throw new LeaseFsException(
+          ErrorCode.NO_SPACE,
+          "the master has reached its limit of " + limit + " " + what,
+          "release some locks");
+    }
+  }
+
+  private static LeaseFsException ended(SessionId session) {
+    return new LeaseFsException(
+        ErrorCode.UNKNOWN_SESSION, "lock session " + session + " has ended");
+  }
+}

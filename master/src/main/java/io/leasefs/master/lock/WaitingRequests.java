@@ -1,0 +1,113 @@
+package io.leasefs.master.lock;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Requests that are answered when their result changes or their deadline passes.
+ *
+ * @param <K> what a request waits for
+ * @param <T> its result
+ */
+final class WaitingRequests<K, T> {
+  private static final int MAX_REQUESTS = 50_000;
+
+  private record Request<K, T>(
+      K key,
+      long deadline,
+      long order,
+      Supplier<T> result,
+      Predicate<T> ready,
+      CompletableFuture<T> reply) {}
+
+  private final Map<K, Set<Request<K, T>>> byKey = new HashMap<>();
+  private final NavigableSet<Request<K, T>> byDeadline =
+      new TreeSet<>(
+          Comparator.<Request<K, T>>comparingLong(Request::deadline)
+              .thenComparingLong(Request::order));
+  private long nextOrder;
+
+  /** Replies once the result is ready or throws, and with any result at the deadline. */
+  void add(
+      K key, long deadline, Supplier<T> result, Predicate<T> ready, CompletableFuture<T> reply) {
+    Request<K, T> request = new Request<>(key, deadline, nextOrder++, result, ready, reply);
+    if (answer(request, false)) {
+      return;
+    }
+    if (byDeadline.size() >= MAX_REQUESTS) {
+      reply.completeExceptionally(
+          new LeaseFsException(
+              ErrorCode.BUSY, "too many requests are waiting for locks", "try again"));
+      return;
+    }
+    byKey.computeIfAbsent(key, _ -> new LinkedHashSet<>()).add(request);
+    byDeadline.add(request);
+  }
+
+  void wake(K key) {
+    recheck(byKey.getOrDefault(key, Set.of()));
+  }
+
+  void wakeAll() {
+    recheck(byDeadline);
+  }
+
+  void expire(long now) {
+    while (nextDeadline() <= now) {
+      Request<K, T> request = byDeadline.first();
+      remove(request);
+      answer(request, true);
+    }
+  }
+
+  long nextDeadline() {
+    return byDeadline.isEmpty() ? Long.MAX_VALUE : byDeadline.first().deadline();
+  }
+
+  void failAll(LeaseFsException failure) {
+    byDeadline.forEach(request -> request.reply().completeExceptionally(failure));
+    byDeadline.clear();
+    byKey.clear();
+  }
+
+  private void recheck(Set<Request<K, T>> requests) {
+    for (Request<K, T> request : List.copyOf(requests)) {
+      if (answer(request, false)) {
+        remove(request);
+      }
+    }
+  }
+
+  private boolean answer(Request<K, T> request, boolean timedOut) {
+    try {
+      T result = request.result().get();
+      if (timedOut || request.ready().test(result)) {
+        request.reply().complete(result);
+      }
+    } catch (LeaseFsException failure) {
+      request.reply().completeExceptionally(failure);
+    }
+    return request.reply().isDone();
+  }
+
+  private void remove(Request<K, T> request) {
+    byDeadline.remove(request);
+    Set<Request<K, T>> others = Objects.requireNonNull(byKey.get(request.key()));
+    others.remove(request);
+    if (others.isEmpty()) {
+      byKey.remove(request.key());
+    }
+  }
+}

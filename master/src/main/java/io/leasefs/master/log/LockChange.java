@@ -1,0 +1,23 @@
+package io.leasefs.master.log;
+
+import io.leasefs.common.api.LockApi.ClaimId;
+import io.leasefs.common.api.LockApi.LockRequest;
+import io.leasefs.common.model.SessionId;
+
+/** One step of {@link Operation.ChangeLocks}. A step that no longer applies is skipped. */
+public sealed interface LockChange {
+  /** Adds a claim to the end of a lock's queue. */
+  record Acquire(LockRequest request) implements LockChange {}
+
+  /** Removes a claim, and keeps a delayed request from adding it later. */
+  record Release(String name, ClaimId claim) implements LockChange {}
+
+  /** Marks the holder's claim as revoked, or removes it if its session is detached. */
+  record Revoke(String name, long token) implements LockChange {}
+
+  /** Removes a session that was closed or has expired, with its claims. */
+  record EndSession(SessionId session) implements LockChange {}
+
+  /** Tells later leaders how much of a session's TTL has passed; 0 after a renewal. */
+  record Elapsed(SessionId session, long nanos) implements LockChange {}
+}
