@@ -22,6 +22,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.Channels;
 import io.leasefs.common.rpc.ChunkServerEndpoint;
+import io.leasefs.common.rpc.EventLoops;
 import io.leasefs.common.rpc.PayloadPool;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
@@ -90,8 +91,12 @@ public final class ChunkServerMain {
           "accept-old-image", "start from a restored data directory, discarding its open replicas");
   private static final ConfigKey<ServerAddress> LISTEN = ServerKeys.listen(9810);
 
-  private static final int CORE_THREADS = 8;
-  private static final int DISK_THREADS = 48;
+  private static final int CORES = Runtime.getRuntime().availableProcessors();
+  private static final int EVENT_LOOPS = Math.clamp(CORES / 2, 1, 16);
+
+  // These threads wait for disks, so even a small machine needs several.
+  private static final int CORE_THREADS = Math.max(8, CORES);
+  private static final int DISK_THREADS = Math.max(48, 4 * CORES);
   private static final int PARALLEL_FORCES = 8;
   private static final long PEER_TIMEOUT_NANOS = 5_000_000_000L;
 
@@ -158,6 +163,8 @@ public final class ChunkServerMain {
     process.onStop("chunk threads", coreThreads);
     ThreadPool heartbeatThread = new ThreadPool("heartbeat", 1);
     process.onStop("heartbeat thread", heartbeatThread);
+    EventLoops loops = EventLoops.workers("network", EVENT_LOOPS);
+    process.onStop("event loops", loops);
     SecureChance chance = new SecureChance();
 
     String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
@@ -180,7 +187,8 @@ public final class ChunkServerMain {
                         chance,
                         bootId,
                         openFiles,
-                        PARALLEL_FORCES)));
+                        PARALLEL_FORCES,
+                        loops.moveToLoop(diskThreads))));
     VolumeSet volumes =
         DataDirectories.open(
             names(stores.keySet()), _ -> new VolumeSet(List.copyOf(stores.values()), chance));
@@ -197,7 +205,7 @@ public final class ChunkServerMain {
 
     Channels heartbeatChannels = new Channels("heartbeat", 1);
     process.onStop("heartbeat channels", heartbeatChannels);
-    Channels peerChannels = new Channels("peer", 2);
+    Channels peerChannels = new Channels(loops);
     process.onStop("peer channels", peerChannels);
     ChunkServer server =
         new ChunkServer(
@@ -207,7 +215,7 @@ public final class ChunkServerMain {
             new ChunkServer.Edges(
                 clock,
                 timer,
-                coreThreads,
+                EventLoops.stayOnLoop(coreThreads),
                 diskThreads,
                 heartbeatThread,
                 chance,
@@ -223,9 +231,7 @@ public final class ChunkServerMain {
 
     Servers servers =
         new Servers(
-            "listener",
-            2,
-            new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
+            loops, new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
     process.onStop("listeners", servers);
     process.instrument(servers);
     ChunkServerEndpoint endpoint = new ChunkServerEndpoint(server);

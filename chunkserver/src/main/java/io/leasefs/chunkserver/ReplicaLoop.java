@@ -421,9 +421,10 @@ final class ReplicaLoop {
             Map.of("agoNanos", String.valueOf(now - note.atNanos())));
   }
 
+  /** Keeps a timer that fires too early: moving it on every write would wake the timer thread. */
   private void rearm(long now) {
     long wanted = core.wakeAt();
-    if (wanted == wakeAt) {
+    if (wanted >= wakeAt) {
       return;
     }
     wakeAt = wanted;
@@ -431,10 +432,7 @@ final class ReplicaLoop {
     if (pending != null) {
       pending.cancel();
     }
-    timer =
-        wanted == Long.MAX_VALUE
-            ? null
-            : context.scheduler().after(Math.max(0, wanted - now), this::wake);
+    timer = context.scheduler().after(Math.max(0, wanted - now), this::wake);
   }
 
   private void wake() {

@@ -31,6 +31,7 @@ final class SecondaryRole {
   private boolean diverged;
   private boolean progressDue;
   private long toldAt;
+  private long toldSerial;
 
   /**
    * A role at this position of the chain.
@@ -142,7 +143,8 @@ final class SecondaryRole {
 
   /** Something became durable here. */
   void durable() {
-    progressDue = true;
+    // Until the next member has acknowledged more, a report could not advance the commit.
+    progressDue |= link == null || link.serial(0) > toldSerial;
     settle();
   }
 
@@ -164,6 +166,7 @@ final class SecondaryRole {
       Health health = diverged ? Health.DIVERGED : replica.health(version);
       // an acknowledgement re-checks the promise as it leaves
       long serial = replica.actsIn(version) ? replica.disk.durableSerial() : 0;
+      toldSerial = serial;
       MemberProgress own = new MemberProgress(replica.self.server(), serial, health);
       replica.send(
           upstream,

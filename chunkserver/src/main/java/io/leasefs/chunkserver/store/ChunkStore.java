@@ -61,11 +61,12 @@ public final class ChunkStore {
   /**
    * What a store works with.
    *
-   * @param executor runs the queues and forces; blocking is allowed there
+   * @param executor runs fsyncs and other tasks that wait for the disk
    * @param scan runs all of the tasks, in parallel if it can, and returns when they are done
    * @param bootId the kernel's boot id, which changes with a power cut
    * @param openFiles the most files kept open
    * @param parallelForces the most files forced at once
+   * @param queues runs the action queues, which may block but mostly write to the page cache
    */
   public record Surroundings(
       Disk disk,
@@ -77,7 +78,34 @@ public final class ChunkStore {
       RandomSource random,
       String bootId,
       int openFiles,
-      int parallelForces) {}
+      int parallelForces,
+      Executor queues) {
+    /** Runs the action queues on {@code executor} too. */
+    public Surroundings(
+        Disk disk,
+        ServerId server,
+        Executor executor,
+        Consumer<List<Runnable>> scan,
+        Scheduler scheduler,
+        Clock clock,
+        RandomSource random,
+        String bootId,
+        int openFiles,
+        int parallelForces) {
+      this(
+          disk,
+          server,
+          executor,
+          scan,
+          scheduler,
+          clock,
+          random,
+          bootId,
+          openFiles,
+          parallelForces,
+          executor);
+    }
+  }
 
   /** A replica of which nothing can be read. */
   public record Unreadable(ChunkHandle handle, String why) {}

@@ -170,7 +170,7 @@ final class ReplicaFiles {
     ActionQueue queue =
         new ActionQueue(
             file,
-            with.executor(),
+            with.queues(),
             forces,
             with.scheduler(),
             with.clock(),

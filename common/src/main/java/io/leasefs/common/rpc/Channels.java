@@ -5,6 +5,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.leasefs.common.model.ServerAddress;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.WriteBufferWaterMark;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +27,10 @@ public final class Channels implements AutoCloseable {
   private static final long KEEP_ALIVE_SECONDS = 10; // gRPC allows no less
   private static final long KEEP_ALIVE_TIMEOUT_MILLIS = 2_000;
 
+  /** HTTP/2 hands the socket at most the high mark per system call. */
+  private static final WriteBufferWaterMark WRITE_BATCH =
+      new WriteBufferWaterMark(1 << 20, 2 << 20);
+
   /** Above this many addresses, those without a connection are forgotten. */
   private static final int MAX_ADDRESSES = 4_096;
 
@@ -38,13 +43,24 @@ public final class Channels implements AutoCloseable {
   }
 
   private final EventLoops loops;
+  private final boolean ownsLoops;
   private final Traffic traffic = new Traffic();
   private final Map<ServerAddress, Connection> channels = new HashMap<>();
   private boolean closed;
 
   /** Starts its threads with the first connection. */
   public Channels(String name, int threads) {
-    this.loops = new EventLoops(name, threads);
+    this(new EventLoops(name, threads), true);
+  }
+
+  /** Uses shared loops, which the caller closes afterwards. */
+  public Channels(EventLoops loops) {
+    this(loops, false);
+  }
+
+  private Channels(EventLoops loops, boolean ownsLoops) {
+    this.loops = loops;
+    this.ownsLoops = ownsLoops;
   }
 
   synchronized Connection to(ServerAddress address) {
@@ -92,6 +108,7 @@ public final class Channels implements AutoCloseable {
         .channelType(loops.channelType())
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
         .withOption(ChannelOption.TCP_NODELAY, true)
+        .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BATCH)
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .build();
@@ -116,6 +133,8 @@ public final class Channels implements AutoCloseable {
     closed = true;
     // Of a copy: a call that is broken off may ask elsewhere at once, on this thread.
     List.copyOf(channels.values()).forEach(Connection::close);
-    loops.close();
+    if (ownsLoops) {
+      loops.close();
+    }
   }
 }

@@ -7,6 +7,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.netty.channel.ChannelOption;
+import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * start a thread of its own.
  *
  * <p>What a peer can make us hold is bounded: {@value #WINDOW_BYTES} bytes per call that nobody has
- * asked for, {@value #MAX_CALLS} calls per connection, and the limits of each service.
+ * asked for (more on a few {@link BulkConnections}), {@value #MAX_CALLS} calls per connection, and
+ * the limits of each service.
  */
 public final class Servers implements AutoCloseable {
   static final int WINDOW_BYTES = 256 << 10;
@@ -43,6 +45,8 @@ public final class Servers implements AutoCloseable {
   }
 
   private final EventLoops loops;
+  private final boolean ownsLoops;
+  private final BulkConnections bulk = new BulkConnections(PlatformDependent.maxDirectMemory() / 8);
   private final List<Server> servers = new ArrayList<>();
 
   private final List<ListenerExtension> extensions = new ArrayList<>();
@@ -54,8 +58,18 @@ public final class Servers implements AutoCloseable {
 
   /** Listeners that refuse calls meant for a server other than {@code identity}. */
   public Servers(String name, int threads, @Nullable ServerIdentity identity) {
+    this(new EventLoops(name, threads), true, identity);
+  }
+
+  /** Uses shared loops, which the caller closes afterwards. */
+  public Servers(EventLoops loops, ServerIdentity identity) {
+    this(loops, false, identity);
+  }
+
+  private Servers(EventLoops loops, boolean ownsLoops, @Nullable ServerIdentity identity) {
+    this.loops = loops;
+    this.ownsLoops = ownsLoops;
     this.identity = identity;
-    this.loops = new EventLoops(name, threads);
   }
 
   /** Applies an extension to every listener that starts after this call. */
@@ -80,7 +94,7 @@ public final class Servers implements AutoCloseable {
             .directExecutor()
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .channelType(loops.serverChannelType())
+            .channelFactory(bulk.listeners(loops.serverChannelType()))
             .withChildOption(ChannelOption.TCP_NODELAY, true)
             .flowControlWindow(WINDOW_BYTES)
             .maxConcurrentCallsPerConnection(MAX_CALLS)
@@ -136,6 +150,8 @@ public final class Servers implements AutoCloseable {
   @Override
   public synchronized void close() {
     servers.forEach(Server::shutdownNow);
-    loops.close();
+    if (ownsLoops) {
+      loops.close();
+    }
   }
 }
