@@ -1,6 +1,7 @@
 package io.leasefs.cli.command;
 
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -25,6 +26,7 @@ final class MasterWait implements Patience {
   private final @Nullable String hint;
   private final Consumer<String> note;
   private boolean told;
+  private boolean answered;
 
   /**
    * A wait for these.
@@ -51,8 +53,22 @@ final class MasterWait implements Patience {
                 failure));
       }
     }
+    if (MasterRouter.isNoQuorum(failure)
+        && !told
+        && waitedNanos >= SILENCE_NANOS
+        && leftNanos >= SILENCE_NANOS) {
+      told = true;
+      note.accept(
+          "leasefs: "
+              + failure.getMessage()
+              + "; trying for "
+              + Quantities.duration(leftNanos)
+              + " more");
+    }
+    answered |= failure.code() == ErrorCode.NOT_LEADER;
     boolean silent =
-        failure.code() == ErrorCode.UNREACHABLE || failure.code() == ErrorCode.TIMED_OUT;
+        !answered
+            && (failure.code() == ErrorCode.UNREACHABLE || failure.code() == ErrorCode.TIMED_OUT);
     if (silent && !told && waitedNanos >= SILENCE_NANOS && leftNanos >= SILENCE_NANOS) {
       told = true;
       note.accept(

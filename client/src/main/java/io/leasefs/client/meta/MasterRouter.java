@@ -6,6 +6,7 @@ import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
+import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -39,6 +40,9 @@ public final class MasterRouter {
    */
   private static final long LATE_NANOS = 1_500_000_000L;
 
+  /** With several masters, pauses stop growing after this many failures: elections are short. */
+  private static final int ELECTION_BACK_OFFS = 4;
+
   private static final String UNANSWERED = ": no answer from master ";
 
   private final List<ServerAddress> masters;
@@ -49,6 +53,7 @@ public final class MasterRouter {
   private final RequestIds ids;
   private volatile ServerAddress current;
   private volatile boolean closed;
+  private volatile @Nullable MasterRouter parent;
   private volatile Patience patience = Patience.UNTIL_THE_LIMIT;
   private @Nullable CompletableFuture<Greeting> greeting;
 
@@ -75,6 +80,20 @@ public final class MasterRouter {
     this.timeoutNanos = timeoutNanos;
     this.ids = new RequestIds(client);
     this.current = masters.get(0);
+  }
+
+  /** A router to the same masters under another identity. Closing this one closes it too. */
+  public MasterRouter forClient(ClientId other) {
+    MasterRouter child = new MasterRouter(masters, other, edges, policy, timeoutNanos);
+    child.current = current;
+    child.patience = patience;
+    child.parent = this;
+    return child;
+  }
+
+  private boolean isClosed() {
+    MasterRouter owner = parent;
+    return closed || (owner != null && owner.isClosed());
   }
 
   /** Who this process is to the masters. */
@@ -194,6 +213,12 @@ public final class MasterRouter {
     return String.valueOf(failure.getMessage()).contains(UNANSWERED);
   }
 
+  /** True for the answer of a master that reaches too few others to elect a leader. */
+  public static boolean isNoQuorum(LeaseFsException failure) {
+    return failure.code() == ErrorCode.NOT_LEADER
+        && String.valueOf(failure.getMessage()).startsWith(MastersApi.NO_QUORUM);
+  }
+
   /** Nothing is asked any more; who waits for an answer is told so at its next attempt. */
   public void close() {
     closed = true;
@@ -215,9 +240,19 @@ public final class MasterRouter {
     private final long begun = edges.clock().nanos();
     private final long deadline;
     private int failures;
+    private int refusals;
 
     /** Answers of masters that do not lead, in a row. */
     private int followers;
+
+    /** The position in {@code masters} of the last one that was asked in turn. */
+    private int cursor = masters.indexOf(current);
+
+    private ServerAddress target = current;
+    private boolean followingHint;
+
+    /** Why the last master that answered does not lead. */
+    private @Nullable LeaseFsException noLeader;
 
     Request(String what, long waitNanos, Function<ServerAddress, CompletableFuture<T>> attempt) {
       this.what = what;
@@ -227,11 +262,11 @@ public final class MasterRouter {
     }
 
     void next() {
-      if (closed) {
+      if (isClosed()) {
         result.completeExceptionally(closedFailure());
         return;
       }
-      ServerAddress asked = current;
+      ServerAddress asked = target;
       long left = deadline - edges.clock().nanos();
       CompletableFuture<T> answer;
       try {
@@ -241,12 +276,14 @@ public final class MasterRouter {
         return;
       }
       if (answer.isDone() && !answer.isCompletedExceptionally()) {
+        current = asked;
         result.complete(answer.join());
         return;
       }
       CompletableFuture<T> bounded = new CompletableFuture<>();
-      long patience =
-          Math.max(1, Math.min(left, waitNanos > 0 ? waitNanos + LATE_NANOS : ATTEMPT_NANOS));
+      // A paused master accepts connections, so the others are tried early in the first round.
+      boolean brief = waitNanos > 0 || (masters.size() > 1 && failures < masters.size());
+      long patience = Math.max(1, Math.min(left, brief ? waitNanos + LATE_NANOS : ATTEMPT_NANOS));
       Scheduler.Cancellable timer =
           edges
               .scheduler()
@@ -262,6 +299,7 @@ public final class MasterRouter {
           bounded,
           value -> {
             timer.cancel();
+            current = asked;
             result.complete(value);
           },
           failure -> {
@@ -272,11 +310,19 @@ public final class MasterRouter {
 
     private void failed(ServerAddress asked, LeaseFsException failure) {
       failures++;
-      if (closed) {
+      if (isClosed()) {
         result.completeExceptionally(closedFailure());
         return;
       }
-      if (!policy.asksAgain(failure.code(), failures)) {
+      boolean elsewhere = failure.code().reaction() == ErrorCode.Reaction.RETRY;
+      if (!elsewhere) {
+        current = asked;
+        refusals++;
+      }
+      if (failure.code() == ErrorCode.NOT_LEADER) {
+        noLeader = failure;
+      }
+      if (!policy.asksAgain(failure.code(), refusals)) {
         result.completeExceptionally(failure);
         return;
       }
@@ -286,17 +332,38 @@ public final class MasterRouter {
         result.completeExceptionally(end.get());
         return;
       }
-      boolean hinted = turn(asked, failure);
+      if (elsewhere) {
+        turn(asked, failure);
+      }
+      int backOffs =
+          !elsewhere
+              ? refusals
+              : masters.size() > 1 ? Math.min(failures, ELECTION_BACK_OFFS) : failures;
       long pause =
-          (hinted && failures == 1) || isWithinARound(failure)
+          (elsewhere && followingHint) || isWithinARound(failure)
               ? 0
-              : policy.pauseNanos(failures, edges.random().nextLong());
+              : policy.pauseNanos(backOffs, edges.random().nextLong());
       if (now + pause >= deadline) {
         result.completeExceptionally(givenUp(asked, failure));
       } else if (pause == 0) {
         next();
       } else {
         edges.scheduler().after(pause, this::next);
+      }
+    }
+
+    /** Follows at most one hint in a row, so that wrong hints cannot hide a listed master. */
+    private void turn(ServerAddress asked, LeaseFsException failure) {
+      Optional<ServerAddress> leader = leaderHint(failure).filter(hint -> !hint.equals(asked));
+      followingHint = leader.isPresent() && !followingHint;
+      if (followingHint) {
+        target = leader.orElseThrow();
+      } else {
+        cursor = (cursor + 1) % masters.size();
+        target = masters.get(cursor);
+      }
+      if (current.equals(asked)) {
+        current = target;
       }
     }
 
@@ -315,6 +382,13 @@ public final class MasterRouter {
     }
 
     private LeaseFsException givenUp(ServerAddress asked, LeaseFsException failure) {
+      if (noLeader != null && isNoQuorum(noLeader)) {
+        return new LeaseFsException(
+            ErrorCode.UNREACHABLE,
+            what + ": " + noLeader.getMessage(),
+            "start a majority of the masters; see 'leasefs masters ls'",
+            failure);
+      }
       ErrorCode code =
           failure.code() == ErrorCode.NOT_LEADER ? ErrorCode.UNREACHABLE : failure.code();
       return new LeaseFsException(
@@ -335,21 +409,14 @@ public final class MasterRouter {
     }
   }
 
-  /** Chooses whom to ask next; true where a leader was named. */
-  private boolean turn(ServerAddress asked, LeaseFsException failure) {
+  private static Optional<ServerAddress> leaderHint(LeaseFsException failure) {
     String hint = failure.hint();
-    if (failure.code() == ErrorCode.NOT_LEADER && hint != null) {
-      try {
-        current = ServerAddress.parse(hint);
-        return !current.equals(asked);
-      } catch (LeaseFsException notAnAddress) {
-        // an election is under way: whoever is next may know
-      }
+    try {
+      return failure.code() == ErrorCode.NOT_LEADER && hint != null
+          ? Optional.of(ServerAddress.parse(hint))
+          : Optional.empty();
+    } catch (LeaseFsException notAnAddress) {
+      return Optional.empty(); // older masters send a name
     }
-    if (failure.code().reaction() == ErrorCode.Reaction.RETRY) {
-      int at = masters.indexOf(asked);
-      current = masters.get((at + 1) % masters.size());
-    }
-    return false;
   }
 }

@@ -150,6 +150,12 @@ final class StatusMapper {
     };
   }
 
+  static boolean isNotLeader(Status status, Metadata trailers) {
+    ErrorInfo info =
+        status.getCode() == Status.Code.UNAVAILABLE ? errorInfo(status, trailers) : null;
+    return info != null && code(info.getReason()) == ErrorCode.NOT_LEADER;
+  }
+
   static Throwable unwrap(Throwable failure) {
     Throwable cause = failure;
     while ((cause instanceof CompletionException || cause instanceof ExecutionException)

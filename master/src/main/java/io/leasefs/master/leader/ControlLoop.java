@@ -139,6 +139,11 @@ public final class ControlLoop {
     return environment.log().alone();
   }
 
+  /** Completes, on a thread of the log, once the state is known to be current. */
+  public CompletableFuture<?> barrier() {
+    return environment.log().barrier();
+  }
+
   /** Describes the log rollback that keeps this master read-only, if any. */
   public Optional<String> rollback() {
     return leadership.rollback().map(LogRollback::line);

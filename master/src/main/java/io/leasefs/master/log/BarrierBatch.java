@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Barriers, one in flight: whoever asks meanwhile shares the next one, which is appended after they
+ * Barriers, one in flight: whoever asks meanwhile shares the next one, which begins after they
  * asked. Thread-safe.
  */
 public final class BarrierBatch {
@@ -14,12 +14,12 @@ public final class BarrierBatch {
   private boolean inFlight;
   private @Nullable CompletableFuture<Committed> next;
 
-  /** The supplier appends a barrier entry. */
+  /** The supplier begins one barrier. */
   public BarrierBatch(Supplier<CompletableFuture<Committed>> append) {
     this.append = append;
   }
 
-  /** Completes with an entry that is appended from now on. */
+  /** Completes with a barrier that begins after this call. */
   public CompletableFuture<Committed> barrier() {
     CompletableFuture<Committed> mine;
     synchronized (this) {

@@ -22,9 +22,9 @@ public interface OperationLog extends AutoCloseable {
   record Committed(long ordinal, long term, OperationResult result) {}
 
   /**
-   * Completes once an entry that was appended after this call has been applied in the leader's
-   * term: what is then read from the state is up to date. One is in flight at a time; the next
-   * serves all that called meanwhile. Answers that entry. Fails as append does.
+   * Completes once a quorum has confirmed, after this call, that this master leads: what is then
+   * read from the state is up to date. One confirmation is in flight at a time; the next serves all
+   * that called meanwhile. It need not write to the log. Fails as append does.
    */
   CompletableFuture<Committed> barrier();
 

@@ -1,0 +1,95 @@
+package io.leasefs.common.api;
+
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.zip.CRC32C;
+
+/** Administration of the Raft group of masters. Every call is safe to repeat. */
+public interface MastersApi {
+  /** How long a master may take to copy or checkpoint all metadata. */
+  long COPY_WAIT_NANOS = 600_000_000_000L;
+
+  /** How a NOT_LEADER message begins when too few masters are up to elect a leader. */
+  String NO_QUORUM = "no quorum";
+
+  /** The masters by name, as seen by the one that answers. Needs neither leader nor quorum. */
+  CompletableFuture<List<MasterStatus>> list();
+
+  /** Copies the metadata to a running master, then gives it a vote. */
+  CompletableFuture<Void> add(ServerId master, ServerAddress raftAddress);
+
+  /** Removes a master, which then exits. Refused if the remaining ones would have no quorum. */
+  CompletableFuture<Void> remove(ServerId master);
+
+  /** Makes a master the leader. */
+  CompletableFuture<Void> transferLeader(ServerId master);
+
+  /** Writes a checkpoint that contains every change acknowledged before this call. */
+  CompletableFuture<Backup> createBackup();
+
+  /** Reads a part of a backup. Fails with NOT_FOUND once newer checkpoints have replaced it. */
+  CompletableFuture<ByteBuffer> readBackup(Backup backup, long offset);
+
+  /** A master's part in the group. */
+  enum MasterState {
+    LEADER,
+    FOLLOWER,
+    /** Running, but without a vote. */
+    JOINING,
+    UNREACHABLE
+  }
+
+  /**
+   * One master.
+   *
+   * @param address where clients reach it; empty until it has answered
+   * @param lagEntries how many log entries it is behind the most advanced master
+   * @param silentNanos the time since its last answer
+   */
+  record MasterStatus(
+      ServerId id,
+      MasterState state,
+      Optional<ServerAddress> address,
+      Optional<ServerAddress> adminAddress,
+      ServerAddress raftAddress,
+      long term,
+      long appliedIndex,
+      long lagEntries,
+      long silentNanos) {
+    /** Whether it is reachable and has a vote. */
+    public boolean isUp() {
+      return state == MasterState.LEADER || state == MasterState.FOLLOWER;
+    }
+  }
+
+  /** A checkpoint and its position in the log. A backup file is the header, then the checkpoint. */
+  record Backup(long term, long index, long length, int crc32c) {
+    public static final int HEADER_BYTES = 40;
+    private static final byte[] MAGIC = "LEASEFSB".getBytes(StandardCharsets.US_ASCII);
+
+    /** The first bytes of a backup file. */
+    public byte[] header() {
+      ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+      header.put(MAGIC).putLong(term).putLong(index).putLong(length).putInt(crc32c);
+      CRC32C crc = new CRC32C();
+      crc.update(header.array(), 0, header.position());
+      return header.putInt((int) crc.getValue()).array();
+    }
+
+    /** Empty unless the bytes are an intact header. */
+    public static Optional<Backup> fromHeader(byte[] header) {
+      if (header.length != HEADER_BYTES) {
+        return Optional.empty();
+      }
+      ByteBuffer in = ByteBuffer.wrap(header).position(MAGIC.length);
+      return Optional.of(new Backup(in.getLong(), in.getLong(), in.getLong(), in.getInt()))
+          .filter(backup -> Arrays.equals(backup.header(), header));
+    }
+  }
+}
