@@ -1,6 +1,7 @@
 package io.leasefs.client;
 
 import io.leasefs.client.data.AsyncReader;
+import io.leasefs.client.data.DirectCursor;
 import io.leasefs.client.data.ReadCancellation;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
@@ -30,6 +31,7 @@ public final class FileReader implements AutoCloseable {
   private final AsyncReader reader;
   private final BufferPool pool;
   private final int maxParts;
+  private final DirectCursor direct;
 
   private final ArrayDeque<Part> ahead = new ArrayDeque<>();
   private final byte[] oneByte = new byte[1];
@@ -45,6 +47,7 @@ public final class FileReader implements AutoCloseable {
     this.reader = reader;
     this.pool = pool;
     this.maxParts = 1 + readAheadParts;
+    this.direct = reader.directCursor((long) readAheadParts * PART);
   }
 
   /** Returns the path the file was opened by. */
@@ -79,6 +82,18 @@ public final class FileReader implements AutoCloseable {
     if (target.isReadOnly()) {
       throw new ReadOnlyBufferException();
     }
+    int count = 0;
+    try (DirectCursor cursor = reader.directCursor(0)) {
+      long end = at + Math.min(target.remaining(), Long.MAX_VALUE - at);
+      for (int got = 1; got > 0 && target.hasRemaining(); count += got) {
+        got = cursor.read(at + count, end, target);
+      }
+    }
+    int rest = target.hasRemaining() ? readOverRpc(at + count, target) : 0;
+    return count == 0 ? rest : count + Math.max(0, rest);
+  }
+
+  private int readOverRpc(long at, ByteBuffer target) {
     ByteBuffer view = target.duplicate();
     ReadCancellation cancellation = new ReadCancellation();
     CompletableFuture<Integer> read = reader.read(at, view, cancellation);
@@ -126,7 +141,20 @@ public final class FileReader implements AutoCloseable {
     if (!target.hasRemaining()) {
       return 0;
     }
-    Part part = partAtPosition();
+    if (target.isReadOnly()) {
+      throw new ReadOnlyBufferException();
+    }
+    dropAheadAfterSeek();
+    if (ahead.isEmpty()) {
+      int count = direct.read(position, Long.MAX_VALUE, target);
+      if (count > 0) {
+        position += count;
+        return count;
+      }
+      request(position);
+    }
+    askAhead();
+    Part part = ahead.getFirst();
     int filled;
     try {
       filled = Waits.join(part.filled());
@@ -185,15 +213,12 @@ public final class FileReader implements AutoCloseable {
     return read(oneByte, 0, 1) < 0 ? -1 : oneByte[0] & 0xff;
   }
 
-  /** The first part ahead, which holds the position; those behind it are under way too. */
-  private Part partAtPosition() {
+  private void dropAheadAfterSeek() {
     Part first = ahead.peekFirst();
     if (first != null && (position < first.from() || position >= first.from() + first.bytes())) {
       dropAhead();
       wantedParts = 1;
     }
-    askAhead();
-    return Objects.requireNonNull(ahead.peekFirst());
   }
 
   private void askAhead() {
@@ -201,14 +226,19 @@ public final class FileReader implements AutoCloseable {
     while (ahead.size() < wantedParts) {
       Part last = ahead.peekLast();
       long from = last == null ? position : last.from() + last.bytes();
-      if (last != null && from >= sealedEnd) {
+      if (from >= sealedEnd || direct.canRead(from)) {
         return;
       }
-      int bytes = (int) Math.min(PART, sealedEnd > from ? sealedEnd - from : PART);
-      ByteBuffer buffer = pool.take();
-      buffer.limit(bytes);
-      ahead.addLast(new Part(from, bytes, buffer, reader.read(from, buffer)));
+      request(from);
     }
+  }
+
+  private void request(long from) {
+    long sealedEnd = reader.sealedEnd();
+    int bytes = (int) Math.min(PART, sealedEnd > from ? sealedEnd - from : PART);
+    ByteBuffer buffer = pool.take();
+    buffer.limit(bytes);
+    ahead.addLast(new Part(from, bytes, buffer, reader.read(from, buffer)));
   }
 
   private void consumed(Part part, int filled) {
@@ -219,9 +249,7 @@ public final class FileReader implements AutoCloseable {
       dropAhead();
     }
     wantedParts = Math.min(maxParts, wantedParts * 2);
-    if (position < reader.sealedEnd()) {
-      askAhead();
-    }
+    askAhead();
   }
 
   private void dropAhead() {
@@ -275,6 +303,7 @@ public final class FileReader implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
+    direct.close();
     dropAhead();
   }
 }

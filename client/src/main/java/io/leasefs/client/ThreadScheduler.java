@@ -1,14 +1,13 @@
 package io.leasefs.client;
 
 import io.leasefs.common.edge.Scheduler;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.TreeMap;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,8 +17,22 @@ final class ThreadScheduler implements Scheduler, AutoCloseable {
 
   private final ScheduledThreadPoolExecutor executor;
 
-  /** Tasks that have neither run nor been cancelled, each under its own key. */
-  private final Map<Object, Runnable> pending = new ConcurrentHashMap<>();
+  private final long origin = System.nanoTime();
+
+  // Guarded by this.
+  private final TreeMap<Due, Runnable> pending = new TreeMap<>();
+  private long sequence;
+  private long wakeAt = Long.MAX_VALUE;
+  private @Nullable Future<?> wakeUp;
+
+  private record Due(long nanos, long sequence) implements Comparable<Due> {
+    @Override
+    public int compareTo(Due other) {
+      return nanos != other.nanos
+          ? Long.compare(nanos, other.nanos)
+          : Long.compare(sequence, other.sequence);
+    }
+  }
 
   ThreadScheduler() {
     executor =
@@ -36,29 +49,60 @@ final class ThreadScheduler implements Scheduler, AutoCloseable {
 
   @Override
   public Cancellable after(long delayNanos, Runnable task) {
-    Object key = new Object();
-    pending.put(key, task);
-    try {
-      Future<?> future =
-          executor.schedule(() -> run(key), Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
-      return () -> {
-        pending.remove(key);
-        future.cancel(false);
-      };
-    } catch (RejectedExecutionException closed) {
-      run(key);
-      return () -> {};
+    synchronized (this) {
+      if (!executor.isShutdown()) {
+        Due due =
+            new Due(now() + Math.max(0, Math.min(delayNanos, Long.MAX_VALUE / 2)), sequence++);
+        pending.put(due, task);
+        wakeBy(due.nanos());
+        return () -> cancel(due);
+      }
+    }
+    run(task);
+    return () -> {};
+  }
+
+  /** Leaves the wake-up in place, so that the next request's timeout need not wake the thread. */
+  private synchronized void cancel(Due due) {
+    pending.remove(due);
+  }
+
+  private long now() {
+    return System.nanoTime() - origin;
+  }
+
+  private void wakeBy(long nanos) {
+    if (nanos < wakeAt) {
+      if (wakeUp != null) {
+        wakeUp.cancel(false);
+      }
+      wakeAt = nanos;
+      wakeUp = executor.schedule(this::runDue, nanos - now(), TimeUnit.NANOSECONDS);
     }
   }
 
-  private void run(Object key) {
-    Runnable task = pending.remove(key);
-    if (task == null) {
-      return;
+  private void runDue() {
+    for (Runnable task = takeDue(); task != null; task = takeDue()) {
+      run(task);
     }
+  }
+
+  private synchronized @Nullable Runnable takeDue() {
+    Due first = pending.isEmpty() ? null : pending.firstKey();
+    if (first != null && (first.nanos() <= now() || executor.isShutdown())) {
+      return pending.remove(first);
+    }
+    wakeAt = Long.MAX_VALUE;
+    if (first != null) {
+      wakeBy(first.nanos());
+    }
+    return null;
+  }
+
+  private static void run(Runnable task) {
     try {
       task.run();
-    } catch (RuntimeException bug) {
+    } catch (RuntimeException | Error bug) {
       log.error("event=timerFailed", bug);
     }
   }
@@ -68,8 +112,10 @@ final class ThreadScheduler implements Scheduler, AutoCloseable {
    */
   @Override
   public void close() {
-    executor.shutdown();
-    pending.keySet().forEach(this::run);
+    synchronized (this) {
+      executor.shutdown();
+    }
+    runDue();
   }
 
   /**

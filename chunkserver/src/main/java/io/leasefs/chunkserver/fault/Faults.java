@@ -181,6 +181,14 @@ public final class Faults {
             + " heal [NAME], slow-disk MILLIS, full-disk, kill, freeze MILLIS, ls");
   }
 
+  /** Whether traffic from or to a party is dropped or delayed. */
+  public boolean affects(String party) {
+    return dropsFrom(party)
+        || dropsTo(party)
+        || delayFromNanos(party) > 0
+        || delayToNanos(party) > 0;
+  }
+
   boolean dropsFrom(String party) {
     return isIn(cutIn, party);
   }

@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.fault;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.DiskFullException;
+import io.leasefs.common.edge.TransferTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -106,6 +107,11 @@ public final class FaultyDisk implements Disk {
     public void write(ByteBuffer[] sources, long position) throws IOException {
       beforeChange(true);
       file.write(sources, position);
+    }
+
+    @Override
+    public void transferTo(long position, int count, TransferTarget target) throws IOException {
+      file.transferTo(position, count, target);
     }
 
     @Override

@@ -89,6 +89,11 @@ public final class AsyncReader {
     return read.result;
   }
 
+  /** Returns a cursor for blocking direct reads of this file. */
+  public DirectCursor directCursor(long maxReadAheadBytes) {
+    return new DirectCursor(file, source, maxReadAheadBytes);
+  }
+
   /** Where the sealed chunks end that are known now: up to there reading ahead is safe. */
   public long sealedEnd() {
     return source.cache().sealedLength(file);

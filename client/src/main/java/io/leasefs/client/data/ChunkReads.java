@@ -16,41 +16,41 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Location;
-import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Reads ranges of chunks into the caller's buffers: chooses the replica, checks every piece's
- * checksum before a byte is handed on, and goes on elsewhere from where it stopped when a replica
- * is bad, silent or gone. A bad copy is reported to the master; past its bad block it may serve the
- * same read again, so that copies with different bad blocks are as good as a whole one together.
+ * Reads ranges of chunks into the caller's buffers, verifying every piece first. When a replica
+ * fails, the read continues on another; when it is slow, another is asked as well and the first to
+ * deliver wins. A corrupt replica is reported, and may serve the same read again past its bad
+ * block.
  *
- * <p>Any thread; never blocks.
+ * <p>Thread-safe; never blocks.
  */
 public final class ChunkReads {
   /** A replica that sends nothing for this long is left for another. */
   private static final long SILENT_NANOS = 2_000_000_000L;
 
-  /** A server that failed is asked last for this long. */
-  private static final long AVOID_NANOS = 10_000_000_000L;
+  /** Keeps a timer that fires slightly early from being set again and again. */
+  private static final long TIMER_SLACK_NANOS = 1_000_000L;
 
   private final ClientEdges edges;
   private final MasterRouter router;
-  private final int salt;
-  private final Map<ServerAddress, Long> avoidUntil = new ConcurrentHashMap<>();
+  private final ReplicaSelector selector;
 
   public ChunkReads(ClientEdges edges, MasterRouter router) {
     this.edges = edges;
     this.router = router;
-    this.salt = edges.random().nextInt(1 << 16);
+    this.selector = new ReplicaSelector(edges);
+  }
+
+  ReplicaSelector selector() {
+    return selector;
   }
 
   /**
@@ -66,41 +66,15 @@ public final class ChunkReads {
       ReadMode mode,
       ReadCancellation cancellation) {
     Reading reading =
-        new Reading(chunk, offset, target, mode, candidates(chunk, mode), cancellation);
+        new Reading(chunk, offset, target, mode, selector.candidates(chunk, mode), cancellation);
     reading.next();
     return reading.result;
-  }
-
-  /**
-   * Any member of a sealed chunk, spread by chunk and process; of an open one the primary first.
-   */
-  private List<Location> candidates(ChunkLayout chunk, ReadMode mode) {
-    List<Location> all = chunk.locations();
-    List<Location> good = new ArrayList<>(all.size());
-    List<Location> late = new ArrayList<>();
-    int first = 0;
-    boolean anywhere = chunk.seal().isPresent() || mode == ReadMode.STALE_OK;
-    if (anywhere && !all.isEmpty()) {
-      first = (int) Math.floorMod(chunk.handle().value() + salt, (long) all.size());
-    }
-    long now = edges.clock().nanos();
-    for (int i = 0; i < all.size(); i++) {
-      Location location = all.get((first + i) % all.size());
-      Long until = avoidUntil.get(location.address());
-      boolean avoided = until != null && now < until;
-      (avoided ? late : good).add(location);
-    }
-    if (!anywhere) {
-      chunk.primary().filter(good::remove).ifPresent(primary -> good.add(0, primary));
-    }
-    good.addAll(late);
-    return good;
   }
 
   /** A replica has a bad block at this offset of the chunk. */
   private record BadAt(Location location, long offset) {}
 
-  /** One read through all the replicas it needs, one at a time. */
+  /** One read. Its monitor guards its fields and those of its attempts. */
   private final class Reading {
     private final ChunkLayout chunk;
     private final long offset;
@@ -114,6 +88,10 @@ public final class ChunkReads {
     /** Replicas that were left at a bad block: past it they are as good as any. */
     private final List<BadAt> bad = new ArrayList<>();
 
+    /** Oldest first. All are at the same offset: one that advances ends the others. */
+    private final List<Attempt> running = new ArrayList<>();
+
+    private boolean finished;
     private int turn;
     private Optional<LeaseFsException> worst = Optional.empty();
     private Optional<LeaseFsException> damage = Optional.empty();
@@ -139,20 +117,34 @@ public final class ChunkReads {
       return offset + (target.position() - start);
     }
 
+    /** Asks one more replica, or fails if none is left and none is being asked. */
     void next() {
-      if (cancellation.isCancelled()) {
-        result.completeExceptionally(
-            new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the read was cancelled"));
-        return;
+      Attempt attempt = null;
+      LeaseFsException failure = null;
+      synchronized (this) {
+        if (finished) {
+          return;
+        }
+        if (turn >= candidates.size()) {
+          takeBackThoseThatArePastTheirBadBlock();
+        }
+        boolean cancelled = cancellation.isCancelled();
+        if (!cancelled && turn < candidates.size()) {
+          attempt = new Attempt(candidates.get(turn++));
+          running.add(attempt);
+        } else if (running.isEmpty()) {
+          finished = true;
+          failure =
+              cancelled
+                  ? new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the read was cancelled")
+                  : nobody();
+        }
       }
-      if (turn >= candidates.size()) {
-        takeBackThoseThatArePastTheirBadBlock();
+      if (attempt != null) {
+        attempt.begin();
+      } else if (failure != null) {
+        result.completeExceptionally(failure);
       }
-      if (turn >= candidates.size()) {
-        result.completeExceptionally(nobody());
-        return;
-      }
-      new Attempt(candidates.get(turn++)).begin();
     }
 
     /** Each needs to have been got past by another one, so this comes to an end. */
@@ -206,25 +198,26 @@ public final class ChunkReads {
     /** One replica asked. What it sends after it was left is dropped. */
     private final class Attempt implements Sink<ReadPart> {
       private final Location location;
+      private final ReadRequest request;
+      private long heardAt = edges.clock().nanos();
       private boolean left;
       private boolean heard;
       private Scheduler.Cancellable timer = () -> {};
 
       Attempt(Location location) {
         this.location = location;
-      }
-
-      void begin() {
-        int filled = target.position() - start;
-        ReadRequest request =
+        this.request =
             new ReadRequest(
                 chunk.handle(),
                 chunk.configuration().version(),
                 chunk.seal(),
-                offset + filled,
+                reached(),
                 target.remaining(),
                 mode);
-        watch();
+      }
+
+      void begin() {
+        watch(hedgeNanos());
         CompletableFuture<ReadEnd> end;
         try {
           end = edges.network().chunkServer(location.address()).read(request, this);
@@ -235,52 +228,88 @@ public final class ChunkReads {
         Futures.onDone(end, this::ended, this::failed);
       }
 
-      private synchronized void watch() {
-        if (!left) {
-          heard = false;
-          timer = edges.scheduler().after(SILENT_NANOS, this::wake);
+      private long hedgeNanos() {
+        return ReplicaSelector.anyReplicaServes(chunk, mode) ? selector.hedgeNanos() : SILENT_NANOS;
+      }
+
+      private void watch(long nanos) {
+        synchronized (Reading.this) {
+          if (!left) {
+            timer = edges.scheduler().after(nanos, this::wake);
+          }
         }
       }
 
       private void wake() {
-        boolean silent;
-        synchronized (this) {
-          silent = !heard;
+        long silence;
+        synchronized (Reading.this) {
+          if (left) {
+            return;
+          }
+          silence = edges.clock().nanos() - heardAt;
         }
-        if (silent) {
+        long hedge = hedgeNanos();
+        if (silence >= SILENT_NANOS) {
           failed(
               new LeaseFsException(
                   ErrorCode.TIMED_OUT, location.address() + " sent nothing for 2 s"));
+        } else if (silence >= hedge) {
+          watch(SILENT_NANOS - silence + TIMER_SLACK_NANOS);
+          next();
         } else {
-          watch();
+          watch(hedge - silence + TIMER_SLACK_NANOS);
         }
       }
 
       @Override
-      public synchronized boolean isOpen() {
-        return !left && !cancellation.isCancelled();
+      public boolean isOpen() {
+        synchronized (Reading.this) {
+          return !left && !cancellation.isCancelled();
+        }
       }
 
-      private synchronized boolean leave() {
-        if (left) {
-          return false;
-        }
+      private void leave() {
         left = true;
         timer.cancel();
-        return true;
+        running.remove(this);
+      }
+
+      /** Ends the competing attempts. Their replicas remain candidates in case this one fails. */
+      private void win() {
+        long now = edges.clock().nanos();
+        if (!heard) {
+          selector.recordLatency(now - heardAt);
+        }
+        heard = true;
+        heardAt = now;
+        boolean overtaken = true;
+        for (Attempt other : List.copyOf(running)) {
+          if (other.equals(this)) {
+            overtaken = false;
+            continue;
+          }
+          other.leave();
+          candidates.add(other.location);
+          if (overtaken) {
+            selector.avoid(other.location.address());
+          }
+        }
       }
 
       /** Checks and copies; a bad piece ends the attempt with all good bytes before it kept. */
       @Override
       public void accept(ReadPart part) {
         long badPiece;
-        synchronized (this) {
+        synchronized (Reading.this) {
           if (left) {
             return;
           }
-          heard = true;
+          long before = reached();
           synchronized (cancellation) {
             badPiece = cancellation.isCancelled() ? -1 : take(part);
+          }
+          if (reached() > before) {
+            win();
           }
         }
         if (badPiece >= 0) {
@@ -318,28 +347,45 @@ public final class ChunkReads {
       }
 
       private void ended(ReadEnd end) {
-        long got = reached();
-        Optional<ChunkSeal> seal = chunk.seal();
-        boolean missing =
-            target.hasRemaining()
-                && got < (seal.isPresent() ? seal.get().lengthBytes() : end.committedLength());
+        long length = chunk.seal().map(ChunkSeal::lengthBytes).orElse(end.committedLength());
+        long got;
+        boolean missing;
+        synchronized (Reading.this) {
+          if (left) {
+            return;
+          }
+          got = reached();
+          missing = target.hasRemaining() && got < length;
+          if (!missing) {
+            win();
+            leave();
+            finished = true;
+          }
+        }
         if (missing) {
           failed(
               new LeaseFsException(
                   ErrorCode.STALE_VERSION,
                   "chunk " + chunk.handle() + ": " + location.address() + " ended at " + got));
-        } else if (leave()) {
+        } else {
           result.complete(end);
         }
       }
 
       private void failed(LeaseFsException failure) {
-        if (!leave()) {
-          return;
+        long at;
+        synchronized (Reading.this) {
+          if (left) {
+            return;
+          }
+          leave();
+          note(failure);
+          at = reached();
+          if (failure.code() == ErrorCode.CORRUPT) {
+            bad.add(new BadAt(location, at));
+          }
         }
         if (failure.code() == ErrorCode.CORRUPT) {
-          long at = reached();
-          bad.add(new BadAt(location, at));
           Futures.ignore(
               router.ask(
                   "report of a bad copy",
@@ -348,9 +394,8 @@ public final class ChunkReads {
                           chunk.handle(), location.member().server(), at / Frame.PIECE)));
         } else if (failure.code().reaction() == ErrorCode.Reaction.RETRY
             && !cancellation.isCancelled()) {
-          avoidUntil.put(location.address(), edges.clock().nanos() + AVOID_NANOS);
+          selector.avoid(location.address());
         }
-        note(failure);
         next();
       }
     }

@@ -2,6 +2,7 @@ package io.leasefs.client.edge;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ServerAddress;
 
@@ -21,6 +22,11 @@ public interface Network {
    */
   default ChunkApi anyChunkServer(ServerAddress address) {
     return chunkServer(address);
+  }
+
+  /** Returns the optional fast path for reading sealed chunks. */
+  default DirectReads directReads() {
+    return DirectReads.NONE;
   }
 
   /** Ends all connections; what is under way fails. */

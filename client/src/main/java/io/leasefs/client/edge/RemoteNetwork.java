@@ -2,9 +2,11 @@ package io.leasefs.client.edge;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.Channels;
+import io.leasefs.common.rpc.DirectReadClient;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
 import java.util.Map;
@@ -16,6 +18,8 @@ public final class RemoteNetwork implements Network {
   private final Map<ServerAddress, RemoteMaster> masters = new ConcurrentHashMap<>();
   private final Map<ServerAddress, RemoteChunkServer> chunkServers = new ConcurrentHashMap<>();
   private final Map<ServerAddress, RemoteChunkServer> unchecked = new ConcurrentHashMap<>();
+  private final DirectReadClient directReads =
+      new DirectReadClient(channels, this::remoteChunkServer);
   private final long callTimeoutNanos;
 
   /**
@@ -41,7 +45,16 @@ public final class RemoteNetwork implements Network {
   }
 
   @Override
+  public DirectReads directReads() {
+    return directReads;
+  }
+
+  @Override
   public ChunkApi chunkServer(ServerAddress address) {
+    return remoteChunkServer(address);
+  }
+
+  private RemoteChunkServer remoteChunkServer(ServerAddress address) {
     return chunkServers.computeIfAbsent(
         address, a -> new RemoteChunkServer(channels, a, callTimeoutNanos));
   }
@@ -54,6 +67,7 @@ public final class RemoteNetwork implements Network {
 
   @Override
   public void close() {
+    directReads.close();
     channels.close();
   }
 }

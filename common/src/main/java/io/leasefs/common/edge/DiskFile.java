@@ -1,6 +1,7 @@
 package io.leasefs.common.edge;
 
 import java.io.Closeable;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -12,6 +13,17 @@ public interface DiskFile extends Closeable {
    * @return bytes read, -1 at or past the end
    */
   int read(ByteBuffer target, long position) throws IOException;
+
+  /** Sends exactly {@code count} bytes from the position, without copying them if possible. */
+  default void transferTo(long position, int count, TransferTarget target) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(count);
+    while (bytes.hasRemaining()) {
+      if (read(bytes, position + bytes.position()) < 0) {
+        throw new EOFException(this + " ends before " + (position + count));
+      }
+    }
+    target.write(bytes.flip());
+  }
 
   /** Writes all remaining bytes at the position; a gap reads as zeros. */
   void write(ByteBuffer source, long position) throws IOException;

@@ -21,6 +21,7 @@ final class RemoteCalls {
   private final long timeoutNanos;
   private final int maxMessageBytes;
   private final @Nullable Metadata callee;
+  private final BatchClient batches = new BatchClient(this);
 
   RemoteCalls(Channels channels, ServerAddress address, long timeoutNanos, int maxMessageBytes) {
     this(channels, address, timeoutNanos, maxMessageBytes, null);
@@ -66,12 +67,15 @@ final class RemoteCalls {
       long extraNanos,
       Function<? super R, ? extends T> toModel) {
     long deadlineNanos = timeoutNanos + Math.max(0, Math.min(extraNanos, Long.MAX_VALUE / 4));
+    CompletableFuture<T> result = new CompletableFuture<>();
+    UnaryAnswer<R, T> answer =
+        new UnaryAnswer<>(result, toModel, address, name(method), deadlineNanos);
+    if (extraNanos <= 0 && batches.tryCall(method, request, answer)) {
+      return result;
+    }
     ClientCall<Q, R> call =
         call(method, CallOptions.DEFAULT.withDeadlineAfter(deadlineNanos, TimeUnit.NANOSECONDS));
-    CompletableFuture<T> result = new CompletableFuture<>();
-    call.start(
-        new UnaryAnswer<R, T>(result, toModel, address, name(method), deadlineNanos),
-        new Metadata());
+    call.start(answer, new Metadata());
     call.request(2);
     call.sendMessage(request);
     call.halfClose();

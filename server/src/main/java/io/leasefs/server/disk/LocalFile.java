@@ -3,6 +3,8 @@ package io.leasefs.server.disk;
 import static io.leasefs.server.disk.LocalDisk.named;
 
 import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.edge.TransferTarget;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -76,6 +78,18 @@ final class LocalFile implements DiskFile {
       }
     } catch (IOException e) {
       throw named("write at " + from, path, e);
+    }
+  }
+
+  @Override
+  public void transferTo(long from, int count, TransferTarget target) throws IOException {
+    long end = from + count;
+    for (long at = from; at < end; ) {
+      long sent = channel.transferTo(at, end - at, target.channel());
+      if (sent == 0) {
+        throw new EOFException(path + " ends before " + end);
+      }
+      at += sent;
     }
   }
 

@@ -1,0 +1,143 @@
+package io.leasefs.client.data;
+
+import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.DirectReads;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.ServerAddress;
+import java.io.IOException;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a file's sealed chunks through {@link DirectReads}, on the calling thread. It neither
+ * retries nor fails: the caller gets what is missing from {@link AsyncReader}. That tries the same
+ * replica first unless it was slow, so corruption is still reported. Not thread-safe.
+ */
+public final class DirectCursor implements AutoCloseable {
+  private final FileId file;
+  private final AsyncReader.Source source;
+  private final DirectReads direct;
+  private final ReplicaSelector selector;
+  private final long maxReadAheadBytes;
+  private @Nullable Transfer transfer;
+  private @Nullable ChunkHandle declined;
+  private long runStart;
+  private long position;
+
+  private record Transfer(
+      ChunkLayout chunk, ServerAddress server, long end, DirectReads.RangeReader reader) {}
+
+  DirectCursor(FileId file, AsyncReader.Source source, long maxReadAheadBytes) {
+    this.file = file;
+    this.source = source;
+    this.direct = source.edges().network().directReads();
+    this.selector = source.reads().selector();
+    this.maxReadAheadBytes = maxReadAheadBytes;
+  }
+
+  /** Whether a read at this offset is expected to succeed. */
+  public boolean canRead(long at) {
+    ChunkLayout chunk = sealedChunk(at);
+    return chunk != null && direct.isOffered(server(chunk));
+  }
+
+  /**
+   * Reads from one chunk and returns the number of bytes read, which may be 0.
+   *
+   * @param limit the file offset at which the caller will stop reading
+   */
+  public int read(long at, long limit, ByteBuffer target) {
+    if (at != position) {
+      close();
+      runStart = at;
+      position = at;
+    }
+    Transfer current = transfer;
+    if (current == null || current.reader().buffered() < target.remaining()) {
+      current = transferByCurrentLayout(limit);
+    }
+    if (current == null) {
+      return 0;
+    }
+    int before = target.position();
+    try {
+      current
+          .reader()
+          .read(target, Math.min(maxReadAheadBytes, (at - runStart) / Frame.PIECE * Frame.PIECE));
+    } catch (SocketTimeoutException slow) {
+      selector.avoid(current.server());
+      decline(current.chunk());
+    } catch (IOException failed) {
+      decline(current.chunk());
+    }
+    int count = target.position() - before;
+    position += count;
+    if (position == current.end()) {
+      close();
+    }
+    return count;
+  }
+
+  private @Nullable Transfer transferByCurrentLayout(long limit) {
+    ChunkLayout chunk = Thread.currentThread().isInterrupted() ? null : sealedChunk(position);
+    if (transfer != null && transfer.chunk().equals(chunk)) {
+      return transfer;
+    }
+    close();
+    if (chunk == null) {
+      return null;
+    }
+    ServerAddress server = server(chunk);
+    if (!direct.isOffered(server)) {
+      return null;
+    }
+    ChunkSeal seal = chunk.seal().orElseThrow();
+    long base = chunk.fileOffset();
+    long end = Math.min(limit, base + seal.lengthBytes());
+    DirectReads.RangeReader reader =
+        direct.open(
+            server,
+            new DirectReads.ChunkRange(chunk.handle(), seal, position - base, end - base),
+            selector.hedgeNanos());
+    if (reader == null) {
+      decline(chunk);
+    } else {
+      transfer = new Transfer(chunk, server, end, reader);
+    }
+    return transfer;
+  }
+
+  private @Nullable ChunkLayout sealedChunk(long at) {
+    long notBefore = source.edges().clock().nanos() - source.cachedNanos();
+    ChunkLayout chunk = source.cache().find(file, at, notBefore).chunk().orElse(null);
+    return chunk == null
+            || chunk.seal().isEmpty()
+            || chunk.locations().isEmpty()
+            || chunk.handle().equals(declined)
+        ? null
+        : chunk;
+  }
+
+  private ServerAddress server(ChunkLayout chunk) {
+    return selector.candidates(chunk, ReadMode.DEFAULT).get(0).address();
+  }
+
+  private void decline(ChunkLayout chunk) {
+    declined = chunk.handle();
+    close();
+  }
+
+  /** Releases the connection. A later read takes another. */
+  @Override
+  public void close() {
+    if (transfer != null) {
+      transfer.reader().close();
+      transfer = null;
+    }
+  }
+}

@@ -1,0 +1,77 @@
+package io.leasefs.common.api;
+
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ServerAddress;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Blocking reads of sealed chunks that bypass gRPC. They are only an optimization: after any
+ * refusal or failure the client uses {@link ChunkApi#read}, which diagnoses and reports the
+ * problem.
+ */
+public interface DirectReads {
+  /** Offers no direct reads. */
+  DirectReads NONE =
+      new DirectReads() {
+        @Override
+        public boolean isOffered(ServerAddress server) {
+          return false;
+        }
+
+        @Override
+        public @Nullable RangeReader open(
+            ServerAddress server, ChunkRange range, long timeoutNanos) {
+          return null;
+        }
+      };
+
+  /** The bytes from {@code offset} up to {@code end} of the chunk with this seal. */
+  record ChunkRange(ChunkHandle chunk, ChunkSeal seal, long offset, long end) {}
+
+  /** Whether the server is known to take direct reads. Asks it in the background if necessary. */
+  boolean isOffered(ServerAddress server);
+
+  /**
+   * Starts reading a range, or returns null if no connection is available.
+   *
+   * @param timeoutNanos how long the server may be silent
+   */
+  @Nullable RangeReader open(ServerAddress server, ChunkRange range, long timeoutNanos);
+
+  /** Reads one range in order. Not thread-safe. */
+  interface RangeReader extends AutoCloseable {
+    /**
+     * Copies verified bytes until the target is full or the range ends. After a failure, the bytes
+     * copied so far are valid and the reader can only be closed.
+     *
+     * @param readAheadBytes how much more to request
+     * @throws java.net.SocketTimeoutException if the server is silent
+     */
+    void read(ByteBuffer target, long readAheadBytes) throws IOException;
+
+    /** Returns how many bytes can be read without I/O. */
+    int buffered();
+
+    @Override
+    void close();
+  }
+
+  /** The chunkserver's side. Thread-safe; blocks on the disk and on the client. */
+  interface Provider {
+    /** Sends the range with one call of {@code reply}, or returns false and sends nothing. */
+    boolean serve(ChunkRange range, RangeReply reply) throws IOException;
+  }
+
+  /** Sends a requested range, with one checksum per 64 KiB counted from its start. */
+  interface RangeReply {
+    void send(Checksums checksums, ByteBuffer bytes) throws IOException;
+
+    /** Sends the range from a file that holds the whole chunk. */
+    void send(Checksums checksums, DiskFile file) throws IOException;
+  }
+}

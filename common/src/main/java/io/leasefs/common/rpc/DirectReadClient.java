@@ -1,0 +1,281 @@
+package io.leasefs.common.rpc;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.leasefs.common.api.DirectReads;
+import io.leasefs.common.concurrent.BufferPool;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.proto.v1.DirectReadOffer;
+import io.leasefs.proto.v1.DirectReadOfferRequest;
+import io.leasefs.proto.v1.DirectReadServiceGrpc;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedSelectorException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Negotiates {@link DirectReads} with chunkservers and pools the connections. Unused connections
+ * are closed, including those of readers that were never closed. Thread-safe.
+ */
+public final class DirectReadClient implements DirectReads, AutoCloseable {
+  static final int MAX_CONNECTIONS = 32;
+
+  private static final int MAX_SERVERS = 4_096;
+  private static final long IDLE_NANOS = 10_000_000_000L;
+
+  /** When to ask for a new offer after a broken connection. */
+  private static final long RETRY_NANOS = 1_000_000_000L;
+
+  /** When to ask again if there is no usable offer, or a firewall drops connections. */
+  private static final long UNAVAILABLE_NANOS = 60_000_000_000L;
+
+  private final Channels channels;
+  private final Function<ServerAddress, RemoteChunkServer> servers;
+  private final BufferPool buffers =
+      BufferPool.direct(DirectReadConnection.BUFFER_BYTES, MAX_CONNECTIONS);
+  private final Map<ServerAddress, Negotiation> negotiations = new ConcurrentHashMap<>();
+
+  // Guarded by this.
+  private final Set<Loan> active = new HashSet<>();
+  private final List<Loan> returned = new ArrayList<>();
+  private boolean sweepScheduled;
+  private boolean closed;
+
+  private record Offer(InetSocketAddress address, ByteString token) {}
+
+  public DirectReadClient(Channels channels, Function<ServerAddress, RemoteChunkServer> servers) {
+    this.channels = channels;
+    this.servers = servers;
+  }
+
+  @Override
+  public boolean isOffered(ServerAddress server) {
+    return negotiation(server).offer() != null;
+  }
+
+  private Negotiation negotiation(ServerAddress server) {
+    if (negotiations.size() > MAX_SERVERS) {
+      negotiations.clear();
+    }
+    return negotiations.computeIfAbsent(server, Negotiation::new);
+  }
+
+  @Override
+  public @Nullable RangeReader open(ServerAddress server, ChunkRange range, long timeoutNanos) {
+    Negotiation negotiation = negotiation(server);
+    Offer offer = negotiation.offer();
+    if (offer == null) {
+      return null;
+    }
+    Loan loan = null;
+    try {
+      loan = borrow(negotiation, offer, range);
+      if (loan != null) {
+        loan.connection.begin(offer.address(), range, timeoutNanos);
+      }
+      return loan;
+    } catch (IOException | ClosedSelectorException e) {
+      negotiation.withdraw(e instanceof SocketTimeoutException ? UNAVAILABLE_NANOS : RETRY_NANOS);
+      if (loan != null) {
+        giveBack(loan, false);
+      }
+      return null;
+    }
+  }
+
+  private synchronized @Nullable Loan borrow(Negotiation negotiation, Offer offer, ChunkRange range)
+      throws IOException {
+    if (closed || active.size() >= MAX_CONNECTIONS) {
+      return null;
+    }
+    Loan loan = new Loan(negotiation, offer, range, connection(offer));
+    active.add(loan);
+    scheduleSweep();
+    return loan;
+  }
+
+  private DirectReadConnection connection(Offer offer) throws IOException {
+    for (int i = returned.size() - 1; i >= 0; i--) {
+      if (returned.get(i).offer.equals(offer)) {
+        return returned.remove(i).connection;
+      }
+    }
+    if (active.size() + returned.size() >= MAX_CONNECTIONS) {
+      discard(returned.remove(0));
+    }
+    return new DirectReadConnection(offer.token().toByteArray(), buffers.take());
+  }
+
+  private synchronized void giveBack(Loan loan, boolean reusable) {
+    if (!active.remove(loan)) {
+      return;
+    }
+    if (reusable) {
+      returned.add(loan);
+    } else {
+      discard(loan);
+    }
+  }
+
+  private void discard(Loan loan) {
+    loan.connection.close();
+    buffers.give(loan.connection.buffer());
+  }
+
+  private void scheduleSweep() {
+    if (!sweepScheduled && !(active.isEmpty() && returned.isEmpty())) {
+      sweepScheduled = true;
+      var unused = channels.timers().schedule(this::sweep, IDLE_NANOS, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  /** Closes the connections that were not used since the last sweep. */
+  synchronized void sweep() {
+    sweepScheduled = false;
+    for (Loan loan : Stream.concat(active.stream(), returned.stream()).toList()) {
+      if (loan.used && !closed) {
+        loan.used = false;
+      } else if (returned.remove(loan)) {
+        discard(loan);
+      } else {
+        active.remove(loan);
+        loan.connection.close(); // Its reader may still use the buffer.
+      }
+    }
+    scheduleSweep();
+  }
+
+  /** Must be called before the channels are closed. */
+  @Override
+  public synchronized void close() {
+    closed = true;
+    sweep();
+  }
+
+  /** A connection, lent for one range. */
+  private final class Loan implements RangeReader {
+    private final Negotiation negotiation;
+    private final Offer offer;
+    private final ChunkRange range;
+    private final DirectReadConnection connection;
+    private volatile boolean used = true;
+    private boolean failed;
+
+    Loan(Negotiation negotiation, Offer offer, ChunkRange range, DirectReadConnection connection) {
+      this.negotiation = negotiation;
+      this.offer = offer;
+      this.range = range;
+      this.connection = connection;
+    }
+
+    @Override
+    public void read(ByteBuffer target, long readAheadBytes) throws IOException {
+      used = true;
+      failed = true;
+      try {
+        connection.read(range, target, readAheadBytes);
+        failed = false;
+      } catch (DirectReadConnection.RangeException | SocketTimeoutException e) {
+        throw e;
+      } catch (IOException | ClosedSelectorException e) {
+        negotiation.withdraw(RETRY_NANOS);
+        throw new IOException("lost the connection to " + offer.address(), e);
+      }
+    }
+
+    @Override
+    public int buffered() {
+      return connection.buffered();
+    }
+
+    @Override
+    public void close() {
+      giveBack(this, !failed && connection.isDrained());
+    }
+  }
+
+  /** One server's current offer, or when to ask for one. */
+  private final class Negotiation {
+    private final ServerAddress server;
+    private final AtomicLong askAt = new AtomicLong(System.nanoTime());
+    private volatile @Nullable Offer current;
+
+    Negotiation(ServerAddress server) {
+      this.server = server;
+    }
+
+    @Nullable Offer offer() {
+      Offer known = current;
+      if (known == null) {
+        long due = askAt.get();
+        long now = System.nanoTime();
+        if (now - due >= 0 && askAt.compareAndSet(due, now + UNAVAILABLE_NANOS)) {
+          ask();
+        }
+      }
+      return known;
+    }
+
+    void withdraw(long forNanos) {
+      askAt.set(System.nanoTime() + forNanos);
+      current = null;
+    }
+
+    private void ask() {
+      RemoteCalls calls = servers.apply(server).calls();
+      ClientCall<DirectReadOfferRequest, DirectReadOffer> call =
+          calls.call(
+              DirectReadServiceGrpc.getOfferMethod(),
+              CallOptions.DEFAULT.withDeadlineAfter(calls.timeoutNanos(), TimeUnit.NANOSECONDS));
+      call.start(
+          new ClientCall.Listener<>() {
+            @Override
+            public void onMessage(DirectReadOffer offer) {
+              if (call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+                      instanceof InetSocketAddress dialed
+                  && isUsable(offer, dialed)) {
+                current =
+                    new Offer(
+                        new InetSocketAddress(dialed.getAddress(), offer.getPort()),
+                        offer.getToken());
+              }
+            }
+
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+              if (!status.isOk() && status.getCode() != Status.Code.UNIMPLEMENTED) {
+                withdraw(RETRY_NANOS);
+              }
+            }
+          },
+          new Metadata());
+      call.request(2);
+      call.sendMessage(DirectReadOfferRequest.getDefaultInstance());
+      call.halfClose();
+    }
+  }
+
+  /** Behind a proxy or a published container port, the offered port would lead somewhere else. */
+  static boolean isUsable(DirectReadOffer offer, InetSocketAddress dialed) {
+    return offer.getPort() != 0
+        && offer.getToken().size() == DirectReadFormat.TOKEN_BYTES
+        && offer.getCalledPort() == dialed.getPort()
+        && offer.getCalledIp().equals(ByteString.copyFrom(dialed.getAddress().getAddress()));
+  }
+}

@@ -1,0 +1,198 @@
+package io.leasefs.common.rpc;
+
+import io.leasefs.common.api.DirectReads.ChunkRange;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.checksum.Crc32c;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.Selector;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayDeque;
+
+/**
+ * A client's socket for direct reads. Read-ahead waits in the kernel's socket buffers. Used by one
+ * thread at a time, except that any thread may close it.
+ */
+final class DirectReadConnection implements AutoCloseable {
+  /** Small enough to stay in the CPU's cache between receiving, verifying and copying. */
+  static final int BUFFER_BYTES = 4 * Frame.PIECE + DirectReadFormat.HEADER_BYTES;
+
+  private static final int BLOCK = Frame.PIECE;
+
+  /** Few enough that sending requests never blocks. */
+  private static final int MAX_REQUESTS = 16;
+
+  private final SocketChannel socket;
+  private final Selector selector;
+  private final byte[] token;
+  private final ByteBuffer received;
+  private final ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.REQUEST_BYTES);
+  private final int[] checksums = new int[DirectReadFormat.MAX_PIECES];
+
+  /** The lengths of requests whose replies have not begun. */
+  private final ArrayDeque<Integer> awaited = new ArrayDeque<>();
+
+  private long timeoutNanos;
+  private int nextPiece;
+
+  // Offsets in the chunk. The first unread byte of the buffer is at position.
+  private long position;
+  private long verifiedTo;
+  private long replyEnd;
+  private long requestedTo;
+  private long fetchEnd;
+
+  /** The replica cannot serve this range, although the server may serve others. */
+  static final class RangeException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    RangeException(String message) {
+      super(message);
+    }
+  }
+
+  DirectReadConnection(byte[] token, ByteBuffer buffer) throws IOException {
+    this.token = token;
+    this.received = buffer;
+    selector = Selector.open();
+    try {
+      socket = SocketChannel.open();
+    } catch (IOException e) {
+      selector.close();
+      throw e;
+    }
+  }
+
+  ByteBuffer buffer() {
+    return received;
+  }
+
+  /** Prepares to read a range, connecting first if this is a new connection. */
+  void begin(InetSocketAddress address, ChunkRange range, long silenceNanos) throws IOException {
+    timeoutNanos = silenceNanos;
+    if (!socket.isConnected()) {
+      socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+      socket.socket().connect(address, millis(timeoutNanos));
+      socket.configureBlocking(false).register(selector, SelectionKey.OP_READ);
+    }
+    // Whole blocks have stored checksums, so the server can send them without reading them.
+    boolean wholeBlocks = range.end() - range.offset() >= BLOCK;
+    position = wholeBlocks ? range.offset() / BLOCK * BLOCK : range.offset();
+    fetchEnd =
+        wholeBlocks ? Math.min(range.seal().lengthBytes(), roundUp(range.end())) : range.end();
+    verifiedTo = position;
+    replyEnd = position;
+    requestedTo = position;
+    received.clear().flip();
+  }
+
+  /** See {@link io.leasefs.common.api.DirectReads.RangeReader#read}. */
+  void read(ChunkRange range, ByteBuffer target, long readAheadBytes) throws IOException {
+    long end = Math.min(range.end(), Math.max(position, range.offset()) + target.remaining());
+    while (position < end) {
+      if (position == verifiedTo) {
+        request(range, end, readAheadBytes);
+        receivePiece();
+      }
+      int skipped = (int) Math.max(0, range.offset() - position);
+      int count = (int) (Math.min(end, verifiedTo) - position);
+      target.put(received.slice(received.position() + skipped, count - skipped));
+      received.position(received.position() + count);
+      position += count;
+    }
+  }
+
+  int buffered() {
+    return (int) (verifiedTo - position);
+  }
+
+  /** Whether everything that was requested has arrived, so that another range can follow. */
+  boolean isDrained() {
+    return verifiedTo == requestedTo;
+  }
+
+  private void request(ChunkRange range, long neededTo, long readAheadBytes) throws IOException {
+    while (requestedTo < Math.min(fetchEnd, neededTo + readAheadBytes)
+        && awaited.size() < MAX_REQUESTS) {
+      long wanted = roundUp(Math.max(neededTo - requestedTo, readAheadBytes));
+      long to = Math.min(fetchEnd, requestedTo + Math.min(wanted, DirectReadFormat.MAX_LENGTH));
+      DirectReadFormat.putRequest(
+          request.clear(), token, new ChunkRange(range.chunk(), range.seal(), requestedTo, to));
+      if (socket.write(request.flip()) < DirectReadFormat.REQUEST_BYTES) {
+        throw new IOException("the server does not read requests");
+      }
+      awaited.add((int) (to - requestedTo));
+      requestedTo = to;
+    }
+  }
+
+  private void receivePiece() throws IOException {
+    if (position == replyEnd) {
+      fill(DirectReadFormat.HEADER_BYTES);
+      int length = DirectReadFormat.getHeader(received, checksums);
+      if (length != awaited.remove()) {
+        throw new RangeException("the server refused the read");
+      }
+      replyEnd += length;
+      nextPiece = 0;
+    }
+    int length = (int) Math.min(BLOCK, replyEnd - position);
+    fill(length);
+    if (Crc32c.of(received.slice(received.position(), length)) != checksums[nextPiece++]) {
+      throw new RangeException("checksum mismatch at " + position);
+    }
+    verifiedTo += length;
+  }
+
+  private void fill(int bytes) throws IOException {
+    if (received.remaining() >= bytes) {
+      return;
+    }
+    // Stop at the end of a piece, so that little has to be moved next time.
+    long limit = position == replyEnd ? BUFFER_BYTES : Math.min(4L * BLOCK, replyEnd - position);
+    received.compact().limit((int) limit);
+    long deadline = System.nanoTime() + timeoutNanos;
+    while (received.position() < bytes) {
+      long left = deadline - System.nanoTime();
+      int count = socket.read(received);
+      if (count < 0) {
+        throw new EOFException("the server closed the connection");
+      } else if (count == 0) {
+        await(left);
+      }
+    }
+    received.flip();
+  }
+
+  private void await(long nanos) throws IOException {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new RangeException("interrupted");
+    }
+    if (nanos <= 0) {
+      throw new SocketTimeoutException("the server is silent");
+    }
+    selector.select(key -> {}, millis(nanos));
+  }
+
+  private static int millis(long nanos) {
+    return (int) (nanos / 1_000_000 + 1);
+  }
+
+  private static long roundUp(long bytes) {
+    return (bytes + BLOCK - 1) / BLOCK * BLOCK;
+  }
+
+  @Override
+  public void close() {
+    try (socket) {
+      selector.close();
+    } catch (IOException ignored) {
+      // No data is lost: the connection only reads.
+    }
+  }
+}

@@ -1,0 +1,232 @@
+package io.leasefs.common.rpc;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
+import io.leasefs.common.api.DirectReads;
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.edge.TransferTarget;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.proto.v1.DirectReadOffer;
+import io.leasefs.proto.v1.DirectReadOfferRequest;
+import io.leasefs.proto.v1.DirectReadServiceGrpc;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Serves {@link DirectReads} on a port of its own, with one thread per connection, so that a read
+ * needs no hand-off and a slow disk blocks only its readers. Clients learn the port and its token
+ * over gRPC. Connections beyond the limit are closed, and their clients use gRPC.
+ */
+public final class DirectReadServer implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(DirectReadServer.class);
+
+  /** A connection that completes no request for this long is closed. */
+  private static final int IDLE_MILLIS = 30_000;
+
+  private final DirectReads.Provider provider;
+  private final int maxConnections;
+  private final ServerSocketChannel listener;
+  private final byte[] token = new byte[DirectReadFormat.TOKEN_BYTES];
+  private final Set<Client> clients = ConcurrentHashMap.newKeySet();
+  private final ThreadFactory threads = new DefaultThreadFactory("direct-read", true);
+  private final LongAdder bytesSent = new LongAdder();
+
+  /** Starts listening; port 0 means any free port. */
+  public DirectReadServer(ServerAddress at, int maxConnections, DirectReads.Provider provider)
+      throws IOException {
+    this.provider = provider;
+    this.maxConnections = maxConnections;
+    new SecureRandom().nextBytes(token);
+    listener = ServerSocketChannel.open();
+    try {
+      listener.socket().bind(new InetSocketAddress(at.host(), at.port()), maxConnections);
+      listener.socket().setSoTimeout(IDLE_MILLIS / 2);
+    } catch (IOException e) {
+      listener.close();
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "cannot listen for direct reads on " + at + ": " + e.getMessage(),
+          "choose another port, or stop what listens there",
+          e);
+    }
+    threads.newThread(this::acceptAll).start();
+  }
+
+  /** Returns how many bytes of chunks have been sent. */
+  public long bytesSent() {
+    return bytesSent.sum();
+  }
+
+  /** Returns the endpoint together with the gRPC method that offers this server. */
+  public RpcService offeredBy(RpcService endpoint) {
+    ServerCallHandler<DirectReadOfferRequest, DirectReadOffer> handler =
+        (call, headers) ->
+            ServerCalls.<DirectReadOfferRequest, DirectReadOffer>asyncUnaryCall(
+                    (request, reply) -> {
+                      reply.onNext(offer(call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR)));
+                      reply.onCompleted();
+                    })
+                .startCall(call, headers);
+    return new RpcService() {
+      @Override
+      List<ServerServiceDefinition> services() {
+        List<ServerServiceDefinition> all = new ArrayList<>(endpoint.services());
+        all.add(
+            ServerServiceDefinition.builder(DirectReadServiceGrpc.getServiceDescriptor())
+                .addMethod(DirectReadServiceGrpc.getOfferMethod(), handler)
+                .build());
+        return all;
+      }
+
+      @Override
+      int maxMessageBytes() {
+        return endpoint.maxMessageBytes();
+      }
+    };
+  }
+
+  private DirectReadOffer offer(@Nullable SocketAddress local) {
+    InetAddress bound = listener.socket().getInetAddress();
+    if (!(local instanceof InetSocketAddress called)
+        || !(bound.isAnyLocalAddress() || bound.equals(called.getAddress()))) {
+      return DirectReadOffer.getDefaultInstance();
+    }
+    return DirectReadOffer.newBuilder()
+        .setPort(listener.socket().getLocalPort())
+        .setToken(ByteString.copyFrom(token))
+        .setCalledIp(ByteString.copyFrom(called.getAddress().getAddress()))
+        .setCalledPort(called.getPort())
+        .build();
+  }
+
+  private void acceptAll() {
+    while (listener.isOpen()) {
+      try {
+        SocketChannel socket = listener.socket().accept().getChannel();
+        if (clients.size() < maxConnections) {
+          Client client = new Client(socket);
+          clients.add(client);
+          threads.newThread(client::serveAll).start();
+        } else {
+          socket.close();
+        }
+      } catch (SocketTimeoutException quiet) {
+        // Time to look for idle connections.
+      } catch (IOException e) {
+        if (listener.isOpen()) {
+          log.warn("cannot accept a direct read reason=\"{}\"", e.toString());
+          LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
+        }
+      }
+      long idleSince = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(IDLE_MILLIS);
+      for (Client client : clients) {
+        if (client.activeAt - idleSince < 0 || !listener.isOpen()) {
+          client.disconnect();
+        }
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    listener.close();
+    clients.forEach(Client::disconnect);
+  }
+
+  private final class Client implements DirectReads.RangeReply {
+    private final SocketChannel socket;
+    private final TransferTarget out;
+    private final ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.REQUEST_BYTES);
+    private final ByteBuffer header = ByteBuffer.allocate(DirectReadFormat.HEADER_BYTES);
+    private volatile long activeAt = System.nanoTime();
+    private long offset;
+    private int length;
+
+    Client(SocketChannel socket) {
+      this.socket = socket;
+      this.out = new TransferTarget(socket);
+    }
+
+    void serveAll() {
+      try (socket) {
+        socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        while (socket.read(request) >= 0) {
+          if (!request.hasRemaining()) {
+            serve(DirectReadFormat.getRequest(request.flip(), token));
+            request.clear();
+          }
+        }
+      } catch (IOException e) {
+        log.debug("direct read ended reason=\"{}\"", e.toString());
+      } catch (RuntimeException e) {
+        log.error("direct read failed", e);
+      } finally {
+        clients.remove(this);
+      }
+    }
+
+    private void serve(DirectReads.ChunkRange range) throws IOException {
+      offset = range.offset();
+      length = (int) (range.end() - offset);
+      if (!provider.serve(range, this)) {
+        out.write(header(0, Checksums.NONE));
+      }
+      activeAt = System.nanoTime();
+    }
+
+    private ByteBuffer header(int bytes, Checksums checksums) {
+      bytesSent.add(bytes);
+      DirectReadFormat.putHeader(header.clear(), bytes, checksums);
+      return header.flip();
+    }
+
+    @Override
+    public void send(Checksums checksums, ByteBuffer bytes) throws IOException {
+      ByteBuffer[] reply = {header(length, checksums), bytes};
+      while (bytes.hasRemaining()) {
+        socket.write(reply);
+      }
+    }
+
+    @Override
+    public void send(Checksums checksums, DiskFile file) throws IOException {
+      out.write(header(length, checksums));
+      file.transferTo(offset, length, out);
+    }
+
+    /** Unlike closing the socket, this wakes a thread that is blocked in sendfile. */
+    void disconnect() {
+      try {
+        socket.shutdownOutput().shutdownInput();
+      } catch (IOException alreadyClosed) {
+        // Its thread is ending.
+      }
+    }
+  }
+}
