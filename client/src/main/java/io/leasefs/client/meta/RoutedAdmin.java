@@ -2,6 +2,8 @@ package io.leasefs.client.meta;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.FilePath;
@@ -119,5 +121,15 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public CompletableFuture<Void> moveLease(ChunkHandle chunk, long version, Optional<ServerId> to) {
     return ask("move of the lease of " + chunk, 0, admin -> admin.moveLease(chunk, version, to));
+  }
+
+  @Override
+  public CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
+    return ask("cache leases of " + path, 0, admin -> admin.cacheHolders(path));
+  }
+
+  @Override
+  public CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
+    return ask("rebalance", 0, admin -> admin.rebalance(request));
   }
 }

@@ -1,5 +1,7 @@
 package io.leasefs.common.api;
 
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClusterEvent;
@@ -225,4 +227,18 @@ public interface AdminApi {
 
   /** Orders a copy in quarantine to be deleted. */
   CompletableFuture<Void> deleteQuarantined(CopyName copy, ReplicaId replica);
+
+  /** The clients whose cache leases a change of this path may have to wait for. */
+  default CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
+    return CompletableFuture.completedFuture(List.of());
+  }
+
+  /** Starts, stops or reports on moving replicas from fuller to emptier chunkservers. */
+  default CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "this master does not support rebalancing",
+            "upgrade the master"));
+  }
 }

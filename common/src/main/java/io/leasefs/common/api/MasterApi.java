@@ -233,4 +233,36 @@ public interface MasterApi {
       RequestId id, SmallFiles.Batch batch) {
     return SmallFiles.unsupported();
   }
+
+  /**
+   * Opens a session for cache leases; see {@link Caching}.
+   *
+   * @param name shown to operators
+   * @param maxLeases beyond this many, the master revokes the oldest
+   */
+  default CompletableFuture<Caching.Session> openCacheSession(
+      ClientId client, String name, int maxLeases) {
+    return Caching.unsupported();
+  }
+
+  /**
+   * Renews a cache session and waits for revocations.
+   *
+   * @param acknowledged the number of revocations that the client has applied in this session
+   */
+  default CompletableFuture<Caching.Renewal> renewCacheSession(
+      Caching.Session session, long acknowledged) {
+    return Caching.unsupported();
+  }
+
+  /** Gives up all leases of a session. The client must already have stopped using them. */
+  default CompletableFuture<Void> closeCacheSession(Caching.Session session) {
+    return Caching.unsupported();
+  }
+
+  /** Returns a path's status and first chunks, under a cache lease if possible. */
+  default CompletableFuture<Caching.Lookup> cacheLookup(
+      Caching.Session session, FilePath path, int maxChunks) {
+    return Caching.unsupported();
+  }
 }

@@ -3,6 +3,8 @@ package io.leasefs.common.rpc;
 import static io.leasefs.common.rpc.ProtoCodec.each;
 
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.FilePath;
@@ -10,6 +12,8 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.MethodTable.Rpc;
 import io.leasefs.proto.v1.AdminServiceGrpc;
+import io.leasefs.proto.v1.CacheHoldersRequest;
+import io.leasefs.proto.v1.CacheHoldersResponse;
 import io.leasefs.proto.v1.CheckRequest;
 import io.leasefs.proto.v1.CheckResponse;
 import io.leasefs.proto.v1.ChunkRequest;
@@ -26,6 +30,7 @@ import io.leasefs.proto.v1.QuarantinedRequest;
 import io.leasefs.proto.v1.QuarantinedResponse;
 import io.leasefs.proto.v1.RaiseGenerationRequest;
 import io.leasefs.proto.v1.RaiseGenerationResponse;
+import io.leasefs.proto.v1.RebalanceRequest;
 import io.leasefs.proto.v1.RemoveNodeRequest;
 import io.leasefs.proto.v1.StatusRequest;
 import io.leasefs.proto.v1.WhyRequest;
@@ -263,5 +268,33 @@ interface AdminRpcs extends AdminApi {
             .setChunk(copy.chunk().value())
             .setReplica(replica.value())
             .build());
+  }
+
+  Rpc<CacheHoldersRequest, List<Caching.Holder>> CACHE_HOLDERS =
+      TABLE.add(
+          AdminServiceGrpc.getCacheHoldersMethod(),
+          (admin, request) -> admin.cacheHolders(new FilePath(request.getPath())),
+          holders ->
+              CacheHoldersResponse.newBuilder()
+                  .addAllHolders(each(holders, CachingCodec::toProto))
+                  .build(),
+          response -> each(response.getHoldersList(), CachingCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
+    return CACHE_HOLDERS.call(
+        calls(), CacheHoldersRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<RebalanceRequest, Rebalance.Report> REBALANCE =
+      TABLE.add(
+          AdminServiceGrpc.getRebalanceMethod(),
+          (admin, request) -> admin.rebalance(RebalanceCodec.toModel(request)),
+          RebalanceCodec::toProto,
+          RebalanceCodec::toModel);
+
+  @Override
+  default CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
+    return REBALANCE.call(calls(), RebalanceCodec.toProto(request));
   }
 }

@@ -2,6 +2,7 @@ package io.leasefs.common.rpc;
 
 import static io.leasefs.common.rpc.ProtoCodec.each;
 
+import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
@@ -18,6 +19,8 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
+import io.leasefs.proto.v1.CacheLookupRequest;
+import io.leasefs.proto.v1.CacheSessionProto;
 import io.leasefs.proto.v1.ChunkLayoutRequest;
 import io.leasefs.proto.v1.ChunkSealProto;
 import io.leasefs.proto.v1.CloseRequest;
@@ -33,8 +36,10 @@ import io.leasefs.proto.v1.ListTrashRequest;
 import io.leasefs.proto.v1.ListTrashResponse;
 import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.MkdirRequest;
+import io.leasefs.proto.v1.OpenCacheSessionRequest;
 import io.leasefs.proto.v1.OpenForWriteRequest;
 import io.leasefs.proto.v1.RenameRequest;
+import io.leasefs.proto.v1.RenewCacheSessionRequest;
 import io.leasefs.proto.v1.RenewRequest;
 import io.leasefs.proto.v1.RenewResponse;
 import io.leasefs.proto.v1.ReportDamagedRequest;
@@ -524,6 +529,85 @@ interface MasterRpcs extends MasterApi {
   @Override
   default CompletableFuture<Usage> usage(FilePath path) {
     return USAGE.call(calls(), UsageRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<OpenCacheSessionRequest, Caching.Session> OPEN_CACHE_SESSION =
+      TABLE.add(
+          MasterServiceGrpc.getOpenCacheSessionMethod(),
+          (master, request) ->
+              master.openCacheSession(
+                  ProtoCodec.toModel(request.getClient()),
+                  request.getName(),
+                  request.getMaxLeases()),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Caching.Session> openCacheSession(
+      ClientId client, String name, int maxLeases) {
+    return OPEN_CACHE_SESSION.call(
+        calls(),
+        OpenCacheSessionRequest.newBuilder()
+            .setClient(ProtoCodec.toProto(client))
+            .setName(name)
+            .setMaxLeases(maxLeases)
+            .build());
+  }
+
+  Rpc<RenewCacheSessionRequest, Caching.Renewal> RENEW_CACHE_SESSION =
+      TABLE.add(
+          MasterServiceGrpc.getRenewCacheSessionMethod(),
+          (master, request) ->
+              master.renewCacheSession(
+                  CachingCodec.toModel(request.getSession()), request.getAcknowledged()),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Caching.Renewal> renewCacheSession(
+      Caching.Session session, long acknowledged) {
+    return RENEW_CACHE_SESSION.call(
+        calls(),
+        RenewCacheSessionRequest.newBuilder()
+            .setSession(CachingCodec.toProto(session))
+            .setAcknowledged(acknowledged)
+            .build(),
+        session.pollNanos());
+  }
+
+  Rpc<CacheSessionProto, Void> CLOSE_CACHE_SESSION =
+      TABLE.add(
+          MasterServiceGrpc.getCloseCacheSessionMethod(),
+          (master, request) -> master.closeCacheSession(CachingCodec.toModel(request)),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> closeCacheSession(Caching.Session session) {
+    return CLOSE_CACHE_SESSION.call(calls(), CachingCodec.toProto(session));
+  }
+
+  Rpc<CacheLookupRequest, Caching.Lookup> CACHE_LOOKUP =
+      TABLE.add(
+          MasterServiceGrpc.getCacheLookupMethod(),
+          (master, request) ->
+              master.cacheLookup(
+                  CachingCodec.toModel(request.getSession()),
+                  new FilePath(request.getPath()),
+                  request.getMaxChunks()),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Caching.Lookup> cacheLookup(
+      Caching.Session session, FilePath path, int maxChunks) {
+    return CACHE_LOOKUP.call(
+        calls(),
+        CacheLookupRequest.newBuilder()
+            .setSession(CachingCodec.toProto(session))
+            .setPath(path.text())
+            .setMaxChunks(maxChunks)
+            .build());
   }
 
   private static Optional<ChunkSeal> seal(boolean present, ChunkSealProto seal) {

@@ -1,0 +1,83 @@
+package io.leasefs.common.api;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SessionId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Messages of the cache lease protocol. A client opens a session, obtains leases with its lookups,
+ * and keeps one renewal pending, whose reply carries revocations. A change waits until every
+ * conflicting lease has been given up or its session has expired.
+ */
+public final class Caching {
+  /** The longest name of a holder. */
+  public static final int MAX_NAME_CHARS = 128;
+
+  private Caching() {}
+
+  /**
+   * A cache session, valid only at the leader that opened it.
+   *
+   * @param ttlNanos counted from when the request that opened or renewed the session was sent
+   */
+  public record Session(SessionId id, ClientId client, long ttlNanos) {
+    /** The longest that the master delays the reply to a renewal. */
+    public long pollNanos() {
+      return ttlNanos / 3;
+    }
+  }
+
+  /**
+   * The reply to a renewal.
+   *
+   * @param ended the client must discard everything, then close the session
+   * @param renewed whether the session is valid for another TTL
+   * @param revoked the revocations that follow the acknowledged ones
+   */
+  public record Renewal(boolean ended, boolean renewed, List<FilePath> revoked) {
+    public static final Renewal ENDED = new Renewal(true, false, List.of());
+
+    public Renewal {
+      revoked = List.copyOf(revoked);
+    }
+  }
+
+  /**
+   * The reply to a lookup.
+   *
+   * @param found empty if the path does not exist; a directory has no chunks
+   * @param leased whether the reply may be cached
+   * @param revocations the session's count at the time; a later one may have overtaken this reply
+   */
+  public record Lookup(Optional<FileLayout> found, boolean leased, long revocations) {}
+
+  /**
+   * A client that a change of some path may have to wait for.
+   *
+   * @param leases its leases at, above or below the path
+   * @param revoked those whose revocation it has not acknowledged
+   * @param inherited its session is from an earlier leader, so it may cover any path
+   * @param remainingNanos until its session expires, unless renewed
+   */
+  public record Holder(
+      ClientId client,
+      String name,
+      int leases,
+      int revoked,
+      boolean inherited,
+      long remainingNanos) {}
+
+  static <T> CompletableFuture<T> unsupported() {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "this master does not support cache leases",
+            "upgrade the master"));
+  }
+}
