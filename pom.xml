@@ -18,6 +18,7 @@
     <module>master</module>
     <module>chunkserver</module>
     <module>simulator</module>
+    <module>console</module>
     <module>testkit</module>
     <module>cluster</module>
   </modules>
@@ -99,6 +100,7 @@
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator-disk</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>

@@ -19,11 +19,14 @@ import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
+import io.leasefs.server.admin.MasterPlugin;
 import io.leasefs.server.clock.SystemClock;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
 import io.leasefs.server.events.ReassignmentLog;
+import io.leasefs.server.metrics.ClusterMetrics;
+import io.leasefs.server.metrics.EventMetrics;
 import io.leasefs.server.start.Advertised;
 import io.leasefs.server.start.DataFolder;
 import io.leasefs.server.start.ServerKeys;
@@ -39,6 +42,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
@@ -128,6 +132,7 @@ public final class MasterMain {
 
     Servers servers = new Servers("master", NETWORK_THREADS);
     process.onStop("listeners", () -> servers.closeGracefully(STOP_NANOS));
+    process.instrument(servers);
     ServerAddress bound =
         servers.listen(config.get(MasterConfig.LISTEN), service(master, Endpoints::internal));
     Optional<ServerAddress> external = config.find(ServerKeys.LISTEN_EXTERNAL);
@@ -149,6 +154,21 @@ public final class MasterMain {
     Gauge.builder("leasefs.master.control.waiting", control, SerialThread::waiting)
         .register(process.metrics());
 
+    AdminApi operators = master.operators(Endpoints::internal);
+    admin.beforeScrape(new ClusterMetrics(process.metrics(), operators)::refresh);
+    process.monitor(new EventMetrics(process.metrics(), events)::update);
+    MasterPlugin.Host host =
+        new MasterPlugin.Host(
+            endpoints.internal(),
+            operators,
+            master.clients(Endpoints::internal),
+            () -> master.role().leading(),
+            clock::wallMillis,
+            mine.terms(),
+            config.get(ServerKeys.ALLOW_FAULTS));
+    for (MasterPlugin plugin : ServiceLoader.load(MasterPlugin.class)) {
+      process.onStop("admin pages", plugin.install(admin, host));
+    }
     awaitLeader(master);
     process.ready(facts(mine, cluster, endpoints, admin.address()));
   }

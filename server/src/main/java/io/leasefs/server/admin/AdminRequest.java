@@ -17,6 +17,19 @@ public record AdminRequest(String method, String path, Map<String, String> query
     query = new LinkedHashMap<>(query);
   }
 
+  /**
+   * A parameter that is a whole number from 0 to {@code max}.
+   *
+   * @throws IllegalArgumentException if it is given and is anything else
+   */
+  public int number(String name, int fallback, int max) {
+    String text = parameter(name).orElse(Integer.toString(fallback));
+    if (!text.matches("\\d{1,10}") || Long.parseLong(text) > max) {
+      throw new IllegalArgumentException(name + " must be a whole number from 0 to " + max);
+    }
+    return Integer.parseInt(text);
+  }
+
   /** A parameter of the query. */
   public Optional<String> parameter(String name) {
     return Optional.ofNullable(query.get(name));

@@ -4,7 +4,6 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.common.model.ServerId;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -20,7 +19,6 @@ public interface MasterPlugin {
    * @param wallMillis the clock that its events are stamped with
    */
   record Host(
-      ServerId name,
       ServerAddress address,
       AdminApi admin,
       MasterApi files,

@@ -1,0 +1,118 @@
+# Prometheus alert rules for LeaseFS. See docs/monitoring.md.
+groups:
+  - name: leasefs
+    rules:
+      # No delay: the master has already waited for the session to expire. Drained servers may stop.
+      - alert: LeaseFsServerDown
+        expr: >-
+          max by (job, server) (leasefs_cluster_server_up + leasefs_cluster_server_drained) == 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Chunkserver {{ $labels.server }} is down."
+          description: "Restart it, or remove it with 'leasefs node rm'."
+
+      - alert: LeaseFsNoLeader
+        expr: count by (job) (up{job=~"leasefs.*"}) unless on (job) leasefs_cluster_term
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "No master is serving."
+          description: "Start a majority of the masters and check their /health."
+
+      - alert: LeaseFsMasterDown
+        expr: >-
+          max by (job, master) (leasefs_master_peer_up
+          and on (job, instance) leasefs_master_leading == 1) == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader cannot reach {{ $labels.master }}."
+          description: "Restart or replace it. See 'leasefs masters'."
+
+      - alert: LeaseFsMasterLagging
+        expr: max by (job, master) (leasefs_master_peer_lag_entries) > 10000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.master }} is far behind the leader."
+          description: "Check its disk and network."
+
+      - alert: LeaseFsChunksUnavailable
+        expr: max by (job) (leasefs_cluster_chunks_unavailable) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Some chunks cannot be read."
+          description: "Restart dead chunkservers. 'leasefs fsck' lists the files."
+
+      - alert: LeaseFsChunksUnderReplicated
+        expr: max by (job) (leasefs_cluster_chunks_under_replicated) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Chunks have lacked replicas for 15 minutes."
+          description: "'leasefs why PATH' tells what a repair is waiting for."
+
+      - alert: LeaseFsCorruptReplicas
+        expr: max by (job) (leasefs_cluster_replicas_corrupt) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Corrupt replicas are not being repaired."
+          description: "Run 'leasefs fsck' and check the disks."
+
+      - alert: LeaseFsDiskAlmostFull
+        expr: >-
+          min by (job, server) (leasefs_cluster_server_free_bytes
+          / leasefs_cluster_server_capacity_bytes) < 0.1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.server }} has less than 10% free space."
+          description: "Empty the trash or add capacity."
+
+      - alert: LeaseFsDiskStalled
+        expr: leasefs_disk_stalled_nanos > 1e9
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "Disk writes on {{ $labels.instance }} wait for over a second."
+          description: "Check the disk, or drain the server."
+
+      # The threshold suits the default lease duration of 10 s.
+      - alert: LeaseFsSlowFailover
+        expr: >-
+          histogram_quantile(0.9, sum by (job, le)
+          (rate(leasefs_failover_seconds_bucket[10m]))) > 15
+        labels: { severity: warning }
+        annotations:
+          summary: "Failovers take more than 15 seconds."
+          description: "See 'leasefs lease timeline PATH'."
+
+      - alert: LeaseFsSlowMetadata
+        expr: >-
+          histogram_quantile(0.99, sum by (job, le)
+          (rate(leasefs_rpc_duration_seconds_bucket{method=~"Stat|List|Layout|Mkdir|Rename|Delete"}[5m]))) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Metadata requests take more than 500 ms."
+          description: "Check the leader's disk, heap and CPU."
+
+      - alert: LeaseFsMasterOverloaded
+        expr: max by (job) (leasefs_master_control_waiting) > 5000
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The master's request queue is more than half full."
+          description: "Reduce the load or give the leader more CPU."
+
+      - alert: LeaseFsHeapAlmostFull
+        expr: >-
+          sum by (job, instance) (jvm_memory_used_bytes{job=~"leasefs.*", area="heap"})
+          / sum by (job, instance) (jvm_memory_max_bytes{area="heap"} > 0) > 0.85
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 85% of its heap."
+          description: "Raise -Xmx in LEASEFS_OPTS."

@@ -1,0 +1,65 @@
+package io.leasefs.console;
+
+import com.google.common.base.Suppliers;
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonPrimitive;
+import com.google.gson.JsonSerializer;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.server.admin.AdminAnswer;
+import io.leasefs.server.admin.AdminPage;
+import io.leasefs.server.admin.AdminRequest;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Answers one HTTP method with the handler's result as JSON. {@code web/types.d.ts} has the shapes.
+ */
+record JsonPage(String method, Function<AdminRequest, Object> handler) implements AdminPage {
+  private static final Supplier<Gson> GSON = Suppliers.memoize(JsonPage::gson);
+
+  @Override
+  public AdminAnswer answer(AdminRequest request) {
+    if (!request.method().equals(method)) {
+      return AdminAnswer.text(405, request.path() + " needs " + method + "\n");
+    }
+    try {
+      return new AdminAnswer(200, "application/json", GSON.get().toJson(handler.apply(request)));
+    } catch (LeaseFsException e) {
+      int status =
+          switch (e.code()) {
+            case NOT_FOUND -> 404;
+            case PERMISSION -> 403;
+            case BUSY, NOT_LEADER, TIMED_OUT, UNREACHABLE -> 503;
+            default -> 400;
+          };
+      return AdminAnswer.text(
+          status, e.getMessage() + (e.hint() == null ? "" : "; " + e.hint()) + "\n");
+    }
+  }
+
+  private static Gson gson() {
+    JsonSerializer<Optional<?>> content = (value, _, json) -> json.serialize(value.orElse(null));
+    JsonSerializer<Object> text = (value, _, _) -> new JsonPrimitive(value.toString());
+    GsonBuilder builder = new GsonBuilder().registerTypeAdapter(Optional.class, content);
+    Stream.of(
+            ServerId.class,
+            ServerAddress.class,
+            ChunkHandle.class,
+            FilePath.class,
+            FileId.class,
+            SessionId.class,
+            ClientId.class)
+        .forEach(type -> builder.registerTypeAdapter(type, text));
+    return builder.create();
+  }
+}

@@ -1,0 +1,98 @@
+package io.leasefs.console;
+
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.Channels;
+import io.leasefs.common.rpc.RemoteChunkServer;
+import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.server.admin.MasterPlugin.Host;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reaches the leading master: directly on the leader, and over gRPC from a follower. Thread-safe.
+ */
+final class Leader implements AutoCloseable {
+  private static final long TIMEOUT_NANOS = 3_000_000_000L;
+
+  private final Host host;
+  private @Nullable Channels channels;
+
+  Leader(Host host) {
+    this.host = host;
+  }
+
+  AdminApi admin() {
+    return host.leading().getAsBoolean() ? host.admin() : remote();
+  }
+
+  MasterApi files() {
+    return host.leading().getAsBoolean() ? host.files() : remote();
+  }
+
+  ServerAddress address() {
+    return host.address();
+  }
+
+  ChunkApi chunkServer(NodeStatus node) {
+    return new RemoteChunkServer(
+        channels(),
+        node.address(),
+        TIMEOUT_NANOS,
+        node.server(),
+        await(admin().status()).clusterId());
+  }
+
+  /** Waits for a reply for a bounded time. */
+  static <T> T await(CompletableFuture<T> reply) {
+    try {
+      return reply.orTimeout(TIMEOUT_NANOS, TimeUnit.NANOSECONDS).join();
+    } catch (CompletionException e) {
+      throw switch (e.getCause()) {
+        case LeaseFsException failure -> failure;
+        case TimeoutException _ ->
+            new LeaseFsException(ErrorCode.TIMED_OUT, "the cluster did not answer in time");
+        case null, default -> e;
+      };
+    }
+  }
+
+  /** Like {@link #await}, but empty if the file or chunk does not exist. */
+  static <T> Optional<T> find(CompletableFuture<T> reply) {
+    try {
+      return Optional.of(await(reply));
+    } catch (LeaseFsException e) {
+      if (e.code() == ErrorCode.NOT_FOUND) {
+        return Optional.empty();
+      }
+      throw e;
+    }
+  }
+
+  private RemoteMaster remote() {
+    return new RemoteMaster(channels(), address(), TIMEOUT_NANOS);
+  }
+
+  private synchronized Channels channels() {
+    if (channels == null) {
+      channels = new Channels("console", 1);
+    }
+    return channels;
+  }
+
+  @Override
+  public synchronized void close() {
+    if (channels != null) {
+      channels.close();
+    }
+  }
+}

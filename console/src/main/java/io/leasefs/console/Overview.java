@@ -1,0 +1,74 @@
+package io.leasefs.console;
+
+import static io.leasefs.console.Leader.await;
+
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.server.admin.AdminRequest;
+import io.leasefs.server.admin.MasterPlugin.Host;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Everything that the overview page shows, at a cost independent of the number of files. */
+final class Overview {
+  private static final int MAX_SECONDS = 3600;
+
+  record View(
+      long now,
+      long ttlMillis,
+      long heartbeatMillis,
+      boolean allowFaults,
+      ClusterStatus status,
+      List<NodeStatus> nodes,
+      List<Lane> lanes,
+      Map<ServerId, List<Long>> renewals,
+      List<Recorder.EventLine> events,
+      Optional<SampleWriter.Progress> writer) {}
+
+  private final Host host;
+  private final Leader leader;
+  private final Recorder recorder;
+  private final FailoverActions actions;
+  private final Timeline timeline;
+
+  Overview(Host host, Leader leader, Recorder recorder, FailoverActions actions) {
+    this.host = host;
+    this.leader = leader;
+    this.recorder = recorder;
+    this.actions = actions;
+    this.timeline = new Timeline(leader, recorder, host.terms());
+  }
+
+  /** Parameters: {@code seconds} of history, and the {@code path} of the selected file. */
+  View get(AdminRequest request) {
+    int seconds = request.number("seconds", 60, MAX_SECONDS);
+    Optional<FilePath> selected = request.parameter("path").map(FilePath::parse);
+    AdminApi admin = leader.admin();
+    ClusterStatus status = await(admin.status());
+    recorder.catchUp(status.term());
+    List<NodeStatus> nodes = await(admin.nodes());
+    long now = host.wallMillis().getAsLong();
+    long since = now - seconds * 1000L;
+    List<Lane> lanes = timeline.lanes(selected, since, now);
+    Map<ServerId, List<Long>> renewals = new TreeMap<>();
+    for (Lane.Bar bar : lanes.isEmpty() ? List.<Lane.Bar>of() : lanes.getFirst().bars()) {
+      renewals.computeIfAbsent(bar.holder(), holder -> recorder.renewals().since(holder, since));
+    }
+    return new View(
+        now,
+        host.terms().ttlNanos() / 1_000_000,
+        host.terms().heartbeatNanos() / 1_000_000,
+        host.allowFaults(),
+        status,
+        nodes,
+        lanes,
+        renewals,
+        recorder.events(),
+        actions.progress());
+  }
+}

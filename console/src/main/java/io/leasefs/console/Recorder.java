@@ -1,0 +1,149 @@
+package io.leasefs.console;
+
+import static io.leasefs.console.Leader.await;
+
+import io.leasefs.common.api.AdminApi.NodeState;
+import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.lease.EventText;
+import io.leasefs.common.lease.LeaseHistory;
+import io.leasefs.common.lease.LeaseHistory.Tenure;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.server.admin.MasterPlugin.Host;
+import io.leasefs.server.threads.TimerThread;
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.SequencedSet;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Follows the leader's events and heartbeats. Events are fetched when a page asks. Heartbeats leave
+ * no event, so they are sampled twice per interval. Thread-safe.
+ */
+final class Recorder implements AutoCloseable {
+  private static final Logger logger = LoggerFactory.getLogger(Recorder.class);
+  private static final int EVENT_PAGE = 10_000;
+  private static final int MAX_PAGES = 3;
+  private static final int SHOWN_EVENTS = 100;
+  private static final int RECENT_CHUNKS = 48;
+  private static final int FAILED_CHUNKS = 16;
+
+  /** A follower samples only this long after a page last asked. */
+  private static final long WATCH_MILLIS = 60_000;
+
+  record EventLine(long millis, EventKind kind, Optional<ChunkHandle> chunk, String text) {}
+
+  private final Host host;
+  private final Leader leader;
+  private final Renewals renewals;
+  private final TimerThread timer = new TimerThread("console");
+  private final ArrayDeque<ClusterEvent> newest = new ArrayDeque<>();
+  private final SequencedSet<ChunkHandle> failed = new LinkedHashSet<>();
+  private LeaseHistory history = new LeaseHistory();
+  private long term;
+  private volatile long watchedMillis;
+
+  Recorder(Host host, Leader leader) {
+    this.host = host;
+    this.leader = leader;
+    this.renewals = new Renewals(host.terms().heartbeatNanos() / 4_000_000);
+  }
+
+  void start() {
+    var _ = timer.after(host.terms().heartbeatNanos() / 2, this::sample);
+  }
+
+  private void sample() {
+    try {
+      if (host.leading().getAsBoolean() || now() - watchedMillis < WATCH_MILLIS) {
+        await(leader.admin().nodes().thenAccept(this::observe));
+      }
+    } catch (LeaseFsException e) {
+      logger.debug("heartbeats not sampled: no leader is serving", e);
+    } finally {
+      start();
+    }
+  }
+
+  private void observe(List<NodeStatus> nodes) {
+    long now = now();
+    for (NodeStatus node : nodes) {
+      if (node.leases() > 0 && node.state() != NodeState.SILENT) {
+        renewals.add(node.server(), now - node.silentNanos() / 1_000_000);
+      }
+    }
+  }
+
+  /** Fetches new events. Each master numbers its own, so a new term starts from the beginning. */
+  synchronized void catchUp(long currentTerm) {
+    watchedMillis = now();
+    if (currentTerm != term) {
+      term = currentTerm;
+      reset();
+    }
+    for (int i = 0; i < MAX_PAGES; i++) {
+      long after = newest.isEmpty() ? 0 : newest.getFirst().number();
+      List<ClusterEvent> page = await(leader.admin().events(after, EVENT_PAGE, 0));
+      if (!page.isEmpty() && page.getFirst().number() > after + 1) {
+        reset(); // the missed events may have ended leases
+      }
+      page.forEach(this::add);
+      if (page.size() < EVENT_PAGE) {
+        return;
+      }
+    }
+  }
+
+  private void reset() {
+    history = new LeaseHistory();
+    newest.clear();
+    failed.clear();
+  }
+
+  private void add(ClusterEvent event) {
+    history.add(event).ifPresent(outage -> failed.addFirst(outage.before().chunk()));
+    if (failed.size() > FAILED_CHUNKS) {
+      failed.removeLast();
+    }
+    newest.addFirst(event);
+    if (newest.size() > SHOWN_EVENTS) {
+      newest.removeLast();
+    }
+  }
+
+  /** The chunks of the latest outages and of the latest grants. */
+  synchronized List<ChunkHandle> recentChunks() {
+    return Stream.concat(failed.stream(), history.chunks().reversed().stream().limit(RECENT_CHUNKS))
+        .toList();
+  }
+
+  synchronized List<Tenure> tenures(ChunkHandle chunk) {
+    return history.tenures(chunk);
+  }
+
+  /** The latest events, newest first. */
+  synchronized List<EventLine> events() {
+    return newest.stream()
+        .map(e -> new EventLine(e.wallMillis(), e.kind(), e.chunk(), EventText.describe(e)))
+        .toList();
+  }
+
+  Renewals renewals() {
+    return renewals;
+  }
+
+  private long now() {
+    return host.wallMillis().getAsLong();
+  }
+
+  @Override
+  public void close() {
+    timer.close();
+  }
+}

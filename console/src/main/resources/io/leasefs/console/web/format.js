@@ -1,0 +1,36 @@
+const NUMBER = new Intl.NumberFormat("en");
+const TIME = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
+
+/** @param {number} value */
+export const number = (value) => NUMBER.format(value);
+
+/** @type {(value: number, one: string, many?: string) => string} */
+export const count = (value, one, many = `${one}s`) =>
+  `${number(value)} ${value === 1 ? one : many}`;
+
+/** @param {number} millis */
+export const time = (millis) => TIME.format(millis);
+
+/** @param {number} millis */
+export function duration(millis, digits = 1) {
+  if (millis < 120_000) return `${(Math.max(0, millis) / 1000).toFixed(digits)} s`;
+  if (millis < 7_200_000) return `${Math.round(millis / 60_000)} min`;
+  return `${Math.round(millis / 3_600_000)} h`;
+}
+
+/** @param {number} value */
+export function bytes(value) {
+  if (value < 1024) return `${value} B`;
+  const power = Math.floor(Math.log2(value) / 10);
+  return `${(value / 1024 ** power).toFixed(1)} ${"KMGTPE"[power - 1]}iB`;
+}
+
+/**
+ * Makes control characters and text direction overrides in a name visible.
+ * @param {string} text
+ */
+export const printable = (text) =>
+  text.replace(
+    /[\p{Cc}\p{Bidi_Control}]/gu,
+    (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );

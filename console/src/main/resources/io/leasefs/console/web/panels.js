@@ -1,0 +1,151 @@
+/** The cards around the timeline. */
+/** @import { ComponentChild } from "./preact.js" */
+/** @import { Overview, Server } from "./types.js" */
+import { h } from "./preact.js";
+import { bytes, count, duration, number, printable, time } from "./format.js";
+import { state, update } from "./store.js";
+import { badge, card, div, meter, serverName, span, table } from "./widgets.js";
+
+const MAX_SERVERS = 100;
+const SERVER_STATES = {
+  LIVE: ["good", "live"],
+  SILENT: ["warn", "unresponsive"],
+  DRAINING: ["info", "draining"],
+  DRAINED: ["info", "drained"],
+  DEAD: ["bad", "dead"],
+};
+/** @type {Record<string, string>} */
+const EVENT_TONES = {
+  SERVER_SILENT: "warn",
+  SESSION_ENDED: "bad",
+  LEASE_EXPIRED: "bad",
+  CHUNK_UNAVAILABLE: "bad",
+  REPLICA_DAMAGED: "bad",
+  LEASE_GRANTED: "good",
+  SERVER_REGISTERED: "good",
+};
+
+/**
+ * The tone, the word that `leasefs status` uses, and the main cause.
+ * @param {Overview} overview
+ */
+function health({ status }) {
+  const down = status.nodesDead + status.nodesSilent;
+  if (status.unavailable) return ["bad", "Damaged", count(status.unavailable, "unavailable chunk")];
+  if (status.damaged) return ["bad", "Damaged", count(status.damaged, "corrupt replica")];
+  if (!status.reportsIn) return ["info", "Starting", "waiting for replica reports"];
+  if (down) return ["warn", "Degraded", `${count(down, "chunkserver")} down`];
+  if (status.underReplicated) return ["warn", "Degraded", "replicas are missing"];
+  return ["good", "Healthy", `${count(status.nodesLive, "chunkserver")} live`];
+}
+
+/** @type {(label: string, value: ComponentChild, ...detail: ComponentChild[]) => ComponentChild} */
+const tile = (label, value, ...detail) =>
+  div("card tile", div("muted", label), div("value", value), div("muted detail", ...detail));
+
+/** @param {Overview} overview */
+export function tiles(overview) {
+  const { status, ttlMillis, heartbeatMillis } = overview;
+  const [tone, word, cause] = health(overview);
+  const waiting = status.underReplicated;
+  const repaired = state.repairPeak - waiting;
+  return div(
+    "tiles",
+    tile("Health", span(`dot ${tone}`, word), cause),
+    tile(
+      "Chunk leases",
+      number(status.leasesHeld),
+      `${ttlMillis / 1000} s, renewed every ${heartbeatMillis / 1000} s`,
+    ),
+    tile(
+      "Files",
+      number(status.files),
+      `${count(status.chunks, "chunk")}, ${count(status.replicas, "replica")}`,
+    ),
+    tile(
+      "Free space",
+      bytes(status.totalBytes - status.usedBytes),
+      meter("Used space", status.usedBytes, status.totalBytes),
+      `of ${bytes(status.totalBytes)}`,
+    ),
+    waiting
+      ? tile(
+          "Repair",
+          `${count(waiting, "chunk")} left`,
+          meter("Repair progress", repaired, state.repairPeak),
+          `${number(repaired)} done`,
+        )
+      : tile("Repair", "Idle", "no under-replicated chunks"),
+  );
+}
+
+/** @param {Server} server */
+function serverCells(server) {
+  const [tone, word] = SERVER_STATES[server.state];
+  const { freeBytes, totalBytes } = server;
+  return [
+    serverName(server.server),
+    badge(tone, word),
+    span("muted", server.address),
+    printable(server.rack),
+    `${duration(server.silentNanos / 1e6)} ago`,
+    number(server.leases),
+    number(server.replicas),
+    div(
+      "detail",
+      meter("Used space", totalBytes - freeBytes, totalBytes),
+      `${bytes(freeBytes)} free`,
+    ),
+  ];
+}
+
+/** @param {string} server */
+function restartHint(server) {
+  const mini = h("code", null, `leasefs mini restart ${server}`);
+  const compose = h("code", null, `docker compose start ${server}`);
+  return div("note", `Restart ${server} with `, mini, " or ", compose);
+}
+
+/** @param {Server[]} servers */
+export function serversCard(servers) {
+  const live = servers.filter((server) => server.state === "LIVE");
+  const others = servers.filter((server) => server.state !== "LIVE");
+  const headings = ["Name", "State", "Address", "Rack", "Heartbeat", "Leases", "Replicas", "Disk"];
+  return card(
+    "Chunkservers",
+    span("tools", `${live.length} of ${servers.length} live`),
+    table(headings, [...others, ...live].slice(0, MAX_SERVERS).map(serverCells)),
+    servers.length > MAX_SERVERS &&
+      div("note", "For the rest, run ", h("code", null, "leasefs node ls")),
+    others.some(({ server }) => server === state.killed) && restartHint(state.killed),
+  );
+}
+
+/** @param {Overview["events"]} events */
+export function eventsCard(events) {
+  /** @param {{ currentTarget: HTMLInputElement }} event */
+  const onInput = (event) => update({ eventFilter: event.currentTarget.value });
+  const filter = h("input", {
+    class: "tools",
+    type: "search",
+    placeholder: "Filter",
+    "aria-label": "Filter events",
+    value: state.eventFilter,
+    onInput,
+  });
+  const items = events
+    .filter(({ chunk = "", text }) =>
+      `${text} ${chunk}`.toLowerCase().includes(state.eventFilter.toLowerCase()),
+    )
+    .map(({ millis, kind, chunk, text }) =>
+      h(
+        "li",
+        null,
+        span("muted", time(millis)),
+        span(`dot ${EVENT_TONES[kind] ?? ""}`),
+        printable(text),
+        span("tools", chunk),
+      ),
+    );
+  return card("Events", filter, h("ol", { class: "events", tabIndex: 0 }, items));
+}

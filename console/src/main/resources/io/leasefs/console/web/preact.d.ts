@@ -1,0 +1,2 @@
+// The master serves preact.js from the Preact WebJar.
+export * from "preact";

@@ -1,0 +1,142 @@
+/** The lease timeline card: a summary sentence, the chart and the failover buttons. */
+/** @import { ComponentChild } from "./preact.js" */
+/** @import { Lane, Overview, Server, Writer } from "./types.js" */
+import { h } from "./preact.js";
+import { Axis, compactRow, detailChart } from "./chart.js";
+import { count, duration, printable } from "./format.js";
+import { act, link, refresh, route, state, update } from "./store.js";
+import { alert, card, div, span } from "./widgets.js";
+
+const WINDOWS = { "30 s": 30, "5 min": 300, "1 h": 3600 };
+const LEGEND = {
+  lease: "Lease held",
+  renewal: "Renewal",
+  remainder: "Time left on the lease",
+  gap: "No primary",
+};
+
+/**
+ * Shows a gap as soon as the holder is unresponsive, before the master has begun the failover.
+ * @type {(lane: Lane, servers: Server[], now: number) => Lane}
+ */
+function withSuspectedFailure(lane, servers, now) {
+  const last = lane.bars.at(-1);
+  const holder = servers.find((server) => server.server === last?.holder);
+  if (!last || last.to || last.lost || holder?.state !== "SILENT") return lane;
+  const lost = Math.max(last.from, now - holder.silentNanos / 1e6);
+  const gap = { from: lost, before: last.holder, sameChunk: true, failure: true };
+  return { ...lane, bars: lane.bars.with(-1, { ...last, lost }), gaps: [...lane.gaps, gap] };
+}
+
+/** @type {(lane: Lane, axis: Axis) => string} */
+function summary(lane, axis) {
+  const bar = lane.bars.at(-1);
+  const gap = lane.gaps.at(-1);
+  if (gap && (gap.to ?? axis.now) >= axis.from) {
+    const cause = `${gap.before} ${gap.failure ? "stopped responding" : "gave up its lease"}.`;
+    if (gap.to) {
+      const how = gap.sameChunk ? "took over the same chunk" : "continued in a new chunk";
+      return `${cause} ${gap.after} ${how} after ${duration(gap.to - gap.from, 2)}.`;
+    }
+    const left = (bar?.expiry?.master ?? 0) - axis.now;
+    return left > 0
+      ? `${cause} The master can reassign its lease in ${duration(left)}.`
+      : `${cause} Waiting for a new primary.`;
+  }
+  return bar && !bar.to
+    ? `${bar.holder} is the primary. Each heartbeat renews its lease.`
+    : "No server holds a lease on this file. The next write gets one.";
+}
+
+function viewControls() {
+  /** @type {(label: string, pressed: boolean, change: Partial<typeof state>) => ComponentChild} */
+  const toggle = (label, pressed, change) => {
+    const onClick = () => {
+      update(change);
+      refresh();
+    };
+    return h("button", { "aria-pressed": pressed, onClick }, label);
+  };
+  const windows = Object.entries(WINDOWS).map(([label, seconds]) =>
+    toggle(label, state.seconds === seconds, { seconds }),
+  );
+  return div(
+    "tools",
+    div("segments", windows),
+    div("segments", toggle("Pause", state.paused, { paused: !state.paused })),
+  );
+}
+
+/** @param {Writer} writer */
+function writerStatus({ state, records, failure }) {
+  if (state === "FAILED") return `The writer failed: ${failure}`;
+  return `${count(records, "record")} ${state === "VERIFIED" ? "read back, each exactly once" : "acknowledged"}`;
+}
+
+/** @param {Writer | undefined} writer */
+function failoverControls(writer) {
+  const writing = writer?.state === "WRITING";
+  const ready = writing && writer.records > 0;
+  /** @type {(name: Parameters<typeof act>[0], label: string, enabled: boolean) => ComponentChild} */
+  const button = (name, label, enabled) =>
+    h(
+      "button",
+      { class: name, disabled: !enabled || state.acting, onClick: () => act(name) },
+      label,
+    );
+  const mode = h("input", {
+    type: "checkbox",
+    checked: state.newChunk,
+    disabled: writing,
+    onChange: () => update({ newChunk: !state.newChunk }),
+  });
+  return div(
+    "actions",
+    writing
+      ? button("stop", "Stop and verify", true)
+      : button("start", "Start sample writer", true),
+    button("kill", "Kill primary", ready),
+    button("freeze", "Freeze primary", ready),
+    h("label", null, mode, "Fail over to a new chunk, without waiting for the lease"),
+    span("tools", writer && writerStatus(writer)),
+  );
+}
+
+/** @param {Overview} overview */
+function emptyChart({ allowFaults }) {
+  const next = allowFaults
+    ? "Start the sample writer, then kill its primary and watch the lease move."
+    : "A lease appears here when a file is written. Servers started with --allow-faults add buttons to try a failover.";
+  return div("empty", h("strong", null, "No leases in this period"), next);
+}
+
+/** @type {(overview: Overview, now: number) => ComponentChild} */
+export function timelineCard(overview, now) {
+  const axis = new Axis(now, state.seconds * 1000, overview.ttlMillis);
+  const lanes = overview.lanes.map((lane) =>
+    withSuspectedFailure(lane, overview.nodes, overview.now),
+  );
+  const selected = route().leases;
+  if (selected && lanes[0]?.path !== selected)
+    lanes.unshift({ path: selected, bars: [], gaps: [] });
+  const [lane, ...others] = lanes;
+  const path =
+    lane && h("a", { class: "path", href: link({ files: lane.path }) }, printable(lane.path));
+  const legend = Object.entries(LEGEND).map(([name, text]) =>
+    span("key", span(`swatch-${name}`), text),
+  );
+  return card(
+    "Lease timeline",
+    [path, viewControls()],
+    lane
+      ? [
+          h("p", { class: "summary" }, summary(lane, axis)),
+          detailChart(axis, lane, overview),
+          others.map((other) => compactRow(axis, other)),
+          div("legend", legend),
+        ]
+      : emptyChart(overview),
+    alert(state.actionError),
+    overview.allowFaults && failoverControls(overview.writer),
+  );
+}

@@ -1,0 +1,208 @@
+# Each series has one sample a minute. It needs no alert for ten minutes, and then it does.
+rule_files:
+  - ../../../../conf/monitoring/alerts.yml
+
+tests:
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_server_up{job="leasefs",server="cs1"}
+        values: 1+0x10 0+0x30
+      - series: leasefs_cluster_server_drained{job="leasefs",server="cs1"}
+        values: 0+0x10 0+0x30
+      - series: leasefs_cluster_server_up{job="leasefs",server="cs2"}
+        values: 1+0x10 0+0x30
+      - series: leasefs_cluster_server_drained{job="leasefs",server="cs2"}
+        values: 1+0x10 1+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsServerDown, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsServerDown
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, server: cs1 }
+            exp_annotations:
+              summary: "Chunkserver cs1 is down."
+              description: "Restart it, or remove it with 'leasefs node rm'."
+
+  - interval: 1m
+    input_series:
+      - series: up{job="leasefs"}
+        values: 1+0x10 0+0x30
+      - series: leasefs_cluster_term{job="leasefs"}
+        values: 1+0x10 stale
+    alert_rule_test:
+      - { alertname: LeaseFsNoLeader, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsNoLeader
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: critical }
+            exp_annotations:
+              summary: "No master is serving."
+              description: "Start a majority of the masters and check their /health."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_master_peer_up{job="leasefs",master="master2"}
+        values: 1+0x10 0+0x30
+      - series: leasefs_master_leading{job="leasefs"}
+        values: 1+0x10 1+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsMasterDown, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsMasterDown
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, master: master2 }
+            exp_annotations:
+              summary: "The leader cannot reach master2."
+              description: "Restart or replace it. See 'leasefs masters'."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_master_peer_lag_entries{job="leasefs",master="master2"}
+        values: 50+0x10 20000+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsMasterLagging, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsMasterLagging
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, master: master2 }
+            exp_annotations:
+              summary: "master2 is far behind the leader."
+              description: "Check its disk and network."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_chunks_unavailable{job="leasefs"}
+        values: 0+0x10 1+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsChunksUnavailable, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsChunksUnavailable
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: critical }
+            exp_annotations:
+              summary: "Some chunks cannot be read."
+              description: "Restart dead chunkservers. 'leasefs fsck' lists the files."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_chunks_under_replicated{job="leasefs"}
+        values: 9+0x10 0 9+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsChunksUnderReplicated, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsChunksUnderReplicated
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning }
+            exp_annotations:
+              summary: "Chunks have lacked replicas for 15 minutes."
+              description: "'leasefs why PATH' tells what a repair is waiting for."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_replicas_corrupt{job="leasefs"}
+        values: 0+0x10 2+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsCorruptReplicas, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsCorruptReplicas
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning }
+            exp_annotations:
+              summary: "Corrupt replicas are not being repaired."
+              description: "Run 'leasefs fsck' and check the disks."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_cluster_server_free_bytes{job="leasefs",server="cs1"}
+        values: 11+0x10 9+0x30
+      - series: leasefs_cluster_server_capacity_bytes{job="leasefs",server="cs1"}
+        values: 100+0x10 100+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsDiskAlmostFull, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsDiskAlmostFull
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, server: cs1 }
+            exp_annotations:
+              summary: "cs1 has less than 10% free space."
+              description: "Empty the trash or add capacity."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_disk_stalled_nanos{job="leasefs",instance="cs1"}
+        values: 5000000+0x10 3000000000+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsDiskStalled, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsDiskStalled
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, instance: cs1 }
+            exp_annotations:
+              summary: "Disk writes on cs1 wait for over a second."
+              description: "Check the disk, or drain the server."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_failover_seconds_bucket{job="leasefs",le="15.0"}
+        values: 0+1x10 10+0x30
+      - series: leasefs_failover_seconds_bucket{job="leasefs",le="30.0"}
+        values: 0+1x41
+      - series: leasefs_failover_seconds_bucket{job="leasefs",le="+Inf"}
+        values: 0+1x41
+    alert_rule_test:
+      - { alertname: LeaseFsSlowFailover, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsSlowFailover
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning }
+            exp_annotations:
+              summary: "Failovers take more than 15 seconds."
+              description: "See 'leasefs lease timeline PATH'."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_rpc_duration_seconds_bucket{job="leasefs",method="Stat",le="0.5"}
+        values: 0+9x10 90+0x30
+      - series: leasefs_rpc_duration_seconds_bucket{job="leasefs",method="Stat",le="1.0"}
+        values: 0+9x41
+      - series: leasefs_rpc_duration_seconds_bucket{job="leasefs",method="Stat",le="+Inf"}
+        values: 0+9x41
+    alert_rule_test:
+      - { alertname: LeaseFsSlowMetadata, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsSlowMetadata
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning }
+            exp_annotations:
+              summary: "Metadata requests take more than 500 ms."
+              description: "Check the leader's disk, heap and CPU."
+
+  - interval: 1m
+    input_series:
+      - series: leasefs_master_control_waiting{job="leasefs"}
+        values: 100+0x10 8000+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsMasterOverloaded, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsMasterOverloaded
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning }
+            exp_annotations:
+              summary: "The master's request queue is more than half full."
+              description: "Reduce the load or give the leader more CPU."
+
+  - interval: 1m
+    input_series:
+      - series: jvm_memory_used_bytes{job="leasefs",instance="master",area="heap"}
+        values: 50+0x10 90+0x30
+      - series: jvm_memory_max_bytes{job="leasefs",instance="master",area="heap"}
+        values: 100+0x10 100+0x30
+    alert_rule_test:
+      - { alertname: LeaseFsHeapAlmostFull, eval_time: 10m, exp_alerts: [] }
+      - alertname: LeaseFsHeapAlmostFull
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { job: leasefs, severity: warning, instance: master }
+            exp_annotations:
+              summary: "master uses more than 85% of its heap."
+              description: "Raise -Xmx in LEASEFS_OPTS."

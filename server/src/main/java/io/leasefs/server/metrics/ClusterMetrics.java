@@ -1,0 +1,120 @@
+package io.leasefs.server.metrics;
+
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.api.AdminApi.NodeState;
+import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gauges of the whole cluster. Only the leader exports them, so that a follower never reports
+ * outdated numbers. Thread-safe.
+ */
+public final class ClusterMetrics {
+  private static final Logger logger = LoggerFactory.getLogger(ClusterMetrics.class);
+  private static final long TIMEOUT_SECONDS = 2;
+
+  private record Snapshot(ClusterStatus status, List<NodeStatus> nodes) {}
+
+  private record Family(MultiGauge gauge, Function<Snapshot, Stream<MultiGauge.Row<?>>> rows) {}
+
+  private final MeterRegistry registry;
+  private final AdminApi admin;
+  private final List<Family> families = new ArrayList<>();
+
+  public ClusterMetrics(MeterRegistry registry, AdminApi admin) {
+    this.registry = registry;
+    this.admin = admin;
+    total("files", "files", ClusterStatus::files);
+    total("directories", "directories", ClusterStatus::folders);
+    total("chunks", "chunks", ClusterStatus::chunks);
+    total(
+        "chunks.under.replicated", "chunks with too few replicas", ClusterStatus::underReplicated);
+    total("chunks.unavailable", "chunks that cannot be read", ClusterStatus::unavailable);
+    total("replicas", "replicas", ClusterStatus::replicas);
+    total("replicas.corrupt", "replicas that failed a checksum", ClusterStatus::damaged);
+    total("replicas.stale", "replicas of an old version", ClusterStatus::stale);
+    total("replicas.quarantined", "replicas in quarantine", ClusterStatus::quarantined);
+    total("leases", "chunk leases", ClusterStatus::leasesHeld);
+    total("term", "Raft term of the leader", ClusterStatus::term);
+    perServer("up", "1 while the server has a session", node -> node.leaseLeftNanos() > 0 ? 1 : 0);
+    perServer(
+        "drained",
+        "1 if the server can be stopped",
+        node -> node.state() == NodeState.DRAINED ? 1 : 0);
+    perServer("capacity.bytes", "size of the server's disks", NodeStatus::totalBytes);
+    perServer("free.bytes", "free space on the server's disks", NodeStatus::freeBytes);
+    perServer(
+        "heartbeat.age.seconds", "time since the last heartbeat", node -> node.silentNanos() / 1e9);
+    family(
+        "servers",
+        "chunkservers by state",
+        now ->
+            Stream.of(NodeState.values())
+                .map(
+                    state ->
+                        MultiGauge.Row.of(
+                            Tags.of("state", state.name().toLowerCase(Locale.ROOT)),
+                            now.nodes.stream().filter(node -> node.state() == state).count())));
+  }
+
+  /** Asks the master for current values; removes the series if it does not give them. */
+  public synchronized void refresh() {
+    Optional<Snapshot> now = snapshot();
+    for (Family family : families) {
+      family.gauge.register(now.stream().flatMap(family.rows).toList(), true);
+    }
+  }
+
+  private Optional<Snapshot> snapshot() {
+    try {
+      return Optional.of(
+          admin
+              .status()
+              .thenCombine(admin.nodes(), Snapshot::new)
+              .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              .join());
+    } catch (CompletionException e) {
+      logger.debug("no cluster metrics: this master is not serving", e);
+      return Optional.empty();
+    }
+  }
+
+  private void total(String name, String description, Function<ClusterStatus, Number> value) {
+    family(
+        name,
+        description,
+        now -> Stream.of(MultiGauge.Row.of(Tags.empty(), value.apply(now.status))));
+  }
+
+  private void perServer(String name, String description, Function<NodeStatus, Number> value) {
+    family(
+        "server." + name,
+        description,
+        now ->
+            now.nodes.stream()
+                .map(
+                    node ->
+                        MultiGauge.Row.of(
+                            Tags.of("server", node.server().name()), value.apply(node))));
+  }
+
+  private void family(
+      String name, String description, Function<Snapshot, Stream<MultiGauge.Row<?>>> rows) {
+    MultiGauge gauge =
+        MultiGauge.builder("leasefs.cluster." + name).description(description).register(registry);
+    families.add(new Family(gauge, rows));
+  }
+}
