@@ -36,4 +36,12 @@ public record ChunkLayout(
         .primary()
         .flatMap(p -> locations.stream().filter(l -> l.member().server().equals(p)).findFirst());
   }
+
+  /** The chunk as its replicas see it: open if its seal is a {@link ChunkSeal#placeholder}. */
+  public ChunkLayout withoutPlaceholder() {
+    return seal.isPresent() && seal.get().isPlaceholder()
+        ? new ChunkLayout(
+            spec, index, fileOffset, configuration, locations, Optional.empty(), token)
+        : this;
+  }
 }

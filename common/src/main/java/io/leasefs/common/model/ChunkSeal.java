@@ -7,4 +7,19 @@ package io.leasefs.common.model;
  * @param lengthBytes the chunk's final length
  * @param checksum CRC32C of the whole content
  */
-public record ChunkSeal(long serial, long lengthBytes, int checksum) {}
+public record ChunkSeal(long serial, long lengthBytes, int checksum) {
+  private static final long PLACEHOLDER_SERIAL = -1;
+
+  /**
+   * Stands in for the seal of a chunk whose length is fixed while its content can change. No
+   * replica holds such a seal, so a client that takes it for a real one waits and reads no wrong
+   * byte.
+   */
+  public static ChunkSeal placeholder(long lengthBytes) {
+    return new ChunkSeal(PLACEHOLDER_SERIAL, lengthBytes, 0);
+  }
+
+  public boolean isPlaceholder() {
+    return serial == PLACEHOLDER_SERIAL;
+  }
+}

@@ -78,6 +78,8 @@ public sealed interface Operation {
     DELETE,
     /** A closed file is appended to. */
     REOPEN,
+    /** Like REOPEN, for any chunk of the file. The pending change is recorded as REOPEN. */
+    OVERWRITE,
     /** An open for writing brought a token. */
     FENCE
   }
@@ -237,6 +239,10 @@ public sealed interface Operation {
   /** The newest trashed file or folder of this path comes back. */
   record Restore(ClientCall call, FilePath path, long wallMillis) implements FileOperation {}
 
+  /** Shortens a file that the client has open. BUSY while an affected chunk is in use. */
+  record Truncate(ClientCall call, FileId file, long lengthBytes, long wallMillis)
+      implements FileOperation {}
+
   /** Sets what is given. */
   record SetAttributes(
       ClientCall call,
@@ -267,7 +273,7 @@ public sealed interface Operation {
   /**
    * Step 1: version = last allocated + 1; replaces a pending change. {@code revoke}: the present
    * holder is not the next primary, its lease is revoked with it. {@code seal}: the version start
-   * is followed by a SEAL. A sealed chunk is only begun by REOPEN.
+   * is followed by a SEAL. A sealed chunk is only begun by REOPEN or OVERWRITE.
    */
   record BeginChange(
       ChunkHandle chunk,

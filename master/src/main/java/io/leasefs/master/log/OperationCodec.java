@@ -71,6 +71,7 @@ public final class OperationCodec {
       case Operation.Delete o -> to.setDelete(toProto(o)).build();
       case Operation.Restore o -> to.setRestore(toProto(o)).build();
       case Operation.SetAttributes o -> to.setSetAttributes(toProto(o)).build();
+      case Operation.Truncate o -> to.setTruncate(toProto(o)).build();
       case Operation.EmptyTrash o -> to.setEmptyTrash(toProto(o)).build();
       case Operation.PurgeFiles o -> to.setPurgeFiles(toProto(o)).build();
       case Operation.BeginChange o -> to.setBeginChange(toProto(o)).build();
@@ -114,6 +115,7 @@ public final class OperationCodec {
       case DELETE -> toModel(from.getDelete());
       case RESTORE -> toModel(from.getRestore());
       case SET_ATTRIBUTES -> toModel(from.getSetAttributes());
+      case TRUNCATE -> toModel(from.getTruncate());
       case EMPTY_TRASH -> toModel(from.getEmptyTrash());
       case PURGE_FILES -> toModel(from.getPurgeFiles());
       case BEGIN_CHANGE -> toModel(from.getBeginChange());
@@ -474,6 +476,23 @@ public final class OperationCodec {
         from.hasReplication() ? Optional.of(from.getReplication()) : Optional.empty(),
         from.hasMode() ? Optional.of(from.getMode()) : Optional.empty(),
         from.hasModifiedMillis() ? Optional.of(from.getModifiedMillis()) : Optional.empty(),
+        from.getWallMillis());
+  }
+
+  private static OperationProto.Truncate toProto(Operation.Truncate o) {
+    return OperationProto.Truncate.newBuilder()
+        .setCall(toProto(o.call()))
+        .setFile(o.file().value())
+        .setLengthBytes(o.lengthBytes())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.Truncate from) {
+    return new Operation.Truncate(
+        toModel(from.getCall()),
+        new FileId(from.getFile()),
+        from.getLengthBytes(),
         from.getWallMillis());
   }
 

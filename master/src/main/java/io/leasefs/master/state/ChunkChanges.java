@@ -135,19 +135,22 @@ final class ChunkChanges {
     if (operation.version() != chunk.lastVersion() + 1) {
       throw stale(chunk, "version " + operation.version() + " is not the next one");
     }
-    boolean reopen = operation.reason() == ChangeReason.REOPEN;
+    boolean reopen =
+        operation.reason() == ChangeReason.REOPEN || operation.reason() == ChangeReason.OVERWRITE;
     if (chunk.isSealed() != reopen) {
       throw stale(chunk, chunk.isSealed() ? "is sealed" : "is not sealed");
     }
     if (reopen) {
-      checkReopen(chunk, operation);
+      chunk = forReopening(chunk, operation);
     }
-    operation.seed().ifPresent(seed -> checkSeed(chunk, seed));
+    if (operation.seed().isPresent()) {
+      checkSeed(chunk, operation.seed().get());
+    }
     Pending pending =
         new Pending(
             operation.version(),
             Step.BEGUN,
-            operation.reason(),
+            reopen ? ChangeReason.REOPEN : operation.reason(),
             operation.seal(),
             operation.seed(),
             List.of(),
@@ -157,16 +160,24 @@ final class ChunkChanges {
     return Done.DONE;
   }
 
-  private void checkReopen(ChunkEntry chunk, BeginChange operation) {
+  /**
+   * A chunk with a successor keeps its length, because the offsets of later chunks depend on it.
+   */
+  private ChunkEntry forReopening(ChunkEntry chunk, BeginChange operation) {
     Inode.File file = namespace.requireFile(chunk.spec().file());
     boolean last = file.chunks[file.chunks.length - 1] == chunk.handle().value();
-    if (!last
+    long fixedLength =
+        !last && operation.reason() == ChangeReason.OVERWRITE
+            ? chunk.loggedLength().orElseThrow()
+            : chunk.fixedLength();
+    if ((!last && fixedLength == 0)
         || chunk.sealedForEver()
         || chunk.references() != 1
         || operation.seal()
         || namespace.placeOf(file) == Place.DOOMED) {
       throw stale(chunk, "cannot be reopened");
     }
+    return chunk.withFixedLength(fixedLength);
   }
 
   private void checkSeed(ChunkEntry chunk, Seed seed) {
@@ -369,7 +380,8 @@ final class ChunkChanges {
   }
 
   private static void checkLength(ChunkEntry chunk, ChunkSeal seal) {
-    if (seal.lengthBytes() < 0 || seal.lengthBytes() > chunk.spec().capacityBytes()) {
+    if (seal.lengthBytes() < chunk.fixedLength()
+        || seal.lengthBytes() > chunk.spec().capacityBytes()) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, "chunk " + chunk.handle() + ": no such length: " + seal);
     }

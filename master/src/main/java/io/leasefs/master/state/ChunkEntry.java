@@ -14,6 +14,7 @@ import io.leasefs.master.log.Operation.Participant;
 import io.leasefs.master.log.Operation.Seed;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * What the log says of a chunk (protocol, section 3).
@@ -31,6 +32,8 @@ import java.util.Optional;
  * @param sealedForEver never reopened: its file is being deleted
  * @param learners ordered copies that are no members yet
  * @param references files that hold it; 1 until snapshots
+ * @param fixedLength the length while an inner chunk is reopened or a truncated one is not trimmed
+ *     yet; otherwise 0
  */
 public record ChunkEntry(
     ChunkSpec spec,
@@ -43,10 +46,39 @@ public record ChunkEntry(
     Optional<ChunkSeal> seal,
     boolean sealedForEver,
     List<Learner> learners,
-    int references) {
+    int references,
+    long fixedLength) {
   public ChunkEntry {
     birth = List.copyOf(birth);
     learners = List.copyOf(learners);
+  }
+
+  /** An entry without a fixed length. */
+  public ChunkEntry(
+      ChunkSpec spec,
+      int index,
+      long lastVersion,
+      Configuration active,
+      List<Participant> birth,
+      Optional<Pending> pending,
+      Optional<Lease> lease,
+      Optional<ChunkSeal> seal,
+      boolean sealedForEver,
+      List<Learner> learners,
+      int references) {
+    this(
+        spec,
+        index,
+        lastVersion,
+        active,
+        birth,
+        pending,
+        lease,
+        seal,
+        sealedForEver,
+        learners,
+        references,
+        0);
   }
 
   /** How far a change has come. */
@@ -156,7 +188,8 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references);
+        references,
+        fixedLength);
   }
 
   ChunkEntry withPending(Optional<Pending> change) {
@@ -171,7 +204,8 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references);
+        references,
+        fixedLength);
   }
 
   /**
@@ -190,7 +224,8 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references);
+        references,
+        fixedLength);
   }
 
   /** Without a lease there is no primary either. */
@@ -211,7 +246,8 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references);
+        references,
+        fixedLength);
   }
 
   ChunkEntry withSeal(Optional<ChunkSeal> newSeal, boolean forEver) {
@@ -226,7 +262,8 @@ public record ChunkEntry(
         newSeal,
         forEver,
         learners,
-        references);
+        references,
+        fixedLength);
   }
 
   ChunkEntry withLearners(List<Learner> newLearners) {
@@ -241,6 +278,47 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         newLearners,
-        references);
+        references,
+        fixedLength);
+  }
+
+  /** The bytes that the chunk contributes to its file; empty while it can grow. */
+  public OptionalLong loggedLength() {
+    if (fixedLength > 0) {
+      return OptionalLong.of(fixedLength);
+    }
+    return seal.isPresent() ? OptionalLong.of(seal.get().lengthBytes()) : OptionalLong.empty();
+  }
+
+  /** The seal that clients see: a placeholder while no seal matches the fixed length. */
+  public Optional<ChunkSeal> visibleSeal() {
+    return fixedLength == 0 || sealHasFixedLength()
+        ? seal
+        : Optional.of(ChunkSeal.placeholder(fixedLength));
+  }
+
+  private boolean sealHasFixedLength() {
+    return seal.isPresent() && seal.get().lengthBytes() == fixedLength;
+  }
+
+  /** Drops the fixed length once the seal says the same. */
+  ChunkEntry normalized() {
+    return fixedLength > 0 && pending.isEmpty() && sealHasFixedLength() ? withFixedLength(0) : this;
+  }
+
+  ChunkEntry withFixedLength(long length) {
+    return new ChunkEntry(
+        spec,
+        index,
+        lastVersion,
+        active,
+        birth,
+        pending,
+        lease,
+        seal,
+        sealedForEver,
+        learners,
+        references,
+        length);
   }
 }

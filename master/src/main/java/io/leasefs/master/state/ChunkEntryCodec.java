@@ -86,6 +86,7 @@ final class ChunkEntryCodec {
           sink.number(learner.version());
         });
     sink.number(entry.references());
+    sink.number(entry.fixedLength());
   }
 
   static ChunkEntry read(StateSource source) {
@@ -129,7 +130,8 @@ final class ChunkEntryCodec {
             source, from -> new ChunkSeal(from.number(), from.number(), (int) from.number())),
         source.flag(),
         readList(source, from -> new Learner(readMember(from), from.number(), from.number())),
-        (int) source.number());
+        (int) source.number(),
+        source.format() >= 4 ? source.number() : 0);
   }
 
   private static void write(StateSink sink, Member member) {

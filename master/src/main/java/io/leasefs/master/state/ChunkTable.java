@@ -39,6 +39,7 @@ final class ChunkTable {
   private final NavigableSet<ChunkHandle> unsealed = new TreeSet<>();
   private final NavigableSet<ChunkHandle> changing = new TreeSet<>();
   private final NavigableSet<ChunkHandle> learning = new TreeSet<>();
+  private final NavigableSet<ChunkHandle> fixed = new TreeSet<>();
   private BiConsumer<FileId, Usage> usageListener = (file, change) -> {};
   private long size;
   private long members;
@@ -58,7 +59,8 @@ final class ChunkTable {
   }
 
   /** Adds or replaces. The chunk's file must exist. */
-  void put(ChunkEntry entry) {
+  void put(ChunkEntry changed) {
+    ChunkEntry entry = changed.normalized();
     ChunkEntry old = find(entry.handle());
     if (old != null) {
       count(old, -1);
@@ -123,6 +125,7 @@ final class ChunkTable {
     change(leased, handle, add && entry.lease().isPresent());
     change(unsealed, handle, add && !entry.isSealed());
     change(changing, handle, add && entry.pending().isPresent());
+    change(fixed, handle, add && entry.fixedLength() > 0);
     change(learning, handle, add && !entry.learners().isEmpty());
   }
 
@@ -174,8 +177,7 @@ final class ChunkTable {
   }
 
   private static Usage usage(ChunkEntry entry) {
-    return usage(
-        entry.seal().map(ChunkSeal::lengthBytes).orElse(0L), entry.active().members().size());
+    return usage(entry.loggedLength().orElse(0), entry.active().members().size());
   }
 
   static Usage usage(long lengthBytes, long replicas) {
@@ -196,6 +198,10 @@ final class ChunkTable {
 
   NavigableSet<ChunkHandle> changing() {
     return changing;
+  }
+
+  NavigableSet<ChunkHandle> fixed() {
+    return fixed;
   }
 
   NavigableSet<ChunkHandle> learning() {
@@ -292,6 +298,7 @@ final class ChunkTable {
             && fresh.unsealed.equals(unsealed)
             && fresh.changing.equals(changing)
             && fresh.learning.equals(learning)
+            && fresh.fixed.equals(fixed)
             && fresh.members == members;
     if (!equal) {
       throw new IllegalStateException("an index of the chunks differs from the chunks");

@@ -10,6 +10,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AddChunk;
 import io.leasefs.master.log.Operation.CloseFile;
 import io.leasefs.master.log.Operation.CreateFile;
@@ -71,6 +72,7 @@ final class FileChanges {
       case Delete o -> delete(o, ordinal);
       case Restore o -> restore(o);
       case SetAttributes o -> setAttributes(o);
+      case Operation.Truncate o -> truncate(o, session);
     };
   }
 
@@ -115,8 +117,15 @@ final class FileChanges {
 
   Value addChunk(AddChunk operation, SessionId session, long ordinal) {
     Inode.File file = requireOpen(operation.file(), session);
-    int index = operation.afterIndex();
     int count = file.chunks.length;
+    // Truncation reuses indexes, so the client's index and seal may be those of a removed chunk.
+    boolean truncated = namespace.writers().wasTruncated(operation.file());
+    Optional<ChunkHandle> last = lastChunk(file);
+    if (truncated && last.isPresent() && chunks.get(last.get()).loggedLength().isEmpty()) {
+      return new Added(last.get(), count - 1, false);
+    }
+    int index = truncated ? count - 1 : operation.afterIndex();
+    Optional<ChunkSeal> seal = truncated ? Optional.empty() : operation.seal();
     if (index < -1 || index >= count) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
@@ -134,8 +143,8 @@ final class FileChanges {
           ErrorCode.TOO_FEW_SERVERS, "file " + operation.file() + ": no server for its next chunk");
     }
     chunkChanges.checkPlacements(operation.placements());
-    if (index >= 0) {
-      sealBeforeSuccessor(file, index, operation.seal(), operation.wallMillis());
+    if (last.isPresent() && chunks.get(last.get()).fixedLength() == 0) {
+      sealBeforeSuccessor(file, index, seal, operation.wallMillis());
     }
     ChunkHandle chunk = chunkChanges.birth(file, operation.placements(), ordinal);
     return new Added(chunk, index + 1, true);
@@ -162,6 +171,16 @@ final class FileChanges {
     } else if (seal.isPresent()) {
       chunkChanges.logSeal(last, seal.get(), wallMillis);
     }
+  }
+
+  private Value truncate(Operation.Truncate operation, SessionId session) {
+    Inode.File file = requireOpen(operation.file(), session);
+    if (namespace.placeOf(file) == Place.DOOMED) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, "file " + operation.file() + ": has been deleted");
+    }
+    Truncation.apply(namespace, chunks, file, operation);
+    return Done.DONE;
   }
 
   Value close(CloseFile operation, SessionId session, long ordinal) {

@@ -102,6 +102,20 @@ final class FileReads {
     return offset;
   }
 
+  Optional<ChunkEntry> chunkAt(FileId id, long offset) {
+    if (!(namespace.find(id) instanceof Inode.File file) || file.chunks.length == 0) {
+      return Optional.empty();
+    }
+    int index = 0;
+    for (long end = 0; index < file.chunks.length - 1; index++) {
+      end += chunks.usage(new ChunkHandle(file.chunks[index])).lengthBytes();
+      if (offset < end) {
+        break;
+      }
+    }
+    return Optional.of(chunks.get(new ChunkHandle(file.chunks[index])));
+  }
+
   Optional<FileEntry> file(FileId id) {
     if (!(namespace.find(id) instanceof Inode.File file)) {
       return Optional.empty();

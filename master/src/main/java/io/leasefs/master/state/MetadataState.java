@@ -274,7 +274,10 @@ public final class MetadataState implements StateView {
             ChunkEntry chunk = chunks.get(new ChunkHandle(file.chunks[i]));
             held[0]++;
             check(chunk.spec().file().value() == file.id && chunk.index() == i, "owner", chunk);
-            check(chunk.isSealed() || i == file.chunks.length - 1, "unsealed, not last", chunk);
+            check(
+                chunk.loggedLength().isPresent() || i == file.chunks.length - 1,
+                "unsealed, not last",
+                chunk);
           }
         });
     if (held[0] != chunks.size()) {
@@ -418,6 +421,21 @@ public final class MetadataState implements StateView {
   @Override
   public List<ChunkHandle> unsealedChunks() {
     return List.copyOf(chunks.unsealed());
+  }
+
+  @Override
+  public List<ChunkHandle> fixedChunks() {
+    return List.copyOf(chunks.fixed());
+  }
+
+  @Override
+  public Optional<ChunkEntry> chunkAt(FileId file, long offset) {
+    return files.chunkAt(file, offset);
+  }
+
+  @Override
+  public boolean wasTruncated(FileId file) {
+    return namespace.writers().wasTruncated(file);
   }
 
   @Override

@@ -42,6 +42,7 @@ final class PackedChunks {
 
   static boolean accepts(ChunkEntry entry) {
     return entry.isSealed()
+        && entry.fixedLength() == 0
         && entry.lease().isEmpty()
         && entry.pending().isEmpty()
         && entry.learners().isEmpty()

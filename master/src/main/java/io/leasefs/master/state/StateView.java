@@ -85,6 +85,15 @@ public interface StateView {
   /** All chunks without a logged seal. */
   List<ChunkHandle> unsealedChunks();
 
+  /** Chunks with a {@link ChunkEntry#fixedLength}. */
+  List<ChunkHandle> fixedChunks();
+
+  /** The chunk that holds the byte at this offset, or else the file's last chunk. */
+  Optional<ChunkEntry> chunkAt(FileId file, long offset);
+
+  /** Whether a truncation has ever removed a chunk of the file. */
+  boolean wasTruncated(FileId file);
+
   /** All chunks with a change under way. */
   List<ChunkHandle> pendingChanges();
 

@@ -17,6 +17,7 @@ final class WriterTable {
   private final NavigableMap<SessionId, NavigableSet<FileId>> openFiles = new TreeMap<>();
   private final NavigableMap<Long, Long> fenceFloors = new TreeMap<>();
   private final NavigableMap<Long, SessionId> hidden = new TreeMap<>();
+  private final NavigableSet<Long> truncated = new TreeSet<>();
 
   List<Opening> openings(FileId file) {
     return openings.getOrDefault(file.value(), List.of());
@@ -28,6 +29,15 @@ final class WriterTable {
 
   long fenceFloor(FileId file) {
     return fenceFloors.getOrDefault(file.value(), 0L);
+  }
+
+  /** Whether a truncation has ever removed a chunk of the file. */
+  boolean wasTruncated(FileId file) {
+    return truncated.contains(file.value());
+  }
+
+  void markTruncated(FileId file) {
+    truncated.add(file.value());
   }
 
   void open(Inode.File file, Opening opening) {
@@ -91,6 +101,7 @@ final class WriterTable {
     openings.remove(inode.id);
     fenceFloors.remove(inode.id);
     hidden.remove(inode.id);
+    truncated.remove(inode.id);
   }
 
   private void putOpenings(FileId file, List<Opening> left) {
@@ -135,6 +146,8 @@ final class WriterTable {
           sink.number(file);
           sink.number(session.value());
         });
+    sink.number(truncated.size());
+    truncated.forEach(sink::number);
   }
 
   void read(StateSource source) {
@@ -154,6 +167,9 @@ final class WriterTable {
     }
     for (long left = source.number(); left > 0; left--) {
       hidden.put(source.number(), new SessionId(source.number()));
+    }
+    for (long left = source.format() >= 4 ? source.number() : 0; left > 0; left--) {
+      truncated.add(source.number());
     }
   }
 

@@ -84,7 +84,7 @@ public final class RandomOperations {
       case 17, 18 ->
           new Operation.Delete(call(), path(), random.nextInt(3) > 0, random.nextBoolean(), wall);
       case 19 -> new Operation.Restore(call(), trashedPath(), wall);
-      case 20 -> setAttributes();
+      case 20 -> random.nextBoolean() ? setAttributes() : truncate();
       case 21 ->
           new Operation.EmptyTrash(
               random.nextBoolean() ? Optional.of(call()) : Optional.empty(),
@@ -351,6 +351,11 @@ public final class RandomOperations {
       }
     }
     return call();
+  }
+
+  private Operation truncate() {
+    FileId file = someEntry().map(chunk -> chunk.spec().file()).orElse(new FileId(1));
+    return new Operation.Truncate(call(), file, random.nextInt(3), wall);
   }
 
   private Operation setAttributes() {

@@ -1,0 +1,67 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.master.log.Operation;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Shortens a file in one step (protocol, section 8). Chunks past the new end are removed. The chunk
+ * that holds the new end gets a fixed length, and its replicas are trimmed to it later.
+ */
+public final class Truncation {
+  private Truncation() {}
+
+  /** Whether a chunk may be shortened or removed: no primary can change or serve it. */
+  public static boolean isQuiescent(ChunkEntry chunk) {
+    return chunk.isSealed() && chunk.lease().isEmpty() && chunk.pending().isEmpty();
+  }
+
+  static void apply(
+      Namespace namespace, ChunkTable chunks, Inode.File file, Operation.Truncate operation) {
+    long length = operation.lengthBytes();
+    List<ChunkEntry> removed = new ArrayList<>();
+    ChunkEntry shortened = null;
+    long end = 0;
+    for (long handle : file.chunks) {
+      ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
+      long start = end;
+      end += chunk.loggedLength().orElse(0);
+      if (start < length && end <= length && chunk.loggedLength().isPresent()) {
+        continue;
+      }
+      if (!isQuiescent(chunk)) {
+        throw new LeaseFsException(
+            ErrorCode.BUSY, "chunk " + chunk.handle() + " is still being written");
+      }
+      if (start < length) {
+        shortened = chunk.withFixedLength(length - start);
+      } else {
+        removed.add(chunk);
+      }
+    }
+    if (length < 0 || length > end) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          namespace.pathOf(file)
+              + ": cannot truncate to "
+              + length
+              + " bytes: the file has "
+              + end);
+    }
+    if (shortened != null) {
+      chunks.put(shortened);
+    }
+    if (!removed.isEmpty()) {
+      removed.forEach(chunk -> chunks.remove(chunk.handle()));
+      namespace.edit(file).chunks = Arrays.copyOf(file.chunks, removed.getFirst().index());
+      namespace.writers().markTruncated(operation.file());
+    }
+    if (length < end) {
+      namespace.edit(file).modifiedMillis = operation.wallMillis();
+    }
+  }
+}
