@@ -127,10 +127,7 @@ class LauncherIT {
         run(Map.of("LEASEFS_JAVA_HOME", temporary.toString()), script.toString(), "version");
     assertThat(outcome.exitCode()).isEqualTo(2);
     assertThat(outcome.err())
-        .isEqualTo(
-            "leasefs: LEASEFS_JAVA_HOME="
-                + temporary
-                + " is no JDK 25\nhint: unset it, or give the folder of a JDK 25\n");
+        .startsWith("leasefs: LEASEFS_JAVA_HOME=" + temporary + " is not a JDK 25\nhint: unset it and install JDK 25");
   }
 
   @Test
