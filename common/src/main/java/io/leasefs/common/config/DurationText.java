@@ -13,11 +13,11 @@ import java.util.regex.Pattern;
 
 /**
  * Durations, in the grammar shared by settings and command options: {@code 10s}, {@code 200ms},
- * {@code 1.5m}. A number without a unit is in seconds and case is ignored.
+ * {@code 1.5m}, {@code 1m30s}. A number without a unit is in seconds and case is ignored.
  */
 public final class DurationText {
   private static final Pattern TEXT =
-      Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)\\s*(ns|us|ms|s|m|h|d)?");
+      Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)\\s*(ns|us|ms|s|m|h|d)?\\s*");
   private static final String EXPECTED =
       "a duration such as 10s, 200ms, 1.5m or 2h (units ns, us, ms, s, m, h, d)";
 
@@ -56,10 +56,21 @@ public final class DurationText {
   }
 
   private static BigInteger nanos(String text) {
-    Matcher matcher = TEXT.matcher(text.strip().toLowerCase(Locale.ROOT));
-    checkArgument(matcher.matches(), "'%s' is not %s", text, EXPECTED);
-    long unitNanos = UNITS.getOrDefault(matcher.group(2), 1_000_000_000L);
-    return new BigDecimal(matcher.group(1)).multiply(BigDecimal.valueOf(unitNanos)).toBigInteger();
+    String lower = text.strip().toLowerCase(Locale.ROOT);
+    Matcher part = TEXT.matcher(lower);
+    BigDecimal total = BigDecimal.ZERO;
+    long previousUnit = Long.MAX_VALUE;
+    do {
+      checkArgument(part.lookingAt(), "'%s' is not %s", text, EXPECTED);
+      long unit = UNITS.getOrDefault(part.group(2), 1_000_000_000L);
+      // With several parts, each needs a unit, smaller than the one before.
+      boolean valid = part.group(2) == null ? part.group().equals(lower) : unit < previousUnit;
+      checkArgument(valid, "'%s' is not %s", text, EXPECTED);
+      total = total.add(new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(unit)));
+      previousUnit = unit;
+      part.region(part.end(), lower.length());
+    } while (part.regionStart() < lower.length());
+    return total.toBigInteger();
   }
 
   /**

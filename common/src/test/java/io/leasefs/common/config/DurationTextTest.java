@@ -1,5 +1,6 @@
 package io.leasefs.common.config;
 
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,7 +31,7 @@ class DurationTextTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "-1s", "s", "1h30m", "1000000d", "ten s"})
+  @ValueSource(strings = {"", "-1s", "s", "1h30", "30s1m", "1s1s", "1 5ms", "1.2.3ms", "1000000d", "ten s"})
   void otherTextIsRefusedWithTheTextInTheMessage(String text) {
     assertThatThrownBy(() -> DurationText.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
@@ -61,5 +62,11 @@ class DurationTextTest {
           Duration.ofNanos((random.nextLong() & Long.MAX_VALUE) >> random.nextInt(63));
       assertThat(DurationText.parse(DurationText.print(duration))).isEqualTo(duration);
     }
+  }
+
+  @Test
+  void partsAreAdded() {
+    assertThat(DurationText.parse("1m30s")).hasSeconds(90);
+    assertThat(DurationText.parse("1h 2m 5ms")).hasMillis(3_720_005);
   }
 }
