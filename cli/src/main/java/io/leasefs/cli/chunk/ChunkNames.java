@@ -43,7 +43,20 @@ final class ChunkNames {
     return List.of(one(client, text));
   }
 
-  /** The chunks of a file, or the leased chunks of an upload that will get this name. */
+  /** Like {@link #all}, but an upload takes precedence over the file that it will replace. */
+  static List<ChunkHandle> allOrUpload(LeaseFs client, String text) {
+    boolean file = text.startsWith("/") && indexMark(client, text) < 0;
+    List<ChunkHandle> uploading = file ? ofUpload(client, FilePath.parse(text)) : List.of();
+    return uploading.isEmpty() ? all(client, text) : uploading;
+  }
+
+  /** Like {@link #allOrUpload}, but fails if there is no chunk. */
+  static List<ChunkHandle> beingWritten(LeaseFs client, String text) {
+    List<ChunkHandle> chunks = allOrUpload(client, text);
+    return chunks.isEmpty() ? List.of(one(client, text)) : chunks;
+  }
+
+  /** The chunks of a file, or of an upload that will get this name. */
   static List<ChunkHandle> ofFile(LeaseFs client, String path) {
     try {
       return stored(client, path);
@@ -75,9 +88,11 @@ final class ChunkNames {
                             path.parent().equals(target.parent())
                                 && hidden.matcher(path.name()).matches())
                     .isPresent())
-        .sorted(Comparator.comparingLong(AdminApi.LeaseStatus::index))
         .map(AdminApi.LeaseStatus::chunk)
-        .toList();
+        .max(Comparator.naturalOrder())
+        .map(chunk -> LeaseFs.join(client.admin().chunk(chunk)).layout().spec().file())
+        .map(file -> client.layoutById(file).chunks().stream().map(ChunkLayout::handle).toList())
+        .orElse(List.of());
   }
 
   /** Where the index begins, or -1. A file with this very name takes precedence. */

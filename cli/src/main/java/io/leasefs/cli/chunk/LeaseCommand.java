@@ -26,14 +26,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs lease ls|get|watch|timeline}. */
+/** {@code leasefs lease ls|get|watch|timeline|transfer|revoke}. */
 @Command(
-    description = "Show chunk leases and their history.",
+    description = "Show and move chunk leases.",
     subcommands = {
       LeaseCommand.Ls.class,
       LeaseCommand.Get.class,
       LeaseCommand.Watch.class,
-      LeaseCommand.Timeline.class
+      LeaseCommand.Timeline.class,
+ LeaseMoveCommand.Transfer.class,
+ LeaseMoveCommand.Revoke.class
     },
     footer =
         """
@@ -46,6 +48,14 @@ import picocli.CommandLine.Parameters;
           leasefs lease watch   # until Ctrl-C
         """)
 final class LeaseCommand extends CommandGroup {
+  /** The lease of the chunk that the user named; NOT_FOUND if it has none. */
+  static LeaseStatus current(BaseCommand command, String chunk) {
+    ChunkHandle handle = ChunkNames.beingWritten(command.client(), chunk).getLast();
+    ChunkStatus status = command.await(command.client().admin().chunk(handle));
+    String hint = status.layout().seal().isPresent() ? "only chunks that are being written have a lease" : "see 'leasefs why " + chunk + "'";
+    return status.lease().orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": chunk " + handle + " has no primary now", hint));
+  }
+
   static Map<String, Object> json(LeaseStatus lease) {
     return Json.object(
         "chunk", lease.chunk().toString(),
@@ -111,42 +121,50 @@ final class LeaseCommand extends CommandGroup {
 
           Examples:
             exec 5> >(leasefs append --create - /live.log)   # keeps the file open
-            echo hello >&5; until leasefs test -s /live.log; do sleep 0.2; done
-            leasefs lease get /live.log
+            echo hello >&5
+            leasefs lease get /live.log --wait
             exec 5>&-; wait $!
           """)
   static final class Get extends BaseCommand {
+    @Option(names = "--wait", description = "Wait, up to --timeout, until there is a lease.")
+    private boolean wait;
+
+    @Option(names = "--primary", description = "Print only the name of the primary.")
+    private boolean primaryOnly;
+
     @Parameters(paramLabel = "CHUNK", description = "Handle, PATH#INDEX, or PATH.")
     private String chunk = "";
 
     @Override
     protected int run() {
-      ChunkHandle handle = ChunkNames.one(client(), chunk);
-      ChunkStatus status = await(client().admin().chunk(handle));
-      LeaseStatus lease =
-          status
-              .lease()
-              .orElseThrow(
-                  () ->
-                      new LeaseFsException(
-                          ErrorCode.NOT_FOUND,
-                          chunk + ": chunk " + handle + " has no primary now",
-                          status.layout().seal().isPresent()
-                              ? "only chunks that are being written have a lease"
-                              : "see 'leasefs why " + chunk + "'"));
+      if (wait) {
+        waiting("a lease on " + chunk).until(this::isHeld);
+      }
+      LeaseStatus lease = current(this, chunk);
       out()
           .answer(
               json(lease),
-              String.format(
+              primaryOnly ? lease.holder().name() : String.format(
                   "chunk %s  version %d  primary %s  fencing token %d%n"
                       + "the lease expires in %s unless renewed%s",
-                  handle,
+lease.chunk(),
                   lease.version(),
                   lease.holder(),
                   lease.token(),
                   Quantities.duration(Math.max(0, lease.grantorLeftNanos())),
                   lease.revoked() ? "; revoked" : ""));
       return ExitCode.DONE;
+    }
+
+    private boolean isHeld() {
+      try {
+        return !current(this, chunk).revoked();
+      } catch (LeaseFsException e) {
+        if (e.code() != ErrorCode.NOT_FOUND) {
+          throw e;
+        }
+        return false;
+      }
     }
   }
 
@@ -171,7 +189,7 @@ final class LeaseCommand extends CommandGroup {
 
     @Override
     protected int run() {
-      List<ChunkHandle> wanted = chunk == null || all ? List.of() : ChunkNames.all(client(), chunk);
+      List<ChunkHandle> wanted = chunk == null || all ? List.of() : ChunkNames.allOrUpload(client(), chunk);
       long after = 0;
       List<ClusterEvent> past = page(after, 0);
       while (!past.isEmpty()) {
@@ -202,8 +220,9 @@ final class LeaseCommand extends CommandGroup {
       footer =
           """
 
-          After a failure, the gap runs from the old primary's last heartbeat to the next lease.
-          The master keeps a limited history, which starts anew when it restarts.
+          A gap is the time in which writers had no primary. It starts when the primary's
+          connection broke, or at its last heartbeat if it went silent. The master keeps about
+          20,000 events, also across restarts.
 
           Examples:
             seq 3 | leasefs record --create --per-line - /events
@@ -232,17 +251,13 @@ final class LeaseCommand extends CommandGroup {
 
     @Override
     protected int run() {
-      List<ChunkHandle> handles = ChunkNames.all(client(), chunk);
-      if (handles.isEmpty()) {
-        // Says why there is none.
-        ChunkNames.one(client(), chunk);
-      }
+      List<ChunkHandle> handles = ChunkNames.beingWritten(client(), chunk);
       Set<ChunkHandle> wanted = new HashSet<>(handles);
       List<ClusterEvent> events = new ArrayList<>();
       long after = 0;
       List<ClusterEvent> page = page(after);
       long sinceMillis = Quantities.parseDuration(since) / 1_000_000;
-      if (!page.isEmpty()
+      if (!page.isEmpty() && page.getFirst().number() > 1
           && page.getFirst().wallMillis() > System.currentTimeMillis() - sinceMillis) {
         note(
             "the master's history begins at "

@@ -1,5 +1,6 @@
 package io.leasefs.cli.command;
 
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Printable;
@@ -197,10 +198,15 @@ public abstract class BaseCommand implements Callable<Integer> {
     return options().verbose.length > 0;
   }
 
+  /** Adjusts the configuration of {@link #client}. */
+  protected LeaseFsConfig clientConfig(LeaseFsConfig defaults) {
+    return defaults;
+  }
+
   /** A client of the chosen cluster, closed when the command ends. */
   public LeaseFs client() {
     if (client == null) {
-      client = settings().connect(this::note);
+      client = settings().connect(this::clientConfig, this::note);
     }
     return client;
   }

@@ -1,5 +1,7 @@
 package io.leasefs.cli.command;
 
+import java.nio.file.Path;
+import java.util.function.UnaryOperator;
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
@@ -216,6 +218,15 @@ public final class Settings {
   /** Addresses of the masters. */
   public List<ServerAddress> masters() {
     String text = value(MASTER).text();
+    Path path = ContextFile.locate(environment);
+    if (!environment.getOrDefault("LEASEFS_CONFIG", "").isEmpty() && Files.notExists(path)) {
+      String missing = "LEASEFS_CONFIG names " + path + ", which does not exist";
+      if (text.isEmpty()) {
+        throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "no cluster is configured: " + missing,
+            "correct the path, create the file with 'leasefs mini' or 'leasefs context add', or pass -m HOST:PORT");
+      }
+      warnings.accept(missing);
+    }
     if (text.isEmpty()) {
       ContextFile file = snapshot();
       if (!file.contexts().isEmpty()) {
@@ -237,7 +248,7 @@ public final class Settings {
             List.of(all.split(",")).stream().map(String::trim).map(ServerAddress::parse).toList());
   }
 
-  LeaseFs connect(Consumer<String> note) {
+  LeaseFs connect(UnaryOperator<LeaseFsConfig> adjust, Consumer<String> note) {
     long timeout = timeoutNanos();
     List<ServerAddress> masters = masters();
     LeaseFsConfig config =
@@ -245,7 +256,7 @@ public final class Settings {
             .withTimeout(timeout == 0 ? Duration.ofDays(365) : Duration.ofNanos(timeout))
             .withShortLived(true);
     return LeaseFs.connect(
-        cluster().map(config::withClusterId).orElse(config),
+        adjust.apply(cluster().map(config::withClusterId).orElse(config)),
         new MasterWait(masters, contextHint().orElse(null), note));
   }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.cli.content;
 
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.LocalFailure;
@@ -48,6 +49,9 @@ final class RecordCommand extends BaseCommand {
   @Option(names = "--create", description = "Create the file if it does not exist.")
   private boolean create;
 
+  @Option(names = "--same-chunk", description = "If the primary fails, wait for its successor instead of starting a new chunk.")
+  private boolean sameChunk;
+
   @Parameters(
       index = "0",
       paramLabel = "SRC",
@@ -88,6 +92,11 @@ final class RecordCommand extends BaseCommand {
   protected LeaseFsException withOutcome(LeaseFsException why) {
     fates.add(Fate.UNKNOWN, underWay.size()); // left where standard output has failed
     return fates.count() == 0 ? why : fates.toldWith(why);
+  }
+
+  @Override
+  protected LeaseFsConfig clientConfig(LeaseFsConfig defaults) {
+    return defaults.withWritesOn(!sameChunk);
   }
 
   @Override
