@@ -36,7 +36,10 @@ services:
     # Only this service builds the image: parallel builds of one tag conflict.
     build:
       context: .
-      args: [BUILD_IMAGE, BASE_IMAGE, LEASEFS_NO_AOT]
+      args:
+        BUILD_IMAGE: ${BUILD_IMAGE:-maven:3.9-eclipse-temurin-25}
+        BASE_IMAGE: ${BASE_IMAGE:-debian:trixie-slim}
+        LEASEFS_NO_AOT: ${LEASEFS_NO_AOT:-}
     command:
       - master
       - --id=1
@@ -104,6 +107,12 @@ services:
       - --admin=0.0.0.0:9801
     ports: ["127.0.0.1:9814:9802", "127.0.0.1:9824:9801"]
     volumes: ["cs4:/data"]
+
+  # For "docker compose run --rm cli COMMAND"; "up" does not start it.
+  cli:
+    <<: *server
+    profiles: [cli]
+    healthcheck: {disable: true}
 
 volumes:
   master:

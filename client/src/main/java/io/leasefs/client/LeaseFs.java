@@ -633,14 +633,16 @@ public final class LeaseFs implements AutoCloseable {
     beforeRequest();
     FilePath parsed = FilePath.parse(path);
     String what = "layout of " + path;
-    return wholeLayout(what, Waits.join(router.ask(what, master -> master.layout(parsed, 0, LIST_PAGE))));
+    return wholeLayout(
+        what, Waits.join(router.ask(what, master -> master.layout(parsed, 0, LIST_PAGE))));
   }
 
   /** Like {@link #layout(String)}, but also finds a file that is still being uploaded. */
   public FileLayout layoutById(FileId file) {
     beforeRequest();
     String what = "layout of file " + file;
-    return wholeLayout(what, Waits.join(router.ask(what, master -> master.layout(file, 0, LIST_PAGE))));
+    return wholeLayout(
+        what, Waits.join(router.ask(what, master -> master.layout(file, 0, LIST_PAGE))));
   }
 
   private FileLayout wholeLayout(String what, FileLayout first) {

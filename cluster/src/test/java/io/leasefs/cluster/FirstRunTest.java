@@ -1,11 +1,12 @@
 package io.leasefs.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The launcher in a source tree that has not been built, with a script in place of Maven. */
 class FirstRunTest {
@@ -16,7 +17,10 @@ class FirstRunTest {
     Files.copy(ReadmePage.MODULE.resolve("../bin/leasefs"), bin.resolve("leasefs"));
     Files.createFile(tree.resolve("pom.xml"));
     Files.createFile(tree.resolve("docker-compose.yml"));
-    Path maven = Files.writeString(bin.resolve("mvn"), """
+    Path maven =
+        Files.writeString(
+            bin.resolve("mvn"),
+            """
         #!/bin/sh
         echo '[INFO] Building leasefs-proto 0.1.0-SNAPSHOT       [2/13]'
         echo '[INFO] Building jar: proto.jar'
@@ -37,7 +41,8 @@ class FirstRunTest {
   @Test
   void buildShowsEachModuleAndWhyItFailed() throws Exception {
     assertThat(launch(System.getProperty("java.home"), 1))
-        .contains("[2/13] leasefs-proto", "No space left on device", "target/build.log").doesNotContain("proto.jar");
+        .contains("[2/13] leasefs-proto", "No space left on device", "target/build.log")
+        .doesNotContain("proto.jar");
     assertThat(tree.resolve("target/build.log")).content().contains("proto.jar");
   }
 

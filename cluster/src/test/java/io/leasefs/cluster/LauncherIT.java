@@ -127,7 +127,10 @@ class LauncherIT {
         run(Map.of("LEASEFS_JAVA_HOME", temporary.toString()), script.toString(), "version");
     assertThat(outcome.exitCode()).isEqualTo(2);
     assertThat(outcome.err())
-        .startsWith("leasefs: LEASEFS_JAVA_HOME=" + temporary + " is not a JDK 25\nhint: unset it and install JDK 25");
+        .startsWith(
+            "leasefs: LEASEFS_JAVA_HOME="
+                + temporary
+                + " is not a JDK 25\nhint: unset it and install JDK 25");
   }
 
   @Test

@@ -34,8 +34,8 @@ import picocli.CommandLine.Parameters;
       LeaseCommand.Get.class,
       LeaseCommand.Watch.class,
       LeaseCommand.Timeline.class,
- LeaseMoveCommand.Transfer.class,
- LeaseMoveCommand.Revoke.class
+      LeaseMoveCommand.Transfer.class,
+      LeaseMoveCommand.Revoke.class
     },
     footer =
         """
@@ -52,8 +52,18 @@ final class LeaseCommand extends CommandGroup {
   static LeaseStatus current(BaseCommand command, String chunk) {
     ChunkHandle handle = ChunkNames.beingWritten(command.client(), chunk).getLast();
     ChunkStatus status = command.await(command.client().admin().chunk(handle));
-    String hint = status.layout().seal().isPresent() ? "only chunks that are being written have a lease" : "see 'leasefs why " + chunk + "'";
-    return status.lease().orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": chunk " + handle + " has no primary now", hint));
+    String hint =
+        status.layout().seal().isPresent()
+            ? "only chunks that are being written have a lease"
+            : "see 'leasefs why " + chunk + "'";
+    return status
+        .lease()
+        .orElseThrow(
+            () ->
+                new LeaseFsException(
+                    ErrorCode.NOT_FOUND,
+                    chunk + ": chunk " + handle + " has no primary now",
+                    hint));
   }
 
   static Map<String, Object> json(LeaseStatus lease) {
@@ -144,15 +154,17 @@ final class LeaseCommand extends CommandGroup {
       out()
           .answer(
               json(lease),
-              primaryOnly ? lease.holder().name() : String.format(
-                  "chunk %s  version %d  primary %s  fencing token %d%n"
-                      + "the lease expires in %s unless renewed%s",
-lease.chunk(),
-                  lease.version(),
-                  lease.holder(),
-                  lease.token(),
-                  Quantities.duration(Math.max(0, lease.grantorLeftNanos())),
-                  lease.revoked() ? "; revoked" : ""));
+              primaryOnly
+                  ? lease.holder().name()
+                  : String.format(
+                      "chunk %s  version %d  primary %s  fencing token %d%n"
+                          + "the lease expires in %s unless renewed%s",
+                      lease.chunk(),
+                      lease.version(),
+                      lease.holder(),
+                      lease.token(),
+                      Quantities.duration(Math.max(0, lease.grantorLeftNanos())),
+                      lease.revoked() ? "; revoked" : ""));
       return ExitCode.DONE;
     }
 
@@ -189,7 +201,8 @@ lease.chunk(),
 
     @Override
     protected int run() {
-      List<ChunkHandle> wanted = chunk == null || all ? List.of() : ChunkNames.allOrUpload(client(), chunk);
+      List<ChunkHandle> wanted =
+          chunk == null || all ? List.of() : ChunkNames.allOrUpload(client(), chunk);
       long after = 0;
       List<ClusterEvent> past = page(after, 0);
       while (!past.isEmpty()) {
@@ -257,7 +270,8 @@ lease.chunk(),
       long after = 0;
       List<ClusterEvent> page = page(after);
       long sinceMillis = Quantities.parseDuration(since) / 1_000_000;
-      if (!page.isEmpty() && page.getFirst().number() > 1
+      if (!page.isEmpty()
+          && page.getFirst().number() > 1
           && page.getFirst().wallMillis() > System.currentTimeMillis() - sinceMillis) {
         note(
             "the master's history begins at "

@@ -1,16 +1,16 @@
 package io.leasefs.cli.chunk;
 
 import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.LeaseStatus;
-import io.leasefs.common.model.ServerId;
-import picocli.CommandLine.Option;
 import io.leasefs.common.error.ErrorCode;
-import picocli.CommandLine.Command;
-import java.util.Optional;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.cli.command.ExitCode;
+import io.leasefs.common.model.ServerId;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code leasefs lease transfer} and {@code leasefs lease revoke}. */
@@ -36,15 +36,30 @@ abstract class LeaseMoveCommand extends BaseCommand {
     }
     await(client().admin().moveLease(before.chunk(), before.version(), to));
     waiting("the lease of " + before.holder() + " to move")
-        .until(() -> isReplaced(before), () -> "", "the move continues; see 'leasefs why " + before.chunk() + "'");
+        .until(
+            () -> isReplaced(before),
+            () -> "",
+            "the move continues; see 'leasefs why " + before.chunk() + "'");
     ChunkStatus status = await(client().admin().chunk(before.chunk()));
     Optional<LeaseStatus> after = status.lease();
-    String outcome = after
-        .map(lease -> (lease.holder().equals(before.holder()) ? lease.holder() + " has a new lease"
-            : "lease moved from " + before.holder() + " to " + lease.holder()) + " (version " + lease.version() + ")")
-        .orElse("the lease of " + before.holder() + " ended and the chunk " + (status.layout().seal().isPresent() ? "was sealed" : "has no primary"));
+    String outcome =
+        after
+            .map(
+                lease ->
+                    (lease.holder().equals(before.holder())
+                            ? lease.holder() + " has a new lease"
+                            : "lease moved from " + before.holder() + " to " + lease.holder())
+                        + " (version "
+                        + lease.version()
+                        + ")")
+            .orElse(
+                "the lease of "
+                    + before.holder()
+                    + " ended and the chunk "
+                    + (status.layout().seal().isPresent() ? "was sealed" : "has no primary"));
     if (to.isPresent() && !to.equals(after.map(LeaseStatus::holder))) {
-      throw new LeaseFsException(ErrorCode.NOT_PRIMARY,
+      throw new LeaseFsException(
+          ErrorCode.NOT_PRIMARY,
           to.get() + " did not take over chunk " + before.chunk() + ": " + outcome,
           "see 'leasefs lease timeline " + before.chunk() + "'");
     }
@@ -53,16 +68,26 @@ abstract class LeaseMoveCommand extends BaseCommand {
 
   private boolean isReplaced(LeaseStatus before) {
     ChunkStatus now = await(client().admin().chunk(before.chunk()));
-    return now.lease().map(lease -> lease.version() > before.version()).orElse(now.layout().seal().isPresent());
+    return now.lease()
+        .map(lease -> lease.version() > before.version())
+        .orElse(now.layout().seal().isPresent());
   }
 
   private int print(LeaseStatus before, Optional<LeaseStatus> after, String outcome) {
-    out().answer(Json.object("before", LeaseCommand.json(before), "after", after.map(LeaseCommand::json).orElse(null)),
-        "chunk " + before.chunk() + ": " + outcome);
+    out()
+        .answer(
+            Json.object(
+                "before",
+                LeaseCommand.json(before),
+                "after",
+                after.map(LeaseCommand::json).orElse(null)),
+            "chunk " + before.chunk() + ": " + outcome);
     return ExitCode.DONE;
   }
 
-  @Command(name = "transfer", description = "Make another replica the primary of a chunk.",
+  @Command(
+      name = "transfer",
+      description = "Make another replica the primary of a chunk.",
       footer =
           """
           Writers pause briefly and lose nothing. If the old primary does not answer, the
@@ -76,7 +101,11 @@ abstract class LeaseMoveCommand extends BaseCommand {
             exec 5>&-; wait $!
           """)
   static final class Transfer extends LeaseMoveCommand {
-    @Option(names = "--to", required = true, paramLabel = "NODE", description = "The new primary. It must have a replica; see 'chunk ls'.")
+    @Option(
+        names = "--to",
+        required = true,
+        paramLabel = "NODE",
+        description = "The new primary. It must have a replica; see 'chunk ls'.")
     private String to = "";
 
     @Override
@@ -85,7 +114,9 @@ abstract class LeaseMoveCommand extends BaseCommand {
     }
   }
 
-  @Command(name = "revoke", description = "End a chunk's lease and let the master choose the next primary.",
+  @Command(
+      name = "revoke",
+      description = "End a chunk's lease and let the master choose the next primary.",
       footer =
           """
           The master chooses another replica if one is available. Writers pause briefly and lose

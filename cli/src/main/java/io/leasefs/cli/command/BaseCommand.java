@@ -1,6 +1,5 @@
 package io.leasefs.cli.command;
 
-import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Printable;
@@ -8,6 +7,7 @@ import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.output.StandardOutput;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;

@@ -1,7 +1,5 @@
 package io.leasefs.cli.command;
 
-import java.nio.file.Path;
-import java.util.function.UnaryOperator;
 import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
@@ -11,6 +9,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -222,7 +222,9 @@ public final class Settings {
     if (!environment.getOrDefault("LEASEFS_CONFIG", "").isEmpty() && Files.notExists(path)) {
       String missing = "LEASEFS_CONFIG names " + path + ", which does not exist";
       if (text.isEmpty()) {
-        throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "no cluster is configured: " + missing,
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "no cluster is configured: " + missing,
             "correct the path, create the file with 'leasefs mini' or 'leasefs context add', or pass -m HOST:PORT");
       }
       warnings.accept(missing);

@@ -1,12 +1,12 @@
 package io.leasefs.cli.content;
 
-import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.content.Fates.Fate;
 import io.leasefs.cli.output.Json;
 import io.leasefs.client.CreateOptions;
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.client.data.WriteCore;
 import io.leasefs.client.edge.Futures;
@@ -49,7 +49,9 @@ final class RecordCommand extends BaseCommand {
   @Option(names = "--create", description = "Create the file if it does not exist.")
   private boolean create;
 
-  @Option(names = "--same-chunk", description = "If the primary fails, wait for its successor instead of starting a new chunk.")
+  @Option(
+      names = "--same-chunk",
+      description = "If the primary fails, wait for its successor instead of starting a new chunk.")
   private boolean sameChunk;
 
   @Parameters(

@@ -1,17 +1,18 @@
 package io.leasefs.cluster.loopback;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Timeout;
+
+import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.io.TempDir;
-import java.util.Map;
+import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import java.nio.file.Path;
-import io.leasefs.client.AtomicPut;
-import io.leasefs.client.FileWriter;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 class LeaseCommandsTest {
@@ -37,11 +38,13 @@ class LeaseCommandsTest {
 
   @Test
   void leaseMovesDuringAWriteAndItsHistorySurvivesARestart() throws Exception {
-    try (LeaseFs client = cluster.client(); FileWriter writer = client.create("/moved", CreateOptions.DEFAULT.withReplication(2))) {
+    try (LeaseFs client = cluster.client();
+        FileWriter writer = client.create("/moved", CreateOptions.DEFAULT.withReplication(2))) {
       writer.write(new byte[] {'a'});
       writer.flush();
       String first = ok("lease get /moved --wait --primary");
-      assertThat(ok("lease revoke /moved --dry-run")).endsWith("would revoke the lease of " + first);
+      assertThat(ok("lease revoke /moved --dry-run"))
+          .endsWith("would revoke the lease of " + first);
       assertThat(ok("lease transfer /moved --to " + first)).endsWith("is already the primary");
       run("lease transfer /moved --to cs9").mustFail(3, "cs9: no such chunkserver");
       run("lease transfer /moved --to a/b").mustFail(2, "a/b");
@@ -59,13 +62,16 @@ class LeaseCommandsTest {
     cluster.stopMaster();
     cluster.startMaster();
     cluster.awaitNodes(3);
-    assertThat(ok("lease timeline /moved").lines()).filteredOn(line -> line.startsWith("gap")).hasSize(2);
+    assertThat(ok("lease timeline /moved").lines())
+        .filteredOn(line -> line.startsWith("gap"))
+        .hasSize(2);
   }
 
   @Test
   void uploadTakesPrecedenceOverTheFileThatItReplaces() {
     cluster.shell().pipe(new byte[] {1}, "put", "-", "/replaced").mustBe(0);
-    try (LeaseFs client = cluster.client(); AtomicPut put = client.put("/replaced", CreateOptions.DEFAULT, true)) {
+    try (LeaseFs client = cluster.client();
+        AtomicPut put = client.put("/replaced", CreateOptions.DEFAULT, true)) {
       put.writer().write(new byte[(int) InProcessCluster.CHUNK_BYTES + 1]);
       put.writer().flush();
 
@@ -80,6 +86,7 @@ class LeaseCommandsTest {
     Shell shell = new Shell(Map.of("LEASEFS_CONFIG", home + "/typo.yaml"));
 
     shell.run("lease", "ls").mustFail(2, "typo.yaml, which does not exist");
-    assertThat(shell.run("-m", cluster.masterAddress().toString(), "lease", "ls").mustBe(0).err()).contains("typo.yaml, which does not exist");
+    assertThat(shell.run("-m", cluster.masterAddress().toString(), "lease", "ls").mustBe(0).err())
+        .contains("typo.yaml, which does not exist");
   }
 }

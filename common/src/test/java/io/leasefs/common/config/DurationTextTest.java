@@ -1,11 +1,11 @@
 package io.leasefs.common.config;
 
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,7 +31,8 @@ class DurationTextTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "-1s", "s", "1h30", "30s1m", "1s1s", "1 5ms", "1.2.3ms", "1000000d", "ten s"})
+  @ValueSource(
+      strings = {"", "-1s", "s", "1h30", "30s1m", "1s1s", "1 5ms", "1.2.3ms", "1000000d", "ten s"})
   void otherTextIsRefusedWithTheTextInTheMessage(String text) {
     assertThatThrownBy(() -> DurationText.parse(text))
         .isInstanceOf(IllegalArgumentException.class)

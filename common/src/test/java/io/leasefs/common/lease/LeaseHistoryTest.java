@@ -1,19 +1,30 @@
 package io.leasefs.common.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
-import org.junit.jupiter.api.Test;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
 import java.util.Map;
 import java.util.Optional;
-import io.leasefs.common.model.ChunkHandle;
+import org.junit.jupiter.api.Test;
 
 class LeaseHistoryTest {
   private final LeaseHistory history = new LeaseHistory();
 
   private void grant(long chunk, long version) {
-    history.add(new ClusterEvent(1, new ServerId("m1"), version, 0, EventKind.LEASE_GRANTED, Optional.of(new ServerId("cs1")), Optional.of(new ChunkHandle(chunk)), version, Map.of()));
+    history.add(
+        new ClusterEvent(
+            1,
+            new ServerId("m1"),
+            version,
+            0,
+            EventKind.LEASE_GRANTED,
+            Optional.of(new ServerId("cs1")),
+            Optional.of(new ChunkHandle(chunk)),
+            version,
+            Map.of()));
   }
 
   @Test
