@@ -109,6 +109,7 @@ public final class ActionQueue {
   private Consumer<ReplicaEvent> events = event -> {};
   private final ArrayDeque<Group> groups = new ArrayDeque<>();
   private final List<DiskFile> retired = new ArrayList<>();
+  private final ExplicitSyncs syncs = new ExplicitSyncs(this::forceAsync);
   private boolean dataUnforced;
 
   /** Forces of the data file under way: until they are back nobody else's covers its bytes. */
@@ -285,7 +286,8 @@ public final class ActionQueue {
             if (failed) {
               throw new IOException(file.data() + ": a write or fsync has failed here");
             }
-            var _ = done.complete(file.content().putBack(block, bytes));
+            syncs.dataChanged();
+var _ = done.complete(file.content().putBack(block, bytes));
           } catch (IOException e) {
             var _ = done.completeExceptionally(e);
           }
@@ -421,7 +423,8 @@ public final class ActionQueue {
       scratchPool.give(scratch);
     }
     tellDone();
-    if (file.journalIsLarge() && file.journal().end() > compactionAskedAt + (1 << 20)) {
+if (syncs.expectedAfter(file.lastSerial())) { var _ = syncNow(); }
+if (file.journalIsLarge() && file.journal().end() > compactionAskedAt + (1 << 20)) {
       askForCompaction();
     }
   }
@@ -446,7 +449,7 @@ public final class ActionQueue {
       switch (action) {
         case Append append -> {
           begin(append.id(), append.force());
-          appender().add(append.mutation());
+          appender().add(append.mutation(), syncs.expectedAfter(append.mutation().serial()));
         }
         case StorePromise promise -> {
           begin(promise.id(), true);
@@ -470,6 +473,7 @@ public final class ActionQueue {
           file.cut(cut.serial(), cut.lengthBytes());
           dataForced = Math.min(dataForced, cut.serial());
           cuts++;
+syncs.dataChanged();
         }
         case ComputeChecksum compute -> {
           begin(compute.id(), false);
@@ -522,6 +526,7 @@ public final class ActionQueue {
       if (open != null) {
         open.flush();
         dataUnforced |= open.wroteData();
+if (open.wroteData()) { syncs.dataChanged(); }
         appender = null;
       }
     }
@@ -542,29 +547,30 @@ public final class ActionQueue {
 
   /** Forces everything written so far to disk, whatever the chunk's durability. Any thread. */
   public void sync(CompletableFuture<Void> done) {
-    Runnable refuse =
-        () ->
-            done.completeExceptionally(
-                new LeaseFsException(ErrorCode.UNREACHABLE, "cannot fsync " + file.data()));
-    mail(
-        () -> {
-          if (!failed) {
-            orFail(file::forceNames);
-          }
-          if (failed) {
-            refuse.run();
-            return;
-          }
-          AtomicInteger left = new AtomicInteger(2);
-          Runnable forced =
-              () -> {
-                if (left.decrementAndGet() == 0) {
-                  done.complete(null);
-                }
-              };
-          force(file.data(), forced, refuse);
-          force(file.journal().file(), forced, refuse);
+    mail(() -> {
+          syncs.requested(file.lastSerial());
+          var _ = syncNow().thenAccept(forced -> {
+            if (forced) {
+              done.complete(null);
+            } else {
+              done.completeExceptionally(new LeaseFsException(ErrorCode.UNREACHABLE, "cannot fsync " + file.data()));
+            }
+          });
         });
+  }
+
+  /** Completes with whether everything written so far is durable. */
+  private CompletableFuture<Boolean> syncNow() {
+    if (!failed) {
+      orFail(file::forceNames);
+    }
+    return failed ? CompletableFuture.completedFuture(false) : syncs.sync(file.data(), file.journal());
+  }
+
+  private CompletableFuture<Boolean> forceAsync(DiskFile which) {
+    CompletableFuture<Boolean> forced = new CompletableFuture<>();
+    force(which, () -> forced.complete(true), () -> forced.complete(false));
+    return forced;
   }
 
   private void force(Group group) throws IOException {
@@ -677,6 +683,7 @@ public final class ActionQueue {
     applying = false;
     file.applyOverlays(newest);
     dataUnforced = true;
+syncs.dataChanged();
     if (file.newestOverlay() > newest) {
       applySoon();
     }

@@ -150,12 +150,12 @@ final class ChunkFile {
   }
 
   /** Small payload that will be fsynced goes into both files: then one fsync is enough. */
-  private Place place(Mutation mutation, boolean inPlace) {
+  private Place place(Mutation mutation, boolean inPlace, boolean syncExpected) {
     if (!inPlace) {
       return mutation.payloadBytes() > 0 ? Place.JOURNAL : Place.DATA_FILE;
     }
     boolean small = mutation.payloadBytes() <= SMALL_PAYLOAD;
-    boolean synced = header.spec().durability() == Durability.SYNCED;
+    boolean synced = syncExpected || header.spec().durability() == Durability.SYNCED;
     return small && synced ? Place.BOTH : Place.DATA_FILE;
   }
 
@@ -185,7 +185,7 @@ final class ChunkFile {
     }
 
     /** Adds a mutation; its payload must stay as it is until {@link #flush}. */
-    void add(Mutation mutation) throws IOException {
+    void add(Mutation mutation, boolean syncExpected) throws IOException {
       if (mutation.serial() != lastSerial + 1) {
         throw new IllegalStateException(
             "serial " + mutation.serial() + " after " + lastSerial + " in " + names.journal());
@@ -196,7 +196,7 @@ final class ChunkFile {
               ? Fragments.of(mutation.offset(), payload, mutation.checksums())
               : Fragments.NONE;
       boolean inPlace = fitsInPlace(mutation);
-      Place place = place(mutation, inPlace);
+      Place place = place(mutation, inPlace, syncExpected);
       Mutated entry = new Mutated(mutation, place, content.serial(), fragments);
       int size = JournalCodec.size(entry);
       if (encoded + size > scratch.capacity()) {
