@@ -19,6 +19,9 @@ final class ChainLink {
   /** Standing still this long, while more was sent, means that something was lost. */
   private static final long RESEND_NANOS = 300_000_000;
 
+  private static final long RESEND_NANOS_PER_MIB = 100_000_000;
+  private static final long MAX_RESEND_NANOS = LeaseTerms.WRITE_TIMEOUT_NANOS * 4 / 5;
+
   /** How long news of a commit may wait for a frame to ride on. */
   private static final long COMMITTED_ALONE_NANOS = 20_000_000;
 
@@ -229,15 +232,24 @@ final class ChainLink {
         && healths[0].works()) {
       healths[0] = Health.UNREACHABLE;
     }
-    if (now - progressedAt >= RESEND_NANOS && resendDue(now)) {
+    if (now - progressedAt >= resendAfterNanos() && resendDue(now)) {
       resentAt = now;
       sent = serials[0];
       pump();
     }
   }
 
+  /**
+   * A working link that carries much data is more likely slow than lossy, and resending slows it
+   * further.
+   */
+  private long resendAfterNanos() {
+    long bytes = healths[0].works() ? replica.log.pendingBytes() : 0;
+    return Math.min(MAX_RESEND_NANOS, RESEND_NANOS + (bytes >> 20) * RESEND_NANOS_PER_MIB);
+  }
+
   private boolean resendDue(long now) {
-    return resentAt == Long.MIN_VALUE || now - resentAt >= RESEND_NANOS;
+    return resentAt == Long.MIN_VALUE || now - resentAt >= resendAfterNanos();
   }
 
   /** This member's and everybody's below, for the one above. */

@@ -287,7 +287,7 @@ public final class ActionQueue {
               throw new IOException(file.data() + ": a write or fsync has failed here");
             }
             syncs.dataChanged();
-var _ = done.complete(file.content().putBack(block, bytes));
+            var _ = done.complete(file.content().putBack(block, bytes));
           } catch (IOException e) {
             var _ = done.completeExceptionally(e);
           }
@@ -423,8 +423,10 @@ var _ = done.complete(file.content().putBack(block, bytes));
       scratchPool.give(scratch);
     }
     tellDone();
-if (syncs.expectedAfter(file.lastSerial())) { var _ = syncNow(); }
-if (file.journalIsLarge() && file.journal().end() > compactionAskedAt + (1 << 20)) {
+    if (syncs.expectedAfter(file.lastSerial())) {
+      var _ = syncNow();
+    }
+    if (file.journalIsLarge() && file.journal().end() > compactionAskedAt + (1 << 20)) {
       askForCompaction();
     }
   }
@@ -473,7 +475,7 @@ if (file.journalIsLarge() && file.journal().end() > compactionAskedAt + (1 << 20
           file.cut(cut.serial(), cut.lengthBytes());
           dataForced = Math.min(dataForced, cut.serial());
           cuts++;
-syncs.dataChanged();
+          syncs.dataChanged();
         }
         case ComputeChecksum compute -> {
           begin(compute.id(), false);
@@ -526,7 +528,9 @@ syncs.dataChanged();
       if (open != null) {
         open.flush();
         dataUnforced |= open.wroteData();
-if (open.wroteData()) { syncs.dataChanged(); }
+        if (open.wroteData()) {
+          syncs.dataChanged();
+        }
         appender = null;
       }
     }
@@ -547,15 +551,21 @@ if (open.wroteData()) { syncs.dataChanged(); }
 
   /** Forces everything written so far to disk, whatever the chunk's durability. Any thread. */
   public void sync(CompletableFuture<Void> done) {
-    mail(() -> {
+    mail(
+        () -> {
           syncs.requested(file.lastSerial());
-          var _ = syncNow().thenAccept(forced -> {
-            if (forced) {
-              done.complete(null);
-            } else {
-              done.completeExceptionally(new LeaseFsException(ErrorCode.UNREACHABLE, "cannot fsync " + file.data()));
-            }
-          });
+          var _ =
+              syncNow()
+                  .thenAccept(
+                      forced -> {
+                        if (forced) {
+                          done.complete(null);
+                        } else {
+                          done.completeExceptionally(
+                              new LeaseFsException(
+                                  ErrorCode.UNREACHABLE, "cannot fsync " + file.data()));
+                        }
+                      });
         });
   }
 
@@ -564,7 +574,9 @@ if (open.wroteData()) { syncs.dataChanged(); }
     if (!failed) {
       orFail(file::forceNames);
     }
-    return failed ? CompletableFuture.completedFuture(false) : syncs.sync(file.data(), file.journal());
+    return failed
+        ? CompletableFuture.completedFuture(false)
+        : syncs.sync(file.data(), file.journal());
   }
 
   private CompletableFuture<Boolean> forceAsync(DiskFile which) {
@@ -683,7 +695,7 @@ if (open.wroteData()) { syncs.dataChanged(); }
     applying = false;
     file.applyOverlays(newest);
     dataUnforced = true;
-syncs.dataChanged();
+    syncs.dataChanged();
     if (file.newestOverlay() > newest) {
       applySoon();
     }

@@ -6,16 +6,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves clients' sync requests for one chunk, forcing only the files that changed since the last one.
+ * Serves clients' sync requests for one chunk, forcing only the files that changed since the last
+ * one.
  *
- * <p>It also recognizes a writer that syncs after every mutation. The {@link ActionQueue} then copies a
- * small payload into the journal, so that one fsync is enough, and starts that fsync before the request
- * arrives. A wrong prediction costs one unneeded sync. Used only by the queue's run.
+ * <p>It also recognizes a writer that syncs after every mutation. The {@link ActionQueue} then
+ * copies a small payload into the journal, so that one fsync is enough, and starts that fsync
+ * before the request arrives. A wrong prediction costs one unneeded sync. Used only by the queue's
+ * run.
  */
 final class ExplicitSyncs {
   private final Function<DiskFile, CompletableFuture<Boolean>> force;
 
-  /** The latest fsync of each file, running or finished; null if the file has changed since it began. */
+  /**
+   * The latest fsync of each file, running or finished; null if the file has changed since it
+   * began.
+   */
   private @Nullable CompletableFuture<Boolean> dataForce;
 
   private @Nullable CompletableFuture<Boolean> journalForce;

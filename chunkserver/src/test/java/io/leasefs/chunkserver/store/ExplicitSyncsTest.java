@@ -1,24 +1,11 @@
 package io.leasefs.chunkserver.store;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.leasefs.chunkserver.replica.ReplicaAction.Append;
 import io.leasefs.chunkserver.replica.ReplicaAction.Commit;
-import io.leasefs.chunkserver.replica.ReplicaAction.Compact;
-import io.leasefs.chunkserver.replica.ReplicaAction.ComputeChecksum;
-import io.leasefs.chunkserver.replica.ReplicaAction.Cut;
-import io.leasefs.chunkserver.replica.ReplicaAction.ReadBack;
-import io.leasefs.chunkserver.replica.ReplicaAction.StorePromise;
-import io.leasefs.chunkserver.replica.ReplicaAction.StoreStanding;
-import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.common.api.Heartbeat.Certainty;
-import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.MutationKind;
-import io.leasefs.common.checksum.Crc32c;
-import io.leasefs.common.edge.DiskFile;
-import io.leasefs.common.edge.DiskFullException;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
@@ -26,15 +13,12 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.simulator.disk.SimulatedDisk.Operation;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 
 class ExplicitSyncsTest {
   private static final ChunkHandle HANDLE = new ChunkHandle(0x51c);
@@ -49,7 +33,11 @@ class ExplicitSyncsTest {
     model = new ChunkModel(new Random(seed));
     nextId = 1;
     ChunkStore store = fixture.open();
-    var _ = store.create(new ChunkSpec(HANDLE, new FileId(7), 64 << 20, Durability.REPLICATED), new ReplicaId(0x51d), Certainty.CERTAIN);
+    var _ =
+        store.create(
+            new ChunkSpec(HANDLE, new FileId(7), 64 << 20, Durability.REPLICATED),
+            new ReplicaId(0x51d),
+            Certainty.CERTAIN);
     chunk = fixture.chunk(store, HANDLE);
   }
 
@@ -57,7 +45,8 @@ class ExplicitSyncsTest {
     byte[] payload = new byte[bytes];
     new Random(nextId).nextBytes(payload);
     long id = nextId++;
-    fixture.submit(chunk, new Append(id, model.add(MutationKind.APPEND, model.length(), payload), false));
+    fixture.submit(
+        chunk, new Append(id, model.add(MutationKind.APPEND, model.length(), payload), false));
     while (fixture.doneThrough() < id) {
       assertThat(fixture.runOne()).isTrue();
     }
@@ -80,7 +69,12 @@ class ExplicitSyncsTest {
       sync();
     }
     List<String> forced = new ArrayList<>();
-    fixture.disk.setHook((operation, name) -> { if (operation == Operation.FORCE) { forced.add(name); } });
+    fixture.disk.setHook(
+        (operation, name) -> {
+          if (operation == Operation.FORCE) {
+            forced.add(name);
+          }
+        });
 
     append(1000);
     fixture.runAll();
@@ -117,7 +111,9 @@ class ExplicitSyncsTest {
       fixture.runAll();
 
       byte[] expected = model.contentAt(synced);
-      assertThat(chunk.read(0, expected.length, Long.MAX_VALUE, ByteBuffer::allocate).payload()).as("seed " + seed).isEqualTo(ByteBuffer.wrap(expected));
+      assertThat(chunk.read(0, expected.length, Long.MAX_VALUE, ByteBuffer::allocate).payload())
+          .as("seed " + seed)
+          .isEqualTo(ByteBuffer.wrap(expected));
     }
   }
 }
