@@ -30,6 +30,7 @@ import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.SmallFiles;
@@ -49,6 +50,7 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.server.events.EventLog;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -353,6 +355,16 @@ public final class ChunkServer implements ChunkApi {
     return faults.isPresent()
         ? clientFaults.read(parts, sink -> reads.read(request, sink))
         : reads.read(request, parts);
+  }
+
+  /**
+   * See {@link DirectReads.Provider}. Refuses during injected network faults, which gRPC applies.
+   */
+  public boolean readDirect(DirectReads.ChunkRange range, DirectReads.RangeReply reply)
+      throws IOException {
+    return table.isServing()
+        && !(faults.isPresent() && faults.get().affects(Faults.CLIENTS))
+        && reads.readDirect(range, reply);
   }
 
   @Override

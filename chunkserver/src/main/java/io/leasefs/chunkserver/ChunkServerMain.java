@@ -22,10 +22,12 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.Channels;
 import io.leasefs.common.rpc.ChunkServerEndpoint;
+import io.leasefs.common.rpc.DirectReadServer;
 import io.leasefs.common.rpc.EventLoops;
 import io.leasefs.common.rpc.PayloadPool;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.common.rpc.RpcService;
 import io.leasefs.common.rpc.ServerIdentity;
 import io.leasefs.common.rpc.Servers;
 import io.leasefs.common.rpc.Traffic;
@@ -89,6 +91,14 @@ public final class ChunkServerMain {
   private static final ConfigKey<Boolean> ACCEPT_OLD_IMAGE =
       ConfigKey.onOff(
           "accept-old-image", "start from a restored data directory, discarding its open replicas");
+  private static final ConfigKey<Long> DIRECT_READ_PORT =
+      ConfigKey.number(
+              "direct-read.port", "port for reads that bypass gRPC; 0 picks a free one", 0, 65_535)
+          .withDefault("0");
+  private static final ConfigKey<Long> DIRECT_READ_CONNECTIONS =
+      ConfigKey.number(
+              "direct-read.connections", "most connections on that port; 0 disables it", 0, 4_096)
+          .withDefault("128");
   private static final ConfigKey<ServerAddress> LISTEN = ServerKeys.listen(9810);
 
   private static final int CORES = Runtime.getRuntime().availableProcessors();
@@ -130,6 +140,8 @@ public final class ChunkServerMain {
         EXTRA_DATA,
         MASTER,
         LISTEN,
+        DIRECT_READ_PORT,
+        DIRECT_READ_CONNECTIONS,
         SCRUB_RATE,
         SCRUB_EVERY,
         ACCEPT_OLD_IMAGE,
@@ -234,7 +246,7 @@ public final class ChunkServerMain {
             loops, new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
     process.onStop("listeners", servers);
     process.instrument(servers);
-    ChunkServerEndpoint endpoint = new ChunkServerEndpoint(server);
+    RpcService endpoint = withDirectReads(process, server, new ChunkServerEndpoint(server));
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
     Optional<ServerAddress> boundExternal =
         config.find(ServerKeys.LISTEN_EXTERNAL).map(external -> servers.listen(external, endpoint));
@@ -260,6 +272,28 @@ public final class ChunkServerMain {
     facts.put("external", endpoints.external());
     facts.put("admin", admin.address());
     process.ready(facts);
+  }
+
+  private static RpcService withDirectReads(
+      ServerProcess process, ChunkServer server, RpcService endpoint) throws IOException {
+    Config config = process.config();
+    // Each connection takes two descriptors; half of those meant for connections stay with gRPC.
+    int connections =
+        Math.min(config.get(DIRECT_READ_CONNECTIONS).intValue(), DescriptorBudget.openFiles() / 4);
+    if (connections == 0) {
+      return endpoint;
+    }
+    DirectReadServer direct =
+        new DirectReadServer(
+            new ServerAddress(config.get(LISTEN).host(), config.get(DIRECT_READ_PORT).intValue()),
+            connections,
+            server::readDirect);
+    process.onStop("direct reads", direct);
+    var _ =
+        FunctionCounter.builder("leasefs.direct.read.bytes", direct, DirectReadServer::bytesSent)
+            .description("bytes sent by direct reads")
+            .register(process.metrics());
+    return direct.offeredBy(endpoint);
   }
 
   /** A locked data directory; {@code disk} is {@code local} with any injected faults. */

@@ -6,12 +6,15 @@ import io.leasefs.chunkserver.read.ReadFailure;
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.store.ReplicaContent;
+import io.leasefs.chunkserver.store.SealedFiles;
 import io.leasefs.chunkserver.store.SealedReplica;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.DirectReads;
+import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
@@ -20,6 +23,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +48,7 @@ final class ReadService {
   private final BoundedExecutor executor;
   private final BufferPool buffers;
   private final int mostOpen;
+  private final SealedFiles sealedFiles = new SealedFiles();
   private final AtomicInteger open = new AtomicInteger();
 
   ReadService(
@@ -87,6 +92,24 @@ final class ReadService {
       table.stripe(request.chunk()).execute(() -> arrived(request, parts, future));
     }
     return counted;
+  }
+
+  /** Serves a direct read on the calling thread if a healthy replica has the requested seal. */
+  boolean readDirect(DirectReads.ChunkRange range, DirectReads.RangeReply reply)
+      throws IOException {
+    ReplicaReport report = sealedReport(range);
+    return report != null
+        && sealedFiles.send(
+            volumes.get(report.disk()), range, () -> report.equals(sealedReport(range)), reply);
+  }
+
+  private @Nullable ReplicaReport sealedReport(DirectReads.ChunkRange range) {
+    ReplicaReport report = table.report(range.chunk());
+    return report != null
+            && report.state() == Heartbeat.ReplicaState.SEALED
+            && range.seal().equals(report.seal().orElse(null))
+        ? report
+        : null;
   }
 
   private void arrived(

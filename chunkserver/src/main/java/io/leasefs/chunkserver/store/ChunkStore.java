@@ -10,6 +10,7 @@ import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Disk;
+import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.edge.TransientDiskException;
@@ -282,6 +283,13 @@ public final class ChunkStore {
   synchronized @Nullable ReplicaContent healthyContent(ChunkHandle handle) {
     StoredChunk chunk = chunks.get(handle);
     return chunk == null || chunk.queue().isFailed() ? sealed(handle) : chunk;
+  }
+
+  /**
+   * Opens a descriptor of the caller's own, which may block on a client without holding up others.
+   */
+  DiskFile openData(ChunkHandle handle) throws IOException {
+    return with.disk().open(new ChunkNames(handle).data(), false);
   }
 
   public synchronized List<Unreadable> unreadable() {

@@ -13,7 +13,6 @@ import io.grpc.protobuf.StatusProto;
 import io.leasefs.proto.v1.BatchServiceGrpc;
 import io.leasefs.proto.v1.CallBatch;
 import io.leasefs.proto.v1.CallProto;
-import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.ReplyBatch;
 import io.leasefs.proto.v1.ReplyProto;
 import java.util.ArrayList;
@@ -62,7 +61,7 @@ final class BatchClient {
   /** Starts a call with the default timeout; false if it must be made as an ordinary call. */
   <Q, R> boolean tryCall(
       MethodDescriptor<Q, R> method, Q request, ClientCall.Listener<R> listener) {
-    if (!MasterServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+    if (!BatchServer.carries(method.getServiceName())
         || !(request instanceof MessageLite message)
         || message.getSerializedSize() > MAX_REQUEST_BYTES) {
       return false;

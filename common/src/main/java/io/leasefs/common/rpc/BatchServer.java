@@ -15,6 +15,7 @@ import io.grpc.protobuf.StatusProto;
 import io.leasefs.proto.v1.BatchServiceGrpc;
 import io.leasefs.proto.v1.CallBatch;
 import io.leasefs.proto.v1.CallProto;
+import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.ReplyBatch;
 import io.leasefs.proto.v1.ReplyProto;
 import java.util.ArrayList;
@@ -57,6 +58,11 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
         new BatchSender<>(
             Runnable::run,
             batch -> stream.send(ReplyBatch.newBuilder().addAllReplies(batch).build()));
+  }
+
+  /** Whether calls of this service may be batched. */
+  static boolean carries(@Nullable String service) {
+    return MasterServiceGrpc.SERVICE_NAME.equals(service);
   }
 
   /** Returns a batch service for the unary methods of {@code service}. */

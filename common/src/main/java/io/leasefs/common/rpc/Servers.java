@@ -2,6 +2,7 @@ package io.leasefs.common.rpc;
 
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
 import io.grpc.netty.NettyServerBuilder;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -105,8 +106,14 @@ public final class Servers implements AutoCloseable {
             .permitKeepAliveWithoutCalls(true);
     List<String> offered = new ArrayList<>();
     List<ServerServiceDefinition> definitions = service.services();
+    List<ServerStreamTracer.Factory> tracers =
+        extensions.stream().flatMap(extension -> extension.tracers(definitions).stream()).toList();
+    tracers.forEach(builder::addStreamTracerFactory);
     for (ServerServiceDefinition definition : definitions) {
       builder.addService(definition);
+      if (BatchServer.carries(definition.getServiceDescriptor().getName())) {
+        builder.addService(BatchServer.of(definition, tracers));
+      }
       offered.add(definition.getServiceDescriptor().getName());
     }
     extensions.forEach(extension -> extension.configure(builder, definitions));

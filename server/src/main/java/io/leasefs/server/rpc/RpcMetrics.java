@@ -36,7 +36,10 @@ public final class RpcMetrics implements ListenerExtension {
   }
 
   @Override
-  public void configure(ServerBuilder<?> builder, List<ServerServiceDefinition> services) {
+  public void configure(ServerBuilder<?> builder, List<ServerServiceDefinition> services) {}
+
+  @Override
+  public List<ServerStreamTracer.Factory> tracers(List<ServerServiceDefinition> services) {
     // Only declared methods are measured, so that callers cannot create series.
     Map<String, Supplier<Meters>> methods = new HashMap<>();
     for (ServerServiceDefinition service : services) {
@@ -44,7 +47,7 @@ public final class RpcMetrics implements ListenerExtension {
         methods.put(method.getFullMethodName(), Suppliers.memoize(() -> new Meters(method)));
       }
     }
-    builder.addStreamTracerFactory(
+    return List.of(
         new ServerStreamTracer.Factory() {
           @Override
           public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
