@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
  * What a client asks the master about files. A request with a {@link RequestId} takes effect once,
  * however often it is repeated. A listener tells which of a server's two addresses are given.
  */
-public interface MasterApi {
+public interface MasterApi extends LockApi {
   /** Who is there: asked once per connection. */
   CompletableFuture<Greeting> greet(ClientId client);
 

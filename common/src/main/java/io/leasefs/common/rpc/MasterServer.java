@@ -45,7 +45,10 @@ public final class MasterServer extends RpcService {
                     "Heartbeat", this::heartbeat))
             .build();
     return List.of(
-        MasterRpcs.TABLE.bind(master).build(), AdminRpcs.TABLE.bind(admin).build(), clusterService);
+        MasterRpcs.TABLE.bind(master).build(),
+        LockRpcs.TABLE.bind(master).build(),
+        AdminRpcs.TABLE.bind(admin).build(),
+        clusterService);
   }
 
   private ServerStream.Inbound<HeartbeatRequest> heartbeat(

@@ -1,0 +1,219 @@
+package io.leasefs.client.lock;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.LockApi.ClaimId;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.SessionId;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The holder's side of a lock session.
+ *
+ * <p>The holder counts the TTL from when it sent a renewal, and the master from when it received
+ * it. The holder also stops a tenth of the TTL early, which gives the application that much notice
+ * before anyone else can be granted. A session that has been invalid never becomes valid again.
+ */
+final class LockSession {
+  private static final long MAX_RENEWAL_INTERVAL_NANOS = 10_000_000_000L;
+  private static final int MAX_IDLE_RENEWALS = 10;
+
+  /** Any wait makes the router give up on a silent master sooner than for other requests. */
+  private static final long SHORT_ATTEMPT = 1;
+
+  private record Answer<T>(T value, long sentNanos) {}
+
+  private final LockClient client;
+  private final LockClient.Settings settings;
+  private final NavigableMap<Long, LockClaim> claims = new TreeMap<>();
+  private @Nullable SessionId id;
+  private Scheduler.@Nullable Cancellable expiryTimer;
+  private long lastNumber;
+  private int idleRenewals;
+  private volatile boolean ended;
+
+  // Guarded by this.
+  private long validUntil = Long.MAX_VALUE;
+
+  LockSession(LockClient client, LockClient.Settings settings) {
+    this.client = client;
+    this.settings = settings;
+  }
+
+  /** Any thread. */
+  synchronized boolean isValid() {
+    return !ended && client.now() < validUntil;
+  }
+
+  long noticeNanos() {
+    return settings.ttlNanos() / 10;
+  }
+
+  void open() {
+    client.onDone(
+        ask(
+            "open a lock session",
+            0,
+            master ->
+                master.openLockSession(settings.owner(), settings.ttlNanos(), settings.detached())),
+        answer -> {
+          id = answer.value();
+          if (extend(answer.sentNanos())) {
+            claims.forEach((number, claim) -> claim.request(new ClaimId(answer.value(), number)));
+            scheduleRenewal();
+          }
+        },
+        failure -> end().forEach(claim -> claim.fail(failure)));
+  }
+
+  /** Numbers the claim and sends it once the session is open. */
+  long add(LockClaim claim) {
+    claims.put(++lastNumber, claim);
+    idleRenewals = 0;
+    if (id != null) {
+      claim.request(new ClaimId(id, lastNumber));
+    }
+    return lastNumber;
+  }
+
+  void remove(long number) {
+    claims.remove(number);
+  }
+
+  /** Renews once more and leaves the session to expire. */
+  void detach(Runnable then, Consumer<LeaseFsException> failed) {
+    client.onDone(
+        requestRenewal(),
+        answer -> {
+          if (!ended) {
+            end();
+            then.run();
+          }
+        },
+        failed);
+  }
+
+  CompletableFuture<?> close() {
+    end().forEach(claim -> claim.sessionEnded("the client was closed"));
+    return closeAtMaster();
+  }
+
+  /** Tells the claims first, and frees their locks only after the notice period. */
+  void lose(String reason) {
+    if (!ended) {
+      end().forEach(claim -> claim.sessionEnded(reason));
+      client.after(noticeNanos(), () -> Futures.ignore(closeAtMaster()));
+    }
+  }
+
+  void expire() {
+    lose("it was not renewed within its TTL");
+  }
+
+  private List<LockClaim> end() {
+    ended = true;
+    client.forget(settings, this);
+    cancelExpiryTimer();
+    List<LockClaim> left = List.copyOf(claims.values());
+    claims.clear();
+    return left;
+  }
+
+  private CompletableFuture<?> closeAtMaster() {
+    SessionId opened = id;
+    return opened == null
+        ? CompletableFuture.completedFuture(true)
+        : client.router.ask("close a lock session", master -> master.closeLockSession(opened));
+  }
+
+  private void scheduleRenewal() {
+    client.after(Math.min(settings.ttlNanos() / 10, MAX_RENEWAL_INTERVAL_NANOS), this::renew);
+  }
+
+  private void renew() {
+    if (!isValid()) {
+      expire();
+    } else if (claims.isEmpty() && ++idleRenewals > MAX_IDLE_RENEWALS) {
+      Futures.ignore(close());
+    } else {
+      client.onDone(requestRenewal(), this::renewed, this::renewalFailed);
+    }
+  }
+
+  private CompletableFuture<Answer<List<Long>>> requestRenewal() {
+    SessionId opened = Objects.requireNonNull(id);
+    return ask(
+        "renew locks",
+        SHORT_ATTEMPT,
+        master -> {
+          if (!isValid()) {
+            throw new LeaseFsException(
+                ErrorCode.UNKNOWN_SESSION, "it was not renewed within its TTL");
+          }
+          return master.renewLockSession(opened);
+        });
+  }
+
+  private void renewed(Answer<List<Long>> answer) {
+    if (extend(answer.sentNanos())) {
+      for (long number : answer.value()) {
+        LockClaim claim = claims.get(number);
+        if (claim != null) {
+          claim.revoked();
+        }
+      }
+      scheduleRenewal();
+    }
+  }
+
+  private void renewalFailed(LeaseFsException failure) {
+    if (failure.code() == ErrorCode.UNKNOWN_SESSION) {
+      lose(String.valueOf(failure.getMessage()));
+    } else {
+      client.after(LockClient.RETRY_NANOS, this::renew);
+    }
+  }
+
+  private boolean extend(long sentNanos) {
+    long until = sentNanos + settings.ttlNanos() - noticeNanos();
+    synchronized (this) {
+      if (isValid()) {
+        validUntil = until;
+      }
+    }
+    if (!isValid()) {
+      expire();
+      return false;
+    }
+    cancelExpiryTimer();
+    expiryTimer = client.after(Math.max(0, until - client.now()), this::expire);
+    return true;
+  }
+
+  private void cancelExpiryTimer() {
+    if (expiryTimer != null) {
+      expiryTimer.cancel();
+    }
+  }
+
+  /** Pairs the answer with the time at which the successful attempt was sent. */
+  private <T> CompletableFuture<Answer<T>> ask(
+      String what, long waitNanos, Function<MasterApi, CompletableFuture<T>> request) {
+    return client.router.ask(
+        what,
+        waitNanos,
+        master -> {
+          long sentNanos = client.now();
+          return request.apply(master).thenApply(value -> new Answer<>(value, sentNanos));
+        });
+  }
+}
