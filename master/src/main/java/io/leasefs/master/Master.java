@@ -102,7 +102,12 @@ public final class Master {
    * @param side which of a server's two addresses they are told
    */
   public MasterApi clients(Function<Endpoints, ServerAddress> side) {
-    return new ClientService(loop, settings, state, clock::wallMillis, side);
+    return new ClientService(loop, settings, state, clock::wallMillis, side, false);
+  }
+
+  /** Like {@link #clients}, but lookups use the local state whether or not this master leads. */
+  public MasterApi staleReaders(Function<Endpoints, ServerAddress> side) {
+    return new ClientService(loop, settings, state, clock::wallMillis, side, true);
   }
 
   /** What operators of one listener ask. */

@@ -56,8 +56,8 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The client API of one listener. Changes run on the control loop; a single master answers lookups
- * on the caller's thread. Thread-safe and non-blocking.
+ * The client API of one listener. Changes run on the control loop; lookups do not. Thread-safe and
+ * non-blocking.
  */
 public final class ClientService implements MasterApi {
   /** A waiting look-up is answered at the latest after this. */
@@ -71,17 +71,21 @@ public final class ClientService implements MasterApi {
   private final StateReads state;
   private final LongSupplier wallMillis;
   private final Layouts layouts;
+  private final boolean staleOk;
   private final SmallFileService smallFiles;
 
   /**
    * @param side which of a server's two addresses the clients of this listener are told
+   * @param staleOk whether lookups use the local state even if it may be out of date
    */
   public ClientService(
       ControlLoop loop,
       ControlSettings settings,
       StateReads state,
       LongSupplier wallMillis,
-      Function<Endpoints, ServerAddress> side) {
+      Function<Endpoints, ServerAddress> side,
+      boolean staleOk) {
+    this.staleOk = staleOk;
     this.loop = loop;
     this.settings = settings;
     this.state = state;
@@ -524,12 +528,11 @@ public final class ClientService implements MasterApi {
   // ------------------------------------------------------------------ small parts
 
   private <T> CompletableFuture<T> lookUp(Function<StateView, T> reads) {
-    if (!loop.role().leading() || !loop.role().ready()) {
+    if (!staleOk && !(loop.role().leading() && loop.role().ready())) {
       return CompletableFuture.failedFuture(notServing());
     }
-    if (!loop.alone()) {
-      return loop.later(
-          (leader, answer) -> whenFresh(leader, answer, () -> answer.complete(state.read(reads))));
+    if (!staleOk && !loop.alone()) {
+      return loop.barrier().thenApply(_ -> state.read(reads));
     }
     try {
       return CompletableFuture.completedFuture(state.read(reads));

@@ -168,7 +168,8 @@ final class World {
             tasks::add);
     operator =
         new AdminService(loop, new Layouts(Endpoints::internal), eventLog, this::after, () -> now);
-    client = new ClientService(loop, settings, reads, clock::wallMillis, Endpoints::external);
+    client =
+        new ClientService(loop, settings, reads, clock::wallMillis, Endpoints::external, false);
   }
 
   private Scheduler.Cancellable after(long delayNanos, Runnable task) {

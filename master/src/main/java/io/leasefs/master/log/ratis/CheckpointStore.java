@@ -86,6 +86,10 @@ final class CheckpointStore implements StateMachineStorage {
     }
     long started = System.nanoTime();
     Path file = newest.getFile().getPath();
+    // Ratis does not sync a checkpoint that it receives from the leader.
+    force(file);
+    force(directory());
+    force(directory().resolve(".."));
     try (InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES)) {
       state.readCheckpoint(in);
     }
@@ -102,7 +106,7 @@ final class CheckpointStore implements StateMachineStorage {
   void write(ReplicatedState.Snapshot snapshot, TermIndex position) throws IOException {
     long started = System.nanoTime();
     deleteObsolete();
-    Path file = directory().resolve("snapshot." + position.getTerm() + "_" + position.getIndex());
+    Path file = file(position);
     Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
     try {
       try (SyncingOutput out = new SyncingOutput(temporary)) {
@@ -113,15 +117,27 @@ final class CheckpointStore implements StateMachineStorage {
     } finally {
       Files.deleteIfExists(temporary);
     }
-    try (FileChannel channel = FileChannel.open(directory(), StandardOpenOption.READ)) {
-      channel.force(true);
-    }
+    force(directory());
     offer(file, position);
     logger.info(
         "checkpoint written index={} bytes={} millis={}",
         position.getIndex(),
         latestBytes(),
         millisSince(started));
+  }
+
+  Path file(TermIndex position) {
+    return directory().resolve(name(position));
+  }
+
+  static String name(TermIndex position) {
+    return "snapshot." + position.getTerm() + "_" + position.getIndex();
+  }
+
+  static void force(Path path) throws IOException {
+    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
   }
 
   private synchronized void offer(Path file, TermIndex position) {

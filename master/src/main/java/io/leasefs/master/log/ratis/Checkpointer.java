@@ -1,8 +1,13 @@
 package io.leasefs.master.log.ratis;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.replicated.ReplicatedState;
 import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,6 +37,8 @@ final class Checkpointer {
   private @Nullable Thread writer;
   private long intervalStart;
   private long logBytes;
+  private final AtomicReference<@Nullable CompletableFuture<TermIndex>> requested =
+      new AtomicReference<>();
 
   Checkpointer(ReplicatedState state, CheckpointStore store, long intervalOrdinals, LogPurger log) {
     this.state = state;
@@ -52,13 +59,24 @@ final class Checkpointer {
         Math.max(
             (double) (state.lastApplied() - intervalStart) / intervalOrdinals,
             (double) logBytes / INTERVAL_LOG_BYTES);
-    if (intervals >= Math.max(1, store.latestBytes() / CHECKPOINT_BYTES_PER_INTERVAL)
-        && (writer == null || !writer.isAlive())) {
+    boolean due = intervals >= Math.max(1, store.latestBytes() / CHECKPOINT_BYTES_PER_INTERVAL);
+    if ((due || requested.get() != null) && (writer == null || !writer.isAlive())) {
       startInterval();
       ReplicatedState.Snapshot snapshot = state.snapshot();
+      CompletableFuture<TermIndex> written =
+          Objects.requireNonNullElseGet(requested.getAndSet(null), CompletableFuture::new);
       writer =
-          Thread.ofPlatform().name("checkpoint").daemon().start(() -> write(snapshot, position));
+          Thread.ofPlatform()
+              .name("checkpoint")
+              .daemon()
+              .start(() -> write(snapshot, position, written));
     }
+  }
+
+  /** Requests a checkpoint after the next entry at which none is in progress. Any thread. */
+  CompletableFuture<TermIndex> request() {
+    CompletableFuture<TermIndex> fresh = new CompletableFuture<>();
+    return Objects.requireNonNullElse(requested.compareAndExchange(null, fresh), fresh);
   }
 
   /** Waits for the checkpoint in progress, if any. */
@@ -72,15 +90,19 @@ final class Checkpointer {
   void writeNow(TermIndex position) {
     await();
     if (position.getIndex() > store.latestIndex()) {
-      write(state.snapshot(), position);
+      write(state.snapshot(), position, new CompletableFuture<>());
     }
   }
 
-  private void write(ReplicatedState.Snapshot snapshot, TermIndex position) {
+  private void write(
+      ReplicatedState.Snapshot snapshot, TermIndex position, CompletableFuture<TermIndex> written) {
     try (snapshot) {
       store.write(snapshot, position);
       log.purge(position.getIndex());
+      written.complete(position);
     } catch (IOException | RuntimeException e) {
+      written.completeExceptionally(
+          new LeaseFsException(ErrorCode.INTERNAL, "cannot write a checkpoint: " + e, null, e));
       logger.error(
           "checkpoint failed; the log is kept until a later one succeeds index={}",
           position.getIndex(),

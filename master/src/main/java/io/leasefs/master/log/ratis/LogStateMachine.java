@@ -17,7 +17,6 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
-import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.LifeCycle;
@@ -111,9 +110,13 @@ final class LogStateMachine extends BaseStateMachine {
                 fatal.failed(
                     "the operation log has stopped",
                     new IllegalStateException(
-                        "Ratis shut down; see the preceding error in the log"));
+                        "this master was removed from its group, or Ratis failed; see the log"));
               }
             });
+  }
+
+  CompletableFuture<TermIndex> requestCheckpoint() {
+    return checkpointer.request();
   }
 
   /** Announces an orderly stop, which ends with a checkpoint. */
@@ -132,7 +135,7 @@ final class LogStateMachine extends BaseStateMachine {
   }
 
   @Override
-  public StateMachineStorage getStateMachineStorage() {
+  public CheckpointStore getStateMachineStorage() {
     return storage;
   }
 

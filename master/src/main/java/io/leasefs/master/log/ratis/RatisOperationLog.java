@@ -9,21 +9,20 @@ import io.leasefs.master.log.GroupCommit;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.log.OperationLog;
+import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.ClientId;
@@ -37,9 +36,9 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
@@ -53,7 +52,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RatisOperationLog implements OperationLog {
   private static final Logger logger = LoggerFactory.getLogger(RatisOperationLog.class);
-  private static final RaftGroupId GROUP =
+  static final RaftGroupId GROUP =
       RaftGroupId.valueOf(
           UUID.nameUUIDFromBytes("leasefs-masters".getBytes(StandardCharsets.UTF_8)));
 
@@ -64,14 +63,17 @@ public final class RatisOperationLog implements OperationLog {
   private final RaftClientAsynchronousProtocol requests;
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
-  private final BarrierBatch barriers = new BarrierBatch(() -> append(new Operation.Barrier()));
+  private final BarrierBatch barriers = new BarrierBatch(this::confirmLeadership);
   private final GroupCommit batches = new GroupCommit(this::send);
   private final LogStateMachine machine;
   private final Roles roles;
+  private final LocalMember member;
+  private final MasterGroup group;
 
   /**
    * Opens the log and replays it into the state; returns before that is done and before there is a
-   * leader: see {@link #onRole}. Throws CORRUPT where log or checkpoint are damaged.
+   * leader: see {@link #onRole}. Throws CORRUPT where log or checkpoint are damaged. Without a log,
+   * waits for its peers first.
    */
   public static RatisOperationLog open(
       RatisSettings settings, ReplicatedState state, FatalListener fatal) {
@@ -80,11 +82,19 @@ public final class RatisOperationLog implements OperationLog {
     RaftServer raft = null;
     try {
       Files.createDirectories(settings.folder());
-      StartupChecks.checkComplete(settings);
+      boolean hasLog = StartupChecks.checkComplete(settings);
+      Bootstrap bootstrap = Bootstrap.decide(settings, hasLog);
+      PeerService service =
+          new PeerService(
+              settings.self(),
+              _ -> PeerStatus.starting(settings.self(), PeerStatus.Phase.STARTING, hasLog));
+      Parameters parameters = new Parameters();
+      GrpcConfigKeys.Server.setServicesCustomizer(parameters, (server, _) -> service.addTo(server));
       raft =
           RaftServer.newBuilder()
               .setServerId(RaftPeerId.valueOf(settings.self().name()))
-              .setGroup(group(settings))
+              .setGroup(RaftGroup.valueOf(GROUP, LocalMember.raftPeers(bootstrap.founders())))
+              .setParameters(parameters)
               .setProperties(properties(settings))
               .setStateMachine(machine)
               .setOption(
@@ -92,9 +102,16 @@ public final class RatisOperationLog implements OperationLog {
                       ? RaftStorage.StartupOption.RECOVER
                       : RaftStorage.StartupOption.FORMAT)
               .build();
+      // Ratis keeps the first address it sees, and a former single master has logged port 0.
+      raft.getServerRpc().addRaftPeers(LocalMember.raftPeers(bootstrap.addresses()));
       raft.start();
-      StartupChecks.checkPeers(settings, raft.getDivision(GROUP).getRaftConf().getCurrentPeers());
-      return new RatisOperationLog(settings, state, raft, machine, roles);
+      LocalMember member =
+          new LocalMember(settings.self(), raft.getDivision(GROUP), state, bootstrap.rejoining());
+      if (!bootstrap.rejoining()) {
+        StartupChecks.checkPeers(settings, member.addresses());
+      }
+      service.answerFrom(member::status);
+      return new RatisOperationLog(member, bootstrap, state, raft, machine, roles);
     } catch (IOException | RuntimeException e) {
       if (raft != null) {
         closeQuietly(raft);
@@ -117,14 +134,16 @@ public final class RatisOperationLog implements OperationLog {
   }
 
   private RatisOperationLog(
-      RatisSettings settings,
+      LocalMember member,
+      Bootstrap bootstrap,
       ReplicatedState state,
       RaftServer raft,
       LogStateMachine machine,
       Roles roles)
       throws IOException {
     this.state = state;
-    this.self = RaftPeerId.valueOf(settings.self().name());
+    this.member = member;
+    this.self = member.division.getId();
     this.raft = raft;
     this.division = raft.getDivision(GROUP);
     // The proxy in front would hand requests to a pool of threads and lose their order.
@@ -135,26 +154,20 @@ public final class RatisOperationLog implements OperationLog {
     this.roles = roles;
     this.machine = machine;
     machine.failIfStopped();
-    roles.start(() -> division.getInfo().getCurrentTerm());
+    roles.start(division.getInfo());
+    this.group =
+        new MasterGroup(
+            member,
+            bootstrap.addresses(),
+            machine.getStateMachineStorage(),
+            () -> appendUntil(machine.requestCheckpoint()));
   }
 
   // ---------------------------------------------------------------- settings
 
-  private static RaftGroup group(RatisSettings settings) {
-    List<RaftPeer> peers = new ArrayList<>();
-    for (Map.Entry<ServerId, ServerAddress> peer : settings.peers().entrySet()) {
-      peers.add(
-          RaftPeer.newBuilder()
-              .setId(peer.getKey().name())
-              .setAddress(peer.getValue().toString())
-              .build());
-    }
-    return RaftGroup.valueOf(GROUP, peers);
-  }
-
   private static RaftProperties properties(RatisSettings settings) {
     RaftProperties to = new RaftProperties();
-    ServerAddress here = Objects.requireNonNull(settings.peers().get(settings.self()));
+    ServerAddress here = settings.listen();
     GrpcConfigKeys.Server.setHost(to, here.host());
     GrpcConfigKeys.Server.setPort(to, here.port());
     RaftServerConfigKeys.setStorageDir(to, List.of(settings.folder().toFile()));
@@ -177,7 +190,16 @@ public final class RatisOperationLog implements OperationLog {
     if (settings.isAlone()) {
       RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(to, millis(10));
       RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(to, millis(20));
+    } else {
+      // By default a leader that lost its quorum stays out of elections for 10 s.
+      RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(to, seconds(1));
     }
+    // The default backs off to 5 s, during which a restarted follower hears nothing.
+    to.set(
+        RaftServerConfigKeys.Log.Appender.RETRY_POLICY_KEY,
+        "10ms,3, 150ms," + Integer.MAX_VALUE / 2);
+    RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(to, SizeInBytes.valueOf("1MB"));
+    RaftServerConfigKeys.setStagingTimeout(to, seconds(30));
     RaftServerConfigKeys.Rpc.setTimeoutMin(to, millis(300));
     RaftServerConfigKeys.Rpc.setTimeoutMax(to, millis(600));
     return to;
@@ -272,6 +294,30 @@ public final class RatisOperationLog implements OperationLog {
     return barriers.barrier();
   }
 
+  /** Results are returned only after they are applied, so a confirmed leader's state is current. */
+  private CompletableFuture<Committed> confirmLeadership() {
+    return group
+        .confirmLeadership()
+        .thenApply(
+            term ->
+                new Committed(
+                    state.lastApplied(),
+                    term,
+                    new OperationResult.Applied(OperationResult.Done.DONE)));
+  }
+
+  /** Checkpoints begin after an entry, so an idle log needs empty ones. */
+  private CompletableFuture<TermIndex> appendUntil(CompletableFuture<TermIndex> checkpoint) {
+    return append(new Operation.Barrier())
+        .thenCompose(
+            _ -> checkpoint.thenApply(_ -> true).completeOnTimeout(false, 1, TimeUnit.SECONDS))
+        .thenCompose(written -> written ? checkpoint : appendUntil(checkpoint));
+  }
+
+  public MasterGroup group() {
+    return group;
+  }
+
   // ---------------------------------------------------------------- what it is
 
   @Override
@@ -286,16 +332,7 @@ public final class RatisOperationLog implements OperationLog {
 
   @Override
   public boolean alone() {
-    RaftConfiguration newest = division.getRaftConf();
-    List<RaftPeer> peers = new ArrayList<>(newest.getAllPeers());
-    peers.addAll(newest.getCurrentPeers());
-    peers.addAll(newest.getPreviousPeers());
-    for (RaftPeer peer : peers) {
-      if (!peer.getId().equals(self)) {
-        return false;
-      }
-    }
-    return true;
+    return member.isAlone();
   }
 
   @Override
@@ -306,6 +343,7 @@ public final class RatisOperationLog implements OperationLog {
   @Override
   public void close() {
     machine.expectStop();
+    group.close();
     closeQuietly(raft);
   }
 

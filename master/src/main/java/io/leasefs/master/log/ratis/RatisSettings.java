@@ -17,11 +17,18 @@ import java.util.TreeMap;
  * @param peers all masters, this one included, and where their logs talk to one another; alone,
  *     port 0 is fine, for nobody else needs to find it
  * @param checkpointEvery ordinals between two checkpoints of a small state
+ * @param listen where the Raft port is bound
  */
 public record RatisSettings(
-    ServerId self, Path folder, SortedMap<ServerId, ServerAddress> peers, long checkpointEvery) {
+    ServerId self,
+    Path folder,
+    SortedMap<ServerId, ServerAddress> peers,
+    long checkpointEvery,
+    ServerAddress listen) {
   /** The default of {@code checkpointEvery}. */
   public static final long DEFAULT_CHECKPOINT_EVERY = 100_000;
+
+  private static final ServerAddress ANY_PORT = new ServerAddress("127.0.0.1", 0);
 
   public RatisSettings {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
@@ -35,11 +42,21 @@ public record RatisSettings(
     }
   }
 
+  /** Listens at its own address in {@code peers}. */
+  public RatisSettings(
+      ServerId self, Path folder, SortedMap<ServerId, ServerAddress> peers, long checkpointEvery) {
+    this(self, folder, peers, checkpointEvery, peers.getOrDefault(self, ANY_PORT));
+  }
+
   /** A group of one, on a free port of the loopback. */
   public static RatisSettings alone(ServerId self, Path folder) {
     TreeMap<ServerId, ServerAddress> peers = new TreeMap<>();
-    peers.put(self, new ServerAddress("127.0.0.1", 0));
+    peers.put(self, ANY_PORT);
     return new RatisSettings(self, folder, peers, DEFAULT_CHECKPOINT_EVERY);
+  }
+
+  public RatisSettings listeningAt(ServerAddress address) {
+    return new RatisSettings(self, folder, peers, checkpointEvery, address);
   }
 
   boolean isAlone() {

@@ -6,15 +6,15 @@ import io.leasefs.master.log.OperationLog.RoleListener;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.LongSupplier;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
 import org.jspecify.annotations.Nullable;
 
 /** The present role, and those who want to hear of changes, in order. Thread-safe. */
 final class Roles implements LogStateMachine.Leadership {
   private final ServerId self;
   private final List<RoleListener> listeners = new ArrayList<>();
-  private @Nullable LongSupplier term;
+  private @Nullable DivisionInfo ratis;
   private Role role = new Role(0, false, false, Optional.empty());
 
   Roles(ServerId self) {
@@ -22,8 +22,8 @@ final class Roles implements LogStateMachine.Leadership {
   }
 
   /** Until this is called the term is not known. */
-  synchronized void start(LongSupplier currentTerm) {
-    term = currentTerm;
+  synchronized void start(DivisionInfo info) {
+    ratis = info;
     become(role.leading(), role.ready(), role.leader());
   }
 
@@ -45,7 +45,10 @@ final class Roles implements LogStateMachine.Leadership {
 
   @Override
   public synchronized void ready() {
-    become(true, true, Optional.of(self));
+    // Ratis may report readiness after the leadership has already been lost.
+    if (ratis == null || ratis.isLeader()) {
+      become(true, true, Optional.of(self));
+    }
   }
 
   @Override
@@ -54,7 +57,7 @@ final class Roles implements LogStateMachine.Leadership {
   }
 
   private long currentTerm() {
-    return term == null ? role.term() : term.getAsLong();
+    return ratis == null ? role.term() : ratis.getCurrentTerm();
   }
 
   private void become(boolean leading, boolean ready, Optional<ServerId> leader) {

@@ -2,50 +2,55 @@ package io.leasefs.master.log.ratis;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.server.disk.Errno;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.BindException;
+import java.net.UnknownHostException;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
-import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.apache.ratis.protocol.RaftPeer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Finds and explains the reasons why a log must not be opened. */
 final class StartupChecks {
   private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-(\\d+))?");
 
+  private static final Logger logger = LoggerFactory.getLogger(StartupChecks.class);
+
   private StartupChecks() {}
 
-  /** Ratis prefers the group stored in the log and would ignore a different {@code --peers}. */
-  static void checkPeers(RatisSettings settings, Collection<RaftPeer> stored) {
-    Map<String, String> logged = new TreeMap<>();
-    stored.forEach(peer -> logged.put(peer.getId().toString(), peer.getAddress()));
-    Map<String, String> configured = new TreeMap<>();
-    settings.peers().forEach((id, address) -> configured.put(id.name(), address.toString()));
-    // Nobody connects to a single master's log, so its address may change.
-    if (settings.isAlone()
-        ? logged.keySet().equals(configured.keySet())
-        : logged.equals(configured)) {
-      return;
+  /** The log decides who is a member; {@code --peers} supplies addresses. */
+  static void checkPeers(RatisSettings settings, Map<ServerId, ServerAddress> members) {
+    if (settings.isAlone() && !members.keySet().equals(settings.peers().keySet())) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "the log in " + settings.folder() + " belongs to the masters " + members,
+          "list them in --peers");
     }
-    throw new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT,
-        "--peers does not match the log in "
-            + settings.folder()
-            + ", which belongs to "
-            + (logged.size() == 1 ? "a single master" : "the masters " + logged),
-        "the masters of an existing cluster cannot be changed; start "
-            + (logged.size() == 1 ? "without --peers" : "with those masters in --peers"));
+    settings
+        .peers()
+        .forEach(
+            (id, address) -> {
+              if (!members.containsKey(id)
+                  && (id.equals(settings.self()) || members.containsKey(settings.self()))) {
+                logger.warn(
+                    "{} is in --peers but not a member; add it with 'leasefs masters add {}={}'",
+                    id,
+                    id,
+                    address);
+              }
+            });
   }
 
   /**
@@ -53,8 +58,10 @@ final class StartupChecks {
    * in between for ever. And the log of a master that is alone must reach up to its checkpoint,
    * which was made of fsynced entries: else its end is lost, with whatever was acknowledged there.
    * One of several may have its checkpoint from the leader.
+   *
+   * @return whether there is any entry or checkpoint
    */
-  static void checkComplete(RatisSettings settings) throws IOException {
+  static boolean checkComplete(RatisSettings settings) throws IOException {
     long begins = Long.MAX_VALUE;
     long ends = -1;
     long covered = -1;
@@ -85,6 +92,7 @@ final class StartupChecks {
           ErrorCode.CORRUPT,
           "it is cut off before entry " + (ends + 1) + ", and its checkpoint is of " + covered);
     }
+    return ends >= 0 || covered >= 0;
   }
 
   /** A damaged segment may reach anywhere: it is refused for its damage. */
@@ -115,11 +123,13 @@ final class StartupChecks {
         Objects.requireNonNullElse(
             root.getMessage(),
             root instanceof EOFException ? "a file of it ends too early" : root.toString());
-    if (root instanceof BindException) {
+    if (root instanceof BindException
+        || root instanceof UnknownHostException
+        || String.valueOf(failure.getMessage()).startsWith("Failed to bind")) {
       return new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "the log's address " + settings.peers().get(settings.self()) + " cannot be used: " + why,
-          "choose another port",
+          "the log's address " + settings.listen() + " cannot be used: " + why,
+          "check --peers and --listen-raft",
           failure);
     }
     if (Errno.isLimitReached(failure) || root instanceof OutOfMemoryError) {

@@ -1,8 +1,10 @@
 package io.leasefs.master.log.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
@@ -14,11 +16,14 @@ import io.leasefs.master.state.StateView;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.ratis.util.FileUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,7 +37,7 @@ class RatisGroupTest {
   @TempDir private Path directory;
 
   private final TreeMap<ServerId, ServerAddress> peers = new TreeMap<>();
-  private final List<RatisOperationLog> logs = new ArrayList<>();
+  private final List<RatisOperationLog> logs = new CopyOnWriteArrayList<>();
   private final List<String> fatal = new CopyOnWriteArrayList<>();
 
   @AfterEach
@@ -42,25 +47,33 @@ class RatisGroupTest {
   }
 
   @Test
-  void lateFollowerCatchesUpFromACheckpoint() throws Exception {
+  void wipedMasterWaitsForALeaderAndCatchesUpFromACheckpoint() throws Exception {
     for (String name : List.of("a", "b", "c")) {
       try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
         peers.put(new ServerId(name), new ServerAddress("127.0.0.1", free.getLocalPort()));
       }
     }
-    open("a");
-    open("b");
+    List.of(openLater("a"), openLater("b"), openLater("c")).forEach(CompletableFuture::join);
     mkdir(1);
+    awaitThreeVoters();
     closeAll();
+    FileUtils.deleteFully(directory.resolve("c"));
 
-    // A new term starts a new segment, so a checkpoint can purge the first one.
+    // With one peer, the wiped master would complete a quorum that may lack committed entries.
     ReplicatedState first = open("a");
+    CompletableFuture<ReplicatedState> wiped = openLater("c");
+    assertThatThrownBy(() -> wiped.get(1500, TimeUnit.MILLISECONDS))
+        .isInstanceOf(TimeoutException.class);
+    assertThat(logs.getFirst().role().leading()).isFalse();
     open("b");
+    ReplicatedState late = wiped.get();
+    awaitThreeVoters();
+    assertThat(logs)
+        .anyMatch(
+            log ->
+                log.division().getId().toString().equals("c")
+                    && log.division().getRaftLog().getSnapshotIndex() > 0);
     int made = 1;
-    while (logs.stream().anyMatch(log -> log.division().getRaftLog().getStartIndex() == 0)) {
-      mkdir(++made);
-    }
-    ReplicatedState late = open("c");
     long last = mkdir(++made);
     while (late.lastApplied() < last || first.lastApplied() < last) {
       Thread.sleep(20);
@@ -69,6 +82,21 @@ class RatisGroupTest {
     assertThat(late.<Object>read(StateView::sessions)).isEqualTo(first.read(StateView::sessions));
     late.invariant();
     assertThat(fatal).isEmpty();
+  }
+
+  private void awaitThreeVoters() throws InterruptedException {
+    for (RatisOperationLog log : logs) {
+      while (log.group().api(Endpoints::internal).list().join().stream()
+              .filter(master -> master.isUp() && master.lagEntries() == 0)
+              .count()
+          < 3) {
+        Thread.sleep(20);
+      }
+    }
+  }
+
+  private CompletableFuture<ReplicatedState> openLater(String name) {
+    return CompletableFuture.supplyAsync(() -> open(name), Thread::startVirtualThread);
   }
 
   private ReplicatedState open(String name) {

@@ -467,23 +467,18 @@ class RatisOperationLogTest {
   }
 
   @Test
-  void refusesPeersThatDifferFromTheLoggedGroup() throws Exception {
+  void peersDoNotChangeTheLoggedGroup() throws Exception {
     open(1_000_000).close();
     TreeMap<ServerId, ServerAddress> peers =
         new TreeMap<>(RatisSettings.alone(SELF, folder).peers());
     peers.put(new ServerId("m2"), new ServerAddress("127.0.0.1", 0));
-    assertThatThrownBy(
-            () ->
-                RatisOperationLog.open(
-                    new RatisSettings(SELF, folder, peers, 100),
-                    new ReplicatedState(),
-                    (line, cause) -> fatal.add(line)))
-        .isInstanceOfSatisfying(
-            LeaseFsException.class,
-            e -> {
-              assertThat(e.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
-              assertThat(e.hint()).contains("without --peers");
-            });
+    try (RatisOperationLog log =
+        RatisOperationLog.open(
+            new RatisSettings(SELF, folder, peers, 100),
+            new ReplicatedState(),
+            (line, cause) -> fatal.add(line))) {
+      assertThat(log.alone()).isTrue();
+    }
     assertThat(open(1_000_000).alone()).isTrue();
     assertThat(fatal).isEmpty();
   }

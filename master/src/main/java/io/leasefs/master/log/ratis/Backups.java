@@ -1,0 +1,132 @@
+package io.leasefs.master.log.ratis;
+
+import io.leasefs.common.api.MastersApi.Backup;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.replicated.ReplicatedState;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.FileUtils;
+
+/** Serves checkpoints as backups, and creates a log from a backup file. All methods block. */
+public final class Backups {
+  private static final int PAGE_BYTES = 1 << 20;
+  private static final long RESTORE_MINUTES = 10;
+
+  private Backups() {}
+
+  static Backup describe(CheckpointStore store, TermIndex position) {
+    try (CheckedInputStream in =
+        new CheckedInputStream(Files.newInputStream(store.file(position)), new CRC32C())) {
+      long length = in.transferTo(OutputStream.nullOutputStream());
+      return new Backup(
+          position.getTerm(), position.getIndex(), length, (int) in.getChecksum().getValue());
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
+  static ByteBuffer read(CheckpointStore store, Backup backup, long offset) {
+    if (offset < 0) {
+      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "negative offset " + offset);
+    }
+    try (FileChannel file =
+        FileChannel.open(store.file(TermIndex.valueOf(backup.term(), backup.index())))) {
+      ByteBuffer page = ByteBuffer.allocate(PAGE_BYTES);
+      file.read(page, offset);
+      return page.flip();
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
+  private static LeaseFsException unreadable(IOException cause) {
+    return cause instanceof NoSuchFileException
+        ? new LeaseFsException(
+            ErrorCode.NOT_FOUND,
+            "the master no longer has the checkpoint",
+            "run the backup again",
+            cause)
+        : new LeaseFsException(
+            ErrorCode.INTERNAL, "cannot read the checkpoint: " + cause, null, cause);
+  }
+
+  /** Creates the log of a single master. The directory appears only once it is complete. */
+  public static void restore(Path file, ServerId self, Path logDirectory) throws IOException {
+    if (Files.exists(logDirectory)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "--restore: " + logDirectory + " already exists",
+          "restore into an empty data directory, or start without --restore");
+    }
+    if (!Files.isReadable(file) || Files.isDirectory(file)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "--restore: cannot read " + file,
+          "name a file written by 'leasefs masters backup'");
+    }
+    Path staging = logDirectory.toAbsolutePath().resolveSibling("log.restoring");
+    FileUtils.deleteFully(staging);
+    unpack(file, staging.resolve(RatisOperationLog.GROUP.getUuid().toString()));
+    // Leading one term proves that the checkpoint loads, and logs the group of one.
+    CompletableFuture<Boolean> led = new CompletableFuture<>();
+    try (RatisOperationLog log =
+        RatisOperationLog.open(
+            RatisSettings.alone(self, staging),
+            new ReplicatedState(),
+            (_, cause) -> led.completeExceptionally(cause))) {
+      log.onRole(
+          role -> {
+            if (role.ready()) {
+              led.complete(true);
+            }
+          });
+      led.orTimeout(RESTORE_MINUTES, TimeUnit.MINUTES).join();
+    }
+    try (Stream<Path> paths = Files.walk(staging)) {
+      for (Path path : paths.toList()) {
+        CheckpointStore.force(path);
+      }
+    }
+    Files.move(staging, logDirectory, StandardCopyOption.ATOMIC_MOVE);
+    CheckpointStore.force(staging.resolveSibling("."));
+  }
+
+  private static void unpack(Path file, Path group) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      Backup backup =
+          Backup.fromHeader(in.readNBytes(Backup.HEADER_BYTES)).orElseThrow(() -> corrupt(file));
+      CRC32C crc = new CRC32C();
+      Path checkpoint =
+          Files.createDirectories(group.resolve("sm"))
+              .resolve(CheckpointStore.name(TermIndex.valueOf(backup.term(), backup.index())));
+      if (Files.copy(new CheckedInputStream(in, crc), checkpoint) != backup.length()
+          || (int) crc.getValue() != backup.crc32c()) {
+        throw corrupt(file);
+      }
+      // Ratis' record of term and vote; terms must continue above the checkpoint's.
+      Files.writeString(
+          Files.createDirectories(group.resolve("current")).resolve("raft-meta"),
+          "term=" + backup.term() + "\nvotedFor=\n");
+    }
+  }
+
+  private static LeaseFsException corrupt(Path file) {
+    return new LeaseFsException(
+        ErrorCode.CORRUPT, file + " is corrupt or is not a LeaseFS backup", "use another backup");
+  }
+}

@@ -1,0 +1,239 @@
+package io.leasefs.master.log.ratis;
+
+import io.leasefs.common.api.MastersApi;
+import io.leasefs.common.api.MastersApi.Backup;
+import io.leasefs.common.api.MastersApi.MasterState;
+import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Voters;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The group of masters as this one sees it, and its administration. Thread-safe. */
+public final class MasterGroup {
+  private static final Logger logger = LoggerFactory.getLogger(MasterGroup.class);
+  private static final long TICK_MILLIS = 50;
+  private static final long POLL_MILLIS = 250;
+  private static final int BACKUP_TASKS = 4;
+
+  private final LocalMember self;
+  private final PeerMonitor peers;
+  private final LeaderConfirmation confirmation;
+  private final Membership membership;
+  private final CheckpointStore checkpoints;
+  private final Supplier<CompletableFuture<TermIndex>> checkpoint;
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(
+          Thread.ofPlatform().name("masters").daemon().factory());
+  private final Semaphore changing = new Semaphore(1);
+  private final Semaphore backingUp = new Semaphore(BACKUP_TASKS);
+
+  MasterGroup(
+      LocalMember self,
+      Map<ServerId, ServerAddress> addresses,
+      CheckpointStore checkpoints,
+      Supplier<CompletableFuture<TermIndex>> checkpoint) {
+    this.self = self;
+    this.peers = new PeerMonitor(self, addresses);
+    this.confirmation = new LeaderConfirmation(self, peers);
+    this.membership = new Membership(self, peers);
+    this.checkpoints = checkpoints;
+    this.checkpoint = checkpoint;
+    if (peers.address(self.id).port() != 0) {
+      every(TICK_MILLIS, confirmation::tick);
+      every(POLL_MILLIS, () -> peers.poll(this::readmit));
+    }
+  }
+
+  private void every(long millis, Runnable task) {
+    var _ =
+        timer.scheduleWithFixedDelay(
+            () -> {
+              try {
+                task.run();
+              } catch (RuntimeException e) {
+                logger.error("monitoring the masters failed", e);
+              }
+            },
+            0,
+            millis,
+            TimeUnit.MILLISECONDS);
+  }
+
+  /** Sets the addresses that the other masters pass on to clients. */
+  public void advertise(Endpoints endpoints, ServerAddress admin) {
+    self.advertise(endpoints, admin);
+  }
+
+  /** Whether this master waits for an operator to add it. */
+  public boolean isWaitingToBeAdded() {
+    return self.status(false).phase() == PeerStatus.Phase.JOINING;
+  }
+
+  /** Publishes the state and lag of every master. */
+  public void bindMetrics(MeterRegistry registry) {
+    MultiGauge up =
+        MultiGauge.builder("leasefs.master.peer.up")
+            .description("1 if the master is reachable and has a vote")
+            .register(registry);
+    MultiGauge lag =
+        MultiGauge.builder("leasefs.master.peer.lag.entries")
+            .description("Log entries behind the most advanced master")
+            .register(registry);
+    every(
+        1000,
+        () -> {
+          up.register(rows(master -> master.isUp() ? 1 : 0));
+          lag.register(rows(MasterStatus::lagEntries));
+        });
+  }
+
+  private List<MultiGauge.Row<?>> rows(ToLongFunction<MasterStatus> value) {
+    List<MultiGauge.Row<?>> rows = new ArrayList<>();
+    for (MasterStatus master : peers.list(Endpoints::internal)) {
+      rows.add(
+          MultiGauge.Row.of(
+              Tags.of("master", master.id().name()),
+              () ->
+                  peers.list(Endpoints::internal).stream()
+                      .filter(now -> now.id().equals(master.id()))
+                      .mapToLong(value)
+                      .sum()));
+    }
+    return rows;
+  }
+
+  /** The NOT_LEADER error for a client: it has the leader's address or says why there is none. */
+  public LeaseFsException redirect(Function<Endpoints, ServerAddress> side) {
+    for (MasterStatus master : peers.list(side)) {
+      if (master.state() == MasterState.LEADER && !master.id().equals(self.id)) {
+        return new LeaseFsException(
+            ErrorCode.NOT_LEADER,
+            self.id + " is not the leader; " + master.id() + " is",
+            master.address().map(ServerAddress::toString).orElse(null));
+      }
+    }
+    Voters voters = self.voters();
+    Set<ServerId> up = peers.up();
+    return new LeaseFsException(
+        ErrorCode.NOT_LEADER,
+        voters.current().isEmpty() || voters.isQuorum(up)
+            ? "the masters are electing a leader"
+            : MastersApi.NO_QUORUM
+                + ": "
+                + self.id
+                + " reaches "
+                + up.size()
+                + " of "
+                + voters.all().size()
+                + " masters, itself included");
+  }
+
+  static LeaseFsException notLeader() {
+    return new LeaseFsException(ErrorCode.NOT_LEADER, "this master is not the leader");
+  }
+
+  /** Hands over the leadership before a planned stop, which saves an election timeout. Blocks. */
+  public void resign() {
+    try {
+      if (self.leads()) {
+        membership.resign();
+      }
+    } catch (LeaseFsException e) {
+      logger.warn("leadership not transferred reason=\"{}\"", e.getMessage());
+    }
+  }
+
+  CompletableFuture<Long> confirmLeadership() {
+    return confirmation.confirm();
+  }
+
+  /** The leader's part in replacing a lost log; see {@link Bootstrap}. The next poll retries. */
+  private void readmit(PeerStatus peer) {
+    boolean member = self.addresses().containsKey(peer.id());
+    if (self.leads()
+        && peer.phase() == (member ? PeerStatus.Phase.LOST : PeerStatus.Phase.REJOINING)) {
+      var _ =
+          change(
+              member
+                  ? () -> membership.remove(peer.id())
+                  : () -> membership.add(peer.id(), peers.address(peer.id())));
+    }
+  }
+
+  private CompletableFuture<Void> change(Runnable task) {
+    return changing.tryAcquire()
+        ? CompletableFuture.runAsync(task, Thread::startVirtualThread)
+            .whenComplete((_, _) -> changing.release())
+        : CompletableFuture.failedFuture(Membership.inProgress());
+  }
+
+  private <T> CompletableFuture<T> backUp(Supplier<T> task) {
+    return backingUp.tryAcquire()
+        ? CompletableFuture.supplyAsync(task, Thread::startVirtualThread)
+            .whenComplete((_, _) -> backingUp.release())
+        : CompletableFuture.failedFuture(
+            new LeaseFsException(ErrorCode.BUSY, "too many backups are in progress", "try again"));
+  }
+
+  /** The API of the listener whose clients use this side of each master's addresses. */
+  public MastersApi api(Function<Endpoints, ServerAddress> side) {
+    return new MastersApi() {
+      @Override
+      public CompletableFuture<List<MasterStatus>> list() {
+        return CompletableFuture.completedFuture(peers.list(side));
+      }
+
+      @Override
+      public CompletableFuture<Void> add(ServerId master, ServerAddress raftAddress) {
+        return change(() -> membership.add(master, raftAddress));
+      }
+
+      @Override
+      public CompletableFuture<Void> remove(ServerId master) {
+        return change(() -> membership.remove(master));
+      }
+
+      @Override
+      public CompletableFuture<Void> transferLeader(ServerId master) {
+        return change(() -> membership.transfer(master));
+      }
+
+      @Override
+      public CompletableFuture<Backup> createBackup() {
+        return backUp(() -> Backups.describe(checkpoints, checkpoint.get().join()));
+      }
+
+      @Override
+      public CompletableFuture<ByteBuffer> readBackup(Backup backup, long offset) {
+        return backUp(() -> Backups.read(checkpoints, backup, offset));
+      }
+    };
+  }
+
+  void close() {
+    timer.close();
+    peers.close();
+  }
+}

@@ -1,0 +1,138 @@
+package io.leasefs.master.log.ratis;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.apache.ratis.thirdparty.com.google.protobuf.BoolValue;
+import org.apache.ratis.thirdparty.com.google.protobuf.BytesValue;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.jspecify.annotations.Nullable;
+
+/** A status stream to one peer, reopened on demand. Thread-safe; never blocks. */
+final class PeerLink implements AutoCloseable {
+  static final long TIMEOUT_NANOS = 2_000_000_000L;
+  private static final int MAX_PENDING = 256;
+
+  private record Pending(CompletableFuture<PeerStatus> reply, long sentNanos) {}
+
+  private final ServerId peer;
+  private final ServerAddress address;
+  private final ManagedChannel channel;
+
+  /** Serializes all state and calls without a lock, because gRPC calls back on any thread. */
+  private final Executor serial = MoreExecutors.newSequentialExecutor(Runnable::run);
+
+  private final Deque<Pending> pending = new ArrayDeque<>();
+  private @Nullable ClientCall<BoolValue, BytesValue> stream;
+
+  PeerLink(ServerId peer, ServerAddress address) {
+    this.peer = peer;
+    this.address = address;
+    this.channel =
+        NettyChannelBuilder.forAddress(address.host(), address.port())
+            .usePlaintext()
+            .directExecutor()
+            .disableRetry()
+            .proxyDetector(_ -> null)
+            .build();
+  }
+
+  /** The peer's status at some time after this call. */
+  CompletableFuture<PeerStatus> ask(boolean withAddresses) {
+    CompletableFuture<PeerStatus> reply = new CompletableFuture<>();
+    serial.execute(
+        () -> {
+          if (pending.size() >= MAX_PENDING) {
+            fail("too many unanswered requests");
+          }
+          if (stream == null) {
+            stream = open();
+          }
+          pending.add(new Pending(reply, System.nanoTime()));
+          stream.sendMessage(BoolValue.of(withAddresses));
+        });
+    return reply;
+  }
+
+  /** Fails overdue requests; the owner calls this periodically. */
+  void expire() {
+    serial.execute(
+        () -> {
+          if (!pending.isEmpty()
+              && System.nanoTime() - pending.getFirst().sentNanos > TIMEOUT_NANOS) {
+            fail("no answer");
+          }
+        });
+  }
+
+  private ClientCall<BoolValue, BytesValue> open() {
+    ClientCall<BoolValue, BytesValue> call =
+        channel.newCall(PeerService.STATUS, CallOptions.DEFAULT);
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(BytesValue message) {
+            PeerStatus status = PeerStatusCodec.decode(message.getValue().toByteArray());
+            call.request(1);
+            ifCurrent(() -> answered(status));
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ifCurrent(
+                () ->
+                    fail(
+                        status.getCode() == Status.Code.UNIMPLEMENTED
+                            ? "not the Raft port of a master"
+                            : "no connection"));
+          }
+
+          private void ifCurrent(Runnable task) {
+            serial.execute(
+                () -> {
+                  if (call.equals(stream)) {
+                    task.run();
+                  }
+                });
+          }
+        },
+        new Metadata());
+    call.request(1);
+    return call;
+  }
+
+  private void answered(PeerStatus status) {
+    if (status.id().equals(peer)) {
+      pending.removeFirst().reply.complete(status);
+    } else {
+      fail(status.id() + " answered instead");
+    }
+  }
+
+  private void fail(String why) {
+    if (stream != null) {
+      stream.cancel(why, null);
+      stream = null;
+    }
+    channel.enterIdle(); // the next request resolves the name and connects without a back-off
+    IOException failure = new IOException("cannot reach " + peer + " at " + address + ": " + why);
+    while (!pending.isEmpty()) {
+      pending.removeFirst().reply.completeExceptionally(failure);
+    }
+  }
+
+  @Override
+  public void close() {
+    channel.shutdownNow();
+  }
+}

@@ -1,0 +1,173 @@
+package io.leasefs.master.log.ratis;
+
+import io.leasefs.common.api.MastersApi.MasterState;
+import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps a link to each other master and remembers its latest status. Thread-safe. */
+final class PeerMonitor implements AutoCloseable {
+  private static final Logger logger = LoggerFactory.getLogger(PeerMonitor.class);
+
+  private final LocalMember self;
+  private final Map<ServerId, ServerAddress> addresses;
+  private final Map<ServerId, Peer> peers = new ConcurrentHashMap<>();
+
+  /** Sampled with the peers, so that the age of a sample does not count as lag. */
+  private volatile long appliedAtPoll;
+
+  private static final class Peer {
+    final PeerLink link;
+    volatile PeerStatus status;
+    volatile long heardNanos = System.nanoTime();
+    volatile boolean reachable;
+    volatile boolean failed;
+
+    Peer(ServerId id, ServerAddress address) {
+      link = new PeerLink(id, address);
+      status = PeerStatus.starting(id, PeerStatus.Phase.STARTING, false);
+    }
+  }
+
+  PeerMonitor(LocalMember self, Map<ServerId, ServerAddress> configured) {
+    this.self = self;
+    this.addresses = new ConcurrentHashMap<>(configured);
+  }
+
+  /** Raft addresses of present and former masters. As in Ratis, the first one seen is kept. */
+  Map<ServerId, ServerAddress> addresses() {
+    self.addresses().forEach(addresses::putIfAbsent);
+    return addresses;
+  }
+
+  ServerAddress address(ServerId id) {
+    return Objects.requireNonNull(addresses().get(id));
+  }
+
+  PeerLink link(ServerId id) {
+    return peer(id).link;
+  }
+
+  private Peer peer(ServerId id) {
+    return peers.computeIfAbsent(id, _ -> new Peer(id, address(id)));
+  }
+
+  /** Asks every peer for its status and passes on the answers. */
+  void poll(Consumer<PeerStatus> listener) {
+    appliedAtPoll = self.status(false).appliedIndex();
+    for (ServerId id : addresses().keySet()) {
+      if (id.equals(self.id)) {
+        continue;
+      }
+      Peer peer = peer(id);
+      peer.link.expire();
+      var _ =
+          peer.link
+              .ask(true)
+              .whenComplete(
+                  (status, failure) -> {
+                    if (failure != null) {
+                      lost(peer, String.valueOf(failure.getMessage()));
+                    } else if (self.isOtherCluster(status)) {
+                      lost(peer, id + " belongs to cluster " + status.cluster());
+                    } else {
+                      heard(peer, status);
+                      listener.accept(status);
+                    }
+                  });
+    }
+  }
+
+  private static void lost(Peer peer, String why) {
+    if (!peer.failed) {
+      logger.warn("master unreachable reason=\"{}\"", why);
+    }
+    peer.reachable = false;
+    peer.failed = true;
+  }
+
+  private void heard(Peer peer, PeerStatus status) {
+    peer.status = status;
+    peer.heardNanos = System.nanoTime();
+    peer.reachable = true;
+    if (peer.failed) {
+      peer.failed = false;
+      logger.info("master reachable master={}", status.id());
+      // Ratis' own connection may be backing off for minutes, or lead to the peer's old IP address.
+      Thread.startVirtualThread(
+          () ->
+              self.division
+                  .getRaftServer()
+                  .getServerRpc()
+                  .handleException(
+                      RaftPeerId.valueOf(status.id().name()),
+                      new IOException("the peer was unreachable"),
+                      true));
+    }
+  }
+
+  /** The masters that can vote now. */
+  Set<ServerId> up() {
+    return list(Endpoints::internal).stream()
+        .filter(MasterStatus::isUp)
+        .map(MasterStatus::id)
+        .collect(Collectors.toSet());
+  }
+
+  /** All members, and the running masters that wait to become one. */
+  List<MasterStatus> list(Function<Endpoints, ServerAddress> side) {
+    long newest =
+        peers.values().stream()
+            .mapToLong(peer -> peer.status.appliedIndex())
+            .reduce(appliedAtPoll, Math::max);
+    List<MasterStatus> masters = new ArrayList<>();
+    for (ServerId id : new TreeSet<>(addresses().keySet())) {
+      Peer peer = id.equals(self.id) ? null : peer(id);
+      boolean reachable = peer == null || peer.reachable;
+      if (reachable || self.addresses().containsKey(id)) {
+        PeerStatus status = peer == null ? self.status(true) : peer.status;
+        masters.add(
+            new MasterStatus(
+                id,
+                reachable ? state(status) : MasterState.UNREACHABLE,
+                status.endpoints().map(side),
+                status.admin(),
+                address(id),
+                status.term(),
+                status.appliedIndex(),
+                Math.max(0, newest - status.appliedIndex()),
+                peer == null ? 0 : System.nanoTime() - peer.heardNanos));
+      }
+    }
+    return masters;
+  }
+
+  private MasterState state(PeerStatus status) {
+    if (status.phase() != PeerStatus.Phase.VOTING
+        || (self.leads() && !self.addresses().containsKey(status.id()))) {
+      return MasterState.JOINING;
+    }
+    boolean leads = self.leader().map(status.id()::equals).orElse(!status.members().isEmpty());
+    return leads ? MasterState.LEADER : MasterState.FOLLOWER;
+  }
+
+  @Override
+  public void close() {
+    peers.values().forEach(peer -> peer.link.close());
+  }
+}

@@ -1,0 +1,41 @@
+package io.leasefs.master.log.ratis;
+
+import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * What a master tells its peers.
+ *
+ * @param cluster empty until the master knows its cluster
+ * @param members empty unless this is the leader and no membership change is in progress
+ */
+record PeerStatus(
+    ServerId id,
+    String cluster,
+    Phase phase,
+    long term,
+    boolean hasLog,
+    long appliedIndex,
+    Map<ServerId, ServerAddress> members,
+    Optional<Endpoints> endpoints,
+    Optional<ServerAddress> admin) {
+  enum Phase {
+    /** Ratis is not running yet. */
+    STARTING,
+    /** Has no log but is a member; asks the leader to remove it. */
+    LOST,
+    /** Waits for an operator to add it. */
+    JOINING,
+    /** Was removed as LOST; asks the leader to add it. */
+    REJOINING,
+    VOTING
+  }
+
+  static PeerStatus starting(ServerId id, Phase phase, boolean hasLog) {
+    return new PeerStatus(
+        id, "", phase, 0, hasLog, -1, Map.of(), Optional.empty(), Optional.empty());
+  }
+}

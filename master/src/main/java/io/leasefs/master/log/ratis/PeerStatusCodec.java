@@ -1,0 +1,59 @@
+package io.leasefs.master.log.ratis;
+
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.ProtoCodec;
+import io.leasefs.proto.v1.PeerStatusProto;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** The wire form of {@link PeerStatus}. */
+final class PeerStatusCodec {
+  private PeerStatusCodec() {}
+
+  static byte[] encode(PeerStatus status) {
+    PeerStatusProto.Builder to =
+        PeerStatusProto.newBuilder()
+            .setId(status.id().name())
+            .setClusterId(status.cluster())
+            .setPhase(status.phase().name())
+            .setTerm(status.term())
+            .setHasLog(status.hasLog())
+            .setAppliedIndex(status.appliedIndex());
+    status
+        .members()
+        .forEach((id, address) -> to.putMembers(id.name(), ProtoCodec.toProto(address)));
+    status.endpoints().ifPresent(endpoints -> to.setEndpoints(ProtoCodec.toProto(endpoints)));
+    status.admin().ifPresent(address -> to.setAdminAddress(ProtoCodec.toProto(address)));
+    return to.build().toByteArray();
+  }
+
+  static PeerStatus decode(byte[] bytes) {
+    PeerStatusProto from;
+    try {
+      from = PeerStatusProto.parseFrom(bytes);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    Map<ServerId, ServerAddress> members = new TreeMap<>();
+    from.getMembersMap()
+        .forEach((id, address) -> members.put(new ServerId(id), ProtoCodec.toModel(address)));
+    return new PeerStatus(
+        new ServerId(from.getId()),
+        from.getClusterId(),
+        PeerStatus.Phase.valueOf(from.getPhase()),
+        from.getTerm(),
+        from.getHasLog(),
+        from.getAppliedIndex(),
+        members,
+        from.hasEndpoints()
+            ? Optional.of(ProtoCodec.toModel(from.getEndpoints()))
+            : Optional.empty(),
+        from.hasAdminAddress()
+            ? Optional.of(ProtoCodec.toModel(from.getAdminAddress()))
+            : Optional.empty());
+  }
+}
