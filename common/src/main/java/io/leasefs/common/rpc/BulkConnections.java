@@ -52,14 +52,20 @@ final class BulkConnections {
   }
 
   void watch(Channel connection) {
+
     connection
         .config()
         .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(2048, 2048, MAX_READ_BYTES));
-    connection.pipeline().addFirst(new Meter());
+    connection.pipeline().addFirst(new Meter(), new FrameSplitter());
   }
 
   private final class Meter extends ChannelInboundHandlerAdapter {
     private long received;
+
+@Override public void handlerAdded(ChannelHandlerContext context) {
+// Runs at registration, after gRPC has set its own allocator.
+context.channel().config().setAllocator(NetworkBuffers.SHARED);
+}
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {

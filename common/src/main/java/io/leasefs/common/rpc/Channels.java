@@ -107,7 +107,7 @@ public final class Channels implements AutoCloseable {
         .eventLoopGroup(loops.group())
         .channelType(loops.channelType())
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
-        .withOption(ChannelOption.TCP_NODELAY, true)
+        .withOption(ChannelOption.ALLOCATOR, NetworkBuffers.SHARED).withOption(ChannelOption.TCP_NODELAY, true)
         .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BATCH)
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)

@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc;
 
+import io.netty.util.internal.ThreadExecutorMap;
 import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.SingleThreadIoEventLoop;
@@ -91,7 +92,7 @@ final class WorkerLoop extends SingleThreadIoEventLoop {
   protected void run() {
     owner = Thread.currentThread();
     ioHandler().initialize();
-    threads.execute(() -> alternate(false));
+    ThreadExecutorMap.apply(threads, this).execute(() -> alternate(false));
     try {
       alternate(true);
     } finally {
