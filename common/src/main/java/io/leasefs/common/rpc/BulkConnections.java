@@ -62,10 +62,11 @@ final class BulkConnections {
   private final class Meter extends ChannelInboundHandlerAdapter {
     private long received;
 
-@Override public void handlerAdded(ChannelHandlerContext context) {
-// Runs at registration, after gRPC has set its own allocator.
-context.channel().config().setAllocator(NetworkBuffers.SHARED);
-}
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+      // Runs at registration, after gRPC has set its own allocator.
+      context.channel().config().setAllocator(NetworkBuffers.SHARED);
+    }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {

@@ -5,9 +5,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * Splits a server's read where an HTTP/2 frame from the previous read ends. The decoder copies a whole
- * read to join it to an incomplete frame; after the split it copies only that frame. The bytes and their
- * order never change, so the handler is harmless on any other protocol.
+ * Splits a server's read where an HTTP/2 frame from the previous read ends. The decoder copies a
+ * whole read to join it to an incomplete frame; after the split it copies only that frame. The
+ * bytes and their order never change, so the handler is harmless on any other protocol.
  */
 final class FrameSplitter extends ChannelInboundHandlerAdapter {
   private static final int PREFACE_BYTES = 24;
