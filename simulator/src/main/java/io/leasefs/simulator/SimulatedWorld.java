@@ -163,6 +163,7 @@ final class SimulatedWorld {
   private final Swarm swarm;
   private final Wires wires;
   private final Checks checks;
+  private final CacheRules cacheRules;
   private final LeaseTerms terms;
   private final Map<String, ChunkNode> chunkNodes = new TreeMap<>();
 
@@ -213,6 +214,7 @@ final class SimulatedWorld {
    */
   SimulatedWorld(EventLoop loop, Swarm swarm, int masters) {
     this.loop = loop;
+    this.cacheRules = new CacheRules(loop);
     this.swarm = swarm;
     this.wires = new Wires(loop, swarm.wireNanos());
     this.terms = swarm.terms();
@@ -355,6 +357,10 @@ final class SimulatedWorld {
 
   Wires wires() {
     return wires;
+  }
+
+  CacheRules cacheRules() {
+    return cacheRules;
   }
 
   Checks checks() {
@@ -529,6 +535,13 @@ final class SimulatedWorld {
     public Committed apply(long index, long term, Operation operation) {
       Committed entry = super.apply(index, term, operation);
       checks.applied(entry, operation, super::read);
+      if (cacheRules.isActive()) {
+        super.read(
+            view -> {
+              cacheRules.applied(view);
+              return true;
+            });
+      }
       return entry;
     }
 

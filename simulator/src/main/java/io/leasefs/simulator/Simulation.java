@@ -1,6 +1,8 @@
 package io.leasefs.simulator;
 
+import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -72,6 +74,12 @@ public final class Simulation {
 
   /** Clients also write small files in every seed that is a multiple of this. */
   private static final int SMALL_FILES_ONE_IN = 4;
+
+  /** Two clients cache metadata in every seed that is a multiple of this. */
+  private static final int CACHE_ONE_IN = 8;
+
+  /** An operator keeps rebalancing in every seed that is a multiple of this. */
+  private static final int REBALANCE_ONE_IN = 12;
 
   /** Every so many seeds something comes late that in the others does not. */
   private static final int LATE_ONE_IN = 3;
@@ -459,6 +467,15 @@ public final class Simulation {
       files.add(FilePath.parse("/own-" + host.name()));
     }
     client.work(files);
+    int position = world.clientHosts().indexOf(host);
+    if (seed % CACHE_ONE_IN == 0 && position < 2) {
+      new CacheWorkload(
+              world, life, swarm, position == 0 ? 100 : 4, new Chance(-seed * 1_000 - writers))
+          .runUntil(() -> finishing);
+    }
+    if (seed % REBALANCE_ONE_IN == 0 && position == 0) {
+      rebalance(life);
+    }
     if (seed % SMALL_FILES_ONE_IN == 0) {
       client.writeSmallFiles(new Chance(seed * 1_000 + writers));
     }
@@ -484,6 +501,17 @@ public final class Simulation {
       alive.get(fencing.nextInt(alive.size())).takeOver(TAKEN_OVER);
     }
     loop.post((50 + fencing.nextInt(1_500)) * MILLI, "take over", this::takeOver);
+  }
+
+  private void rebalance(Life operator) {
+    if (!finishing) {
+      var start = new Rebalance.Request(Rebalance.Action.START, 1, 1 << 20);
+      world
+          .masters()
+          .forEach(
+              master -> Futures.ignore(world.network(operator).admin(master).rebalance(start)));
+      var _ = operator.after(2 * SECOND, () -> rebalance(operator));
+    }
   }
 
   private void killClient() {

@@ -59,7 +59,9 @@ final class ClientMutations {
     }
     Operation made;
     try {
-      made = operation.apply(new ClientCall(id, context.settings.clientTtlNanos()));
+      made =
+          operation.apply(
+              new ClientCall(id, context.settings.clientTtlNanos(), context.role().term()));
     } catch (LeaseFsException e) {
       result.completeExceptionally(e);
       return;

@@ -8,6 +8,7 @@ import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
 import io.leasefs.master.log.Operation;
@@ -151,6 +152,10 @@ public final class ControlLoop {
 
   public LeaseFsException notServing() {
     return leadership.notServing();
+  }
+
+  public CacheStats cacheStats() {
+    return leader.caches().stats();
   }
 
   /** Chunkservers that readers need not try. */

@@ -1,6 +1,7 @@
 package io.leasefs.master.leader;
 
 import io.leasefs.common.model.EventKind;
+import io.leasefs.master.cache.CacheLeases;
 import io.leasefs.master.gc.ClientCollector;
 import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.gc.ReplicaDeleter;
@@ -31,6 +32,7 @@ public final class LeaderState {
   private static final long MAINTENANCE_NANOS = 1_000_000_000;
 
   private final LeaderContext context;
+  private final CacheLeases caches;
   private final Reconfigurator changes;
   private final ReplicaPlacer placer;
   private final ChunkOpener opener;
@@ -55,6 +57,7 @@ public final class LeaderState {
       HeartbeatStreams streams,
       Runnable onServingChanged) {
     this.context = context;
+    caches = new CacheLeases(context);
     changes = new Reconfigurator(context);
     locks = new LockManager(context);
     placer = new ReplicaPlacer(context, environment.placement(), environment.random());
@@ -76,6 +79,7 @@ public final class LeaderState {
 
   /** Begins to serve; the first entry of the term has been applied. */
   void start() {
+    caches.start();
     for (SessionEntry session : context.read(StateView::sessions)) {
       context.leases.adopt(session.session(), session.ttlNanos(), context.startNanos);
     }
@@ -95,6 +99,7 @@ public final class LeaderState {
 
   void close() {
     context.close();
+    caches.close();
     changes.close();
     locks.close();
   }
@@ -140,6 +145,10 @@ public final class LeaderState {
 
   public LeaderContext context() {
     return context;
+  }
+
+  public CacheLeases caches() {
+    return caches;
   }
 
   public Reconfigurator changes() {

@@ -43,8 +43,13 @@ public sealed interface Operation {
    * forgetting on connecting; then it is refused with UNKNOWN_SESSION.
    *
    * @param ttlNanos time to live of a session that this call makes
+   * @param term in which it was checked against cache leases; 0 in older entries
    */
-  record ClientCall(RequestId id, long ttlNanos) {}
+  record ClientCall(RequestId id, long ttlNanos, long term) {
+    public ClientCall(RequestId id, long ttlNanos) {
+      this(id, ttlNanos, 0);
+    }
+  }
 
   /** A place for a replica, at the incarnation and in the session that the decision saw. */
   record Placement(ServerId server, DiskId disk, long incarnation, SessionId session) {}

@@ -707,6 +707,7 @@ public final class OperationCodec {
     return OperationProto.ClientCall.newBuilder()
         .setId(ProtoCodec.toProto(call.id()))
         .setTtlNanos(call.ttlNanos())
+        .setTerm(call.term())
         .build();
   }
 
@@ -716,7 +717,8 @@ public final class OperationCodec {
     long newestForgetting = Math.max(id.newestForgetting(), from.getGreetedAt());
     return new ClientCall(
         new RequestId(id.client(), id.sequence(), id.floor(), newestForgetting),
-        from.getTtlNanos());
+        from.getTtlNanos(),
+        from.getTerm());
   }
 
   private static OperationProto.Placement toProto(Placement place) {

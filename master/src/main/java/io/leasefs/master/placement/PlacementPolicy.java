@@ -11,6 +11,7 @@ public interface PlacementPolicy {
    *
    * @param recentCreations copies placed there lately: writes follow creations
    * @param leases chunks that it is primary of
+   * @param load the server's replica bytes divided by its capacity
    */
   record Candidate(
       ServerId server,
@@ -19,7 +20,8 @@ public interface PlacementPolicy {
       long freeBytes,
       long totalBytes,
       int recentCreations,
-      int leases) {}
+      int leases,
+      double load) {}
 
   /**
    * At most {@code count} of the candidates, the best first; the first of a new chunk's is its

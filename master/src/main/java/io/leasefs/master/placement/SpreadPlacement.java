@@ -25,11 +25,12 @@ public final class SpreadPlacement implements PlacementPolicy {
         rest.add(candidate);
       }
     }
+    double meanLoad = rest.stream().mapToDouble(Candidate::load).average().orElse(0);
     List<Candidate> chosen = new ArrayList<>();
     while (chosen.size() < count && !rest.isEmpty()) {
       Candidate best = rest.get(0);
       for (Candidate candidate : rest) {
-        if (isBetter(candidate, best, copiesOnRack, salt)) {
+        if (isBetter(candidate, best, copiesOnRack, meanLoad, salt)) {
           best = candidate;
         }
       }
@@ -43,27 +44,36 @@ public final class SpreadPlacement implements PlacementPolicy {
   }
 
   private static boolean isBetter(
-      Candidate one, Candidate other, Map<String, Integer> copiesOnRack, long salt) {
+      Candidate one,
+      Candidate other,
+      Map<String, Integer> copiesOnRack,
+      double meanLoad,
+      long salt) {
     int onRack = copiesOnRack.getOrDefault(one.rack(), 0);
     int onOtherRack = copiesOnRack.getOrDefault(other.rack(), 0);
     if (onRack != onOtherRack) {
       return onRack < onOtherRack;
     }
-    double cost = cost(one);
-    double otherCost = cost(other);
+    double cost = cost(one, meanLoad);
+    double otherCost = cost(other, meanLoad);
     return cost != otherCost
         ? cost < otherCost
         : mix(one.server().hashCode(), salt) < mix(other.server().hashCode(), salt);
   }
 
-  /** A copy placed in the last minute weighs like two percent of a full disk. */
-  private static double cost(Candidate candidate) {
+  /**
+   * On a server of average load, a replica placed in the last minute costs as much as 2% of the
+   * disk. It costs less on an emptier server, which therefore receives more, but never all, writes.
+   */
+  private static double cost(Candidate candidate, double meanLoad) {
+    double relative = meanLoad > 0 ? candidate.load() / meanLoad : 1;
+    double weight = Math.clamp(relative * relative, 1.0 / 3, 3);
     double used =
         candidate.totalBytes() <= 0
             ? 1
             : 1 - (double) candidate.freeBytes() / candidate.totalBytes();
     // in steps of five percent, so that a few bytes more or less do not decide
-    return Math.floor(used * 20) / 20 + 0.02 * candidate.recentCreations();
+    return Math.floor(used * 20) / 20 + 0.02 * weight * (candidate.recentCreations() + 1);
   }
 
   private static long mix(long value, long salt) {

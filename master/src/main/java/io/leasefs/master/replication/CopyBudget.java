@@ -53,6 +53,11 @@ final class CopyBudget {
         0, Math.min(CLUSTER_UNITS - total, SERVER_UNITS - byServer.getOrDefault(server, 0)));
   }
 
+  /** Whether a copy that is not a repair may start. The other half is kept for repairs. */
+  boolean isHalfFree(ServerId server) {
+    return total < CLUSTER_UNITS / 2 && room(server) > SERVER_UNITS / 2;
+  }
+
   private void add(List<ServerId> targets, int units) {
     targets.forEach(server -> byServer.merge(server, units, Integer::sum));
     total += units * targets.size();

@@ -5,6 +5,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.JoinReplica;
 import io.leasefs.master.log.Operation.OrderReplica;
@@ -14,6 +15,7 @@ import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.ChunkEntry;
 import io.leasefs.master.state.ChunkEntry.Learner;
 import io.leasefs.master.term.LeaderContext;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -30,6 +32,7 @@ final class MembershipLog {
   /** Chunks with an operation in flight, or waiting to retry. */
   private final Set<ChunkHandle> busy = new HashSet<>();
 
+  private final Map<ServerId, Long> leavingBytes = new HashMap<>();
   private final LeaderContext context;
   private final Reconfigurator changes;
 
@@ -45,6 +48,11 @@ final class MembershipLog {
   /** Whether repair should pause until operations complete. */
   boolean isFull() {
     return busy.size() >= MAX_IN_FLIGHT;
+  }
+
+  /** The bytes of the replicas whose removal from this server is being logged. */
+  long leavingBytes(ServerId server) {
+    return leavingBytes.getOrDefault(server, 0L);
   }
 
   void addLearner(ChunkHandle chunk, Placement place, Optional<ReplicaId> replaced) {
@@ -95,9 +103,12 @@ final class MembershipLog {
     if (!busy.add(chunk)) {
       return;
     }
+    Runnable uncount =
+        operation instanceof RemoveReplica removal ? countLeaving(removal) : () -> {};
     context.propose(
         operation,
         (committed, _) -> {
+          uncount.run();
           boolean applied = committed != null && committed.result().isApplied();
           if (applied) {
             onApplied.run();
@@ -114,5 +125,13 @@ final class MembershipLog {
           }
           changes.sync(chunk);
         });
+  }
+
+  /** Returns the action that undoes the count. */
+  private Runnable countLeaving(RemoveReplica removal) {
+    ChunkEntry entry = context.chunk(removal.chunk());
+    long bytes = entry == null ? 0 : entry.seal().map(ChunkSeal::lengthBytes).orElse(0L);
+    leavingBytes.merge(removal.server(), bytes, Long::sum);
+    return () -> leavingBytes.merge(removal.server(), -bytes, Long::sum);
   }
 }

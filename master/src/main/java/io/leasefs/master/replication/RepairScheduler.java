@@ -21,6 +21,8 @@ import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ReplicaPlacer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +53,7 @@ final class RepairScheduler {
   private final LearnerTracker learners;
   private final MembershipLog membership;
   private final BlockedWrites blockedWrites;
+  private final ReplicaMoves moves;
 
   RepairScheduler(
       LeaderContext context,
@@ -67,6 +70,16 @@ final class RepairScheduler {
     this.learners = learners;
     this.membership = membership;
     this.blockedWrites = blockedWrites;
+    this.moves = new ReplicaMoves(context, membership, budget);
+  }
+
+  ReplicaMoves moves() {
+    return moves;
+  }
+
+  /** Whether repairs are waiting for a busy server. */
+  boolean hasBacklog() {
+    return !ready.isEmpty() || !parked.isEmpty();
   }
 
   /** Plans one chunk: removals happen now, additions are queued. */
@@ -140,6 +153,10 @@ final class RepairScheduler {
     // Listing servers is costly, and the planner needs them only to dispose of a damaged member.
     boolean damaged = members.stream().anyMatch(copy -> copy.health() == Health.DAMAGED);
     int goal = Math.max(1, health.goal(entry));
+    moves.markSource(entry, members, copying);
+    if (entry.isSealed() && members.size() > goal) {
+      sortForRemoval(entry, members);
+    }
     return new Facts(
         entry.handle(),
         goal,
@@ -149,6 +166,34 @@ final class RepairScheduler {
         members,
         copying,
         damaged ? takers(entry) : Set.of());
+  }
+
+  /** Puts last a member that is unconfirmed, else one that shares its rack, else the fullest. */
+  private void sortForRemoval(ChunkEntry entry, List<Copy> members) {
+    record Rank(Copy copy, boolean unconfirmed, boolean sharesRack, double load) {}
+    List<String> racks =
+        members.stream().filter(copy -> copy.health() == Health.GOOD).map(this::rack).toList();
+    List<Rank> ranks = new ArrayList<>();
+    for (Copy copy : members) {
+      ServerId server = copy.member().server();
+      ranks.add(
+          new Rank(
+              copy,
+              !health.isUsable(entry, copy.member()),
+              Collections.frequency(racks, rack(copy)) > 1,
+              placer.load(server, -membership.leavingBytes(server))));
+    }
+    ranks.sort(
+        Comparator.comparing(Rank::unconfirmed)
+            .thenComparing(Rank::sharesRack)
+            .thenComparingDouble(Rank::load));
+    members.clear();
+    ranks.forEach(rank -> members.add(rank.copy()));
+  }
+
+  private String rack(Copy copy) {
+    var server = context.servers.find(copy.member().server());
+    return server == null ? "" : server.rack();
   }
 
   Optional<AddCopy> addition(Facts facts) {

@@ -40,6 +40,7 @@ public final class ReplicationMonitor {
   private final LearnerTracker learners;
   private final RepairScheduler scheduler;
   private final RepairExplainer explainer;
+  private final Rebalancer rebalancer;
   private final HealthCounts counts = new HealthCounts();
 
   /** Chunks that were counted while repair had to wait. */
@@ -67,6 +68,8 @@ public final class ReplicationMonitor {
     scheduler =
         new RepairScheduler(context, changes, placer, health, learners, membership, blockedWrites);
     explainer = new RepairExplainer(context, scheduler, servers, placer);
+    rebalancer =
+        new Rebalancer(context, placer, health, scheduler.moves(), this::rebalanceMustWait);
     context.onChunkChanged(this::changed);
     context.replicas.listen(
         (server, chunk) -> {
@@ -100,6 +103,10 @@ public final class ReplicationMonitor {
     return reportsIn && queue.isEmpty();
   }
 
+  public Rebalancer rebalancer() {
+    return rebalancer;
+  }
+
   public HealthCounts counts() {
     return counts;
   }
@@ -116,6 +123,14 @@ public final class ReplicationMonitor {
   /** Why the chunk is under-replicated; empty if it is not. */
   public Optional<Wait> explain(ChunkEntry entry) {
     return explainer.explain(entry);
+  }
+
+  /** A silent server soon either answers or loses its session. */
+  private boolean rebalanceMustWait() {
+    return !servers.reportsIn()
+        || scheduler.hasBacklog()
+        || context.servers.all().stream()
+            .anyMatch(server -> server.session().isPresent() && context.suspect(server.id()));
   }
 
   private void changed(ChunkHandle chunk) {

@@ -20,7 +20,7 @@ public final class ReplicationPlanner {
   /** The condition of one replica. */
   public enum Health {
     GOOD,
-    /** Good, but on a draining server. */
+    /** Good, but on a draining server or being moved. */
     DRAINING,
     /** Its server is down and may return. */
     AWAY,
@@ -48,6 +48,7 @@ public final class ReplicationPlanner {
    * @param goal replicas wanted
    * @param least fewest replicas that allow writes
    * @param moving whether a configuration change is pending
+   * @param members if there are too many, the last good one is removed
    * @param takers servers that could store a new replica, including those of current members
    */
   public record Facts(

@@ -1,6 +1,8 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -157,6 +159,16 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<List<Wait>> why(ChunkHandle chunk) {
     return loop.ask(leader -> ChunkInspector.why(leader, chunk));
+  }
+
+  @Override
+  public CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
+    return loop.ask(leader -> leader.caches().holders(path));
+  }
+
+  @Override
+  public CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
+    return loop.ask(leader -> leader.replication().rebalancer().handle(request));
   }
 
   @Override

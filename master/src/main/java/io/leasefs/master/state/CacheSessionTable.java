@@ -26,6 +26,13 @@ final class CacheSessionTable {
     return Done.DONE;
   }
 
+  /** Rejects a change from an earlier term: it was not checked against the current leases. */
+  void checkTerm(Operation operation, long entryTerm) {
+    if (!sessions.isEmpty() && operation instanceof Operation.FileOperation change) {
+      SessionChanges.checkTerm(change.call().term(), entryTerm);
+    }
+  }
+
   List<CacheSessionEntry> all() {
     return List.copyOf(sessions.values());
   }

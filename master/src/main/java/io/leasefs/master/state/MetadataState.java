@@ -109,6 +109,7 @@ public final class MetadataState implements StateView {
     }
     lastApplied = ordinal;
     try {
+      cacheSessions.checkTerm(operation, entryTerm);
       return route(ordinal, entryTerm, operation);
     } catch (LeaseFsException e) {
       return rejected(e);

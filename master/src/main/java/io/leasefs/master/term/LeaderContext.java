@@ -60,6 +60,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
   private final List<Consumer<ChunkHandle>> chunkListeners = new ArrayList<>();
   private final Map<ServerId, Integer> leaseCounts = new HashMap<>();
   private boolean serving;
+  private ProposalGate gate = (operation, append) -> append.apply(operation);
 
   /**
    * @param onLateCommit runs when a proposal commits after this context was closed
@@ -149,6 +150,11 @@ public final class LeaderContext implements Reconfiguration.Servers {
     }
   }
 
+  /** Makes every later proposal pass through this gate. */
+  public void setGate(ProposalGate gate) {
+    this.gate = gate;
+  }
+
   /** Appends to the log. If the term lasts, the handler gets either the result or the failure. */
   public void propose(
       Operation operation, BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
@@ -161,7 +167,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
       CompletableFuture<?> caller,
       BiConsumer<@Nullable Committed, @Nullable Throwable> handler) {
     onCompletion(
-        log.append(operation),
+        gate.pass(operation, log::append),
         (committed, failure) -> {
           if (serving) {
             handler.accept(committed, failure);

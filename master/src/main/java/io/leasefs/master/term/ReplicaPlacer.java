@@ -72,9 +72,12 @@ public final class ReplicaPlacer {
   /** Chooses one of the candidates for an additional replica of a chunk. */
   public Optional<Candidate> choose(ChunkEntry entry, List<Candidate> candidates) {
     List<String> racks = new ArrayList<>();
-    for (Member member : entry.active().members()) {
+    List<Member> replicas = new ArrayList<>(entry.active().members());
+    entry.learners().forEach(learner -> replicas.add(learner.member()));
+    for (Member member : replicas) {
       Server server = context.servers.find(member.server());
-      if (server != null) {
+      // The rack of a replica that is being replaced is free for its replacement.
+      if (server != null && server.session().isPresent() && !server.draining()) {
         racks.add(server.rack());
       }
     }
@@ -92,6 +95,13 @@ public final class ReplicaPlacer {
         candidate.disk(),
         context.incarnation(candidate.server()).orElseThrow(),
         context.session(candidate.server()).orElseThrow());
+  }
+
+  /** A server's replica bytes, after this change, divided by its capacity. */
+  public double load(ServerId id, long changeBytes) {
+    Server server = context.servers.find(id);
+    double bytes = context.read(view -> view.bytesAt(id)) + changeBytes;
+    return bytes / Math.max(1, server == null ? 0 : server.totalBytes());
   }
 
   /** The servers that can take a replica now, except the given ones. */
@@ -112,7 +122,8 @@ public final class ReplicaPlacer {
                 disk.freeBytes(),
                 disk.totalBytes(),
                 server.recentCreations(context.clock.nanos()),
-                context.leases(server.id())));
+                context.leases(server.id()),
+                load(server.id(), 0)));
       }
     }
     return candidates;

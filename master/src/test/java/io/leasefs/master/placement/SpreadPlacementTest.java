@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -36,7 +38,8 @@ class SpreadPlacementTest {
 
   @Test
   void recentCreationsPushNewOnesElsewhere() {
-    Candidate busy = new Candidate(new ServerId("a"), "r1", disk("a"), 80 * GIB, 100 * GIB, 9, 0);
+    Candidate busy =
+        new Candidate(new ServerId("a"), "r1", disk("a"), 80 * GIB, 100 * GIB, 9, 0, 0);
 
     assertThat(choose(1, busy, at("b", "r1", 75)).get(0).server().name()).isEqualTo("b");
   }
@@ -48,7 +51,8 @@ class SpreadPlacementTest {
 
   @Test
   void serverWithFewestLeasesIsPrimary() {
-    Candidate loaded = new Candidate(new ServerId("a"), "r1", disk("a"), 90 * GIB, 100 * GIB, 0, 7);
+    Candidate loaded =
+        new Candidate(new ServerId("a"), "r1", disk("a"), 90 * GIB, 100 * GIB, 0, 7, 0);
 
     assertThat(choose(2, loaded, at("b", "r2", 50)).get(0).server().name()).isEqualTo("b");
   }
@@ -66,10 +70,37 @@ class SpreadPlacementTest {
   }
 
   private static Candidate at(String server, String rack, long freeGib) {
-    return new Candidate(new ServerId(server), rack, disk(server), freeGib * GIB, 100 * GIB, 0, 0);
+    return new Candidate(
+        new ServerId(server), rack, disk(server), freeGib * GIB, 100 * GIB, 0, 0, 0);
   }
 
   private static DiskId disk(String server) {
     return new DiskId("disk-" + server);
+  }
+
+  @Test
+  void anEmptyServerReceivesMoreButNotAllWritesUntilItCatchesUp() {
+    long[] stored = {100, 100, 100, 0};
+    int[] recent = new int[stored.length];
+    for (int write = 1; write <= 1_500; write++) {
+      List<Candidate> candidates = new ArrayList<>();
+      for (int i = 0; i < stored.length; i++) {
+        candidates.add(
+            new Candidate(
+                new ServerId("s" + i), "r1", disk("a"), GIB, GIB, recent[i], 0, stored[i] / 1e6));
+      }
+      int chosen =
+          candidates.indexOf(
+              new SpreadPlacement().choose(candidates, List.of(), 1, 1, write).getFirst());
+      stored[chosen]++;
+      recent[chosen]++;
+      if (write == 50) {
+        assertThat(recent[3]).isBetween(25, 40);
+      }
+      if (write % 50 == 0) {
+        Arrays.fill(recent, 0);
+      }
+    }
+    assertThat(stored[3]).isBetween(440L, 460L);
   }
 }

@@ -1,0 +1,81 @@
+package io.leasefs.client.meta;
+
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The entries cached under one session. Thread-safe; a hit takes no lock. */
+final class CacheSession {
+  /**
+   * A reading of both clocks. The monotonic one stops while the machine is suspended, so the wall
+   * clock may also end a lease. It never extends one.
+   */
+  record Time(long nanos, long wallMillis) {
+    static Time now(Clock clock) {
+      return new Time(clock.nanos(), clock.wallMillis());
+    }
+  }
+
+  /** A leased lookup; {@code found} is empty if the path does not exist. */
+  record Entry(Optional<FileLayout> found, long fetchedNanos) {}
+
+  final Caching.Session id;
+  private final Clock clock;
+  private final Map<String, Entry> entries = new ConcurrentHashMap<>();
+  private volatile Time renewed;
+  private long revocations;
+  private boolean ended;
+
+  CacheSession(Caching.Session id, Clock clock, Time requested) {
+    this.id = id;
+    this.clock = clock;
+    this.renewed = requested;
+  }
+
+  @Nullable Entry get(String path) {
+    Entry entry = entries.get(path);
+    return entry != null && isValid() ? entry : null;
+  }
+
+  /** The wall clock has no bound on its drift, so it gets a margin of a tenth. */
+  private boolean isValid() {
+    Time since = renewed;
+    return clock.nanos() - since.nanos() < id.ttlNanos()
+        && Math.abs(clock.wallMillis() - since.wallMillis()) < id.ttlNanos() / 1_000_000 / 10 * 9;
+  }
+
+  /** Keeps a leased reply, unless its revocation may have arrived first. */
+  synchronized void put(FilePath path, Caching.Lookup reply, long now) {
+    if (reply.leased() && !ended && revocations <= reply.revocations()) {
+      entries.put(path.text(), new Entry(reply.found(), now));
+    }
+  }
+
+  void remove(FilePath path) {
+    entries.remove(path.text());
+  }
+
+  /** Applies a reply and returns the number of revocations to acknowledge. */
+  synchronized long apply(Caching.Renewal reply, Time requested) {
+    reply.revoked().forEach(this::remove);
+    revocations += reply.revoked().size();
+    if (reply.renewed()) {
+      renewed = requested;
+    }
+    return revocations;
+  }
+
+  synchronized void end() {
+    ended = true;
+    entries.clear();
+  }
+
+  int size() {
+    return entries.size();
+  }
+}

@@ -1,0 +1,268 @@
+package io.leasefs.client.meta;
+
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.CacheSession.Entry;
+import io.leasefs.client.meta.CacheSession.Time;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers lookups under cache leases; see {@link Caching}. The first lookup opens a session, which
+ * lasts until the cache is idle or the leader changes. The master bounds the number of entries by
+ * revoking the oldest. Thread-safe and non-blocking.
+ */
+public final class MetadataCache {
+  private static final Logger log = LoggerFactory.getLogger(MetadataCache.class);
+
+  private static final long IDLE_NANOS = 60_000_000_000L;
+
+  /** Leases do not cover replica locations, so these are fetched again from time to time. */
+  private static final long LOCATION_NANOS = 60_000_000_000L;
+
+  /** How long lookups bypass the cache after the master has refused a session. */
+  private static final long REFUSED_NANOS = 60_000_000_000L;
+
+  private static final long CLOSE_NANOS = 1_000_000_000L;
+
+  private record Timed<T>(T reply, Time requested) {}
+
+  private final ClientEdges edges;
+  private final MasterRouter router;
+  private final String name;
+  private final int maxEntries;
+  private final LongAdder hits = new LongAdder();
+  private final LongAdder misses = new LongAdder();
+  private volatile @Nullable CacheSession current;
+
+  // Guarded by this.
+  private @Nullable CompletableFuture<Optional<CacheSession>> opened;
+  private boolean closed;
+  private long lookupsSeen;
+  private long usedNanos;
+
+  public MetadataCache(ClientEdges edges, MasterRouter router, String name, int maxEntries) {
+    this.edges = edges;
+    this.router = router;
+    this.name = name;
+    this.maxEntries = maxEntries;
+  }
+
+  /** The cached status of an existing path; null otherwise. Does not parse the path. */
+  public @Nullable FileStatus cachedStatus(String path) {
+    Entry entry = cached(path);
+    if (entry == null || entry.found().isEmpty()) {
+      return null;
+    }
+    hits.increment();
+    return entry.found().get().status();
+  }
+
+  /** The cached first page of a file's layout; null unless the path names this file. */
+  public @Nullable FileLayout cachedLayout(FilePath path, FileId file) {
+    Entry entry = cached(path.text());
+    return entry != null && hasLocations(entry)
+        ? entry.found().filter(layout -> layout.file().equals(file)).orElse(null)
+        : null;
+  }
+
+  /** Like {@link MasterApi#stat}. */
+  public CompletableFuture<FileStatus> stat(FilePath path) {
+    return lookUp("stat " + path, path, 0, FileLayout::status, master -> master.stat(path));
+  }
+
+  /** The first page of a file's layout. A directory either fails or has no chunks. */
+  public CompletableFuture<FileLayout> layout(FilePath path) {
+    return lookUp(
+        "open " + path,
+        path,
+        LocationCache.PAGE,
+        layout -> layout,
+        master -> master.layout(path, 0, LocationCache.PAGE));
+  }
+
+  /** Discards an entry whose replica locations have failed. */
+  public void forget(FilePath path) {
+    CacheSession session = current;
+    if (session != null) {
+      session.remove(path);
+    }
+  }
+
+  public long hits() {
+    return hits.sum();
+  }
+
+  public long misses() {
+    return misses.sum();
+  }
+
+  public int size() {
+    CacheSession session = current;
+    return session == null ? 0 : session.size();
+  }
+
+  /** Gives up all leases. Completes within a second, with whether the master has confirmed it. */
+  public CompletableFuture<Boolean> close() {
+    CacheSession session;
+    synchronized (this) {
+      closed = true;
+      session = current;
+    }
+    if (session == null) {
+      return CompletableFuture.completedFuture(true);
+    }
+    CompletableFuture<Boolean> confirmed = end(session).handle((done, failure) -> failure == null);
+    edges.scheduler().after(CLOSE_NANOS, () -> confirmed.complete(false));
+    return confirmed;
+  }
+
+  private @Nullable Entry cached(String path) {
+    CacheSession session = current;
+    return session == null ? null : session.get(path);
+  }
+
+  private boolean hasLocations(Entry entry) {
+    return edges.clock().nanos() - entry.fetchedNanos() < LOCATION_NANOS
+        && entry
+            .found()
+            .map(layout -> layout.complete() || !layout.chunks().isEmpty())
+            .orElse(true);
+  }
+
+  private <T> CompletableFuture<T> lookUp(
+      String what,
+      FilePath path,
+      int maxChunks,
+      Function<FileLayout, T> part,
+      Function<MasterApi, CompletableFuture<T>> uncached) {
+    Function<Optional<FileLayout>, T> answer =
+        found ->
+            part.apply(
+                found.orElseThrow(
+                    () ->
+                        new LeaseFsException(
+                            ErrorCode.NOT_FOUND, path + ": no such file or directory")));
+    Entry entry = cached(path.text());
+    if (entry != null && (maxChunks == 0 || hasLocations(entry))) {
+      hits.increment();
+      return CompletableFuture.completedFuture(entry.found()).thenApply(answer);
+    }
+    misses.increment();
+    return session(what)
+        .thenCompose(
+            session ->
+                session.isPresent()
+                    ? fetch(what, session.get(), path, maxChunks).thenApply(answer)
+                    : router.ask(what, uncached));
+  }
+
+  private CompletableFuture<Optional<FileLayout>> fetch(
+      String what, CacheSession session, FilePath path, int maxChunks) {
+    return router
+        .ask(what, master -> master.cacheLookup(session.id, path, maxChunks))
+        .thenApply(
+            reply -> {
+              session.put(path, reply, edges.clock().nanos());
+              return reply.found();
+            });
+  }
+
+  /** The current session or a new one; empty if the master refuses. */
+  private CompletableFuture<Optional<CacheSession>> session(String what) {
+    CompletableFuture<Optional<CacheSession>> result = new CompletableFuture<>();
+    synchronized (this) {
+      if (closed) {
+        return CompletableFuture.completedFuture(Optional.empty());
+      }
+      if (opened != null) {
+        return opened;
+      }
+      opened = result;
+    }
+    Futures.onDone(
+        timed(what, 0, master -> master.openCacheSession(router.client(), name, maxEntries)),
+        open -> {
+          CacheSession session = new CacheSession(open.reply(), edges.clock(), open.requested());
+          current = session;
+          renew(session, 0);
+          result.complete(Optional.of(session));
+        },
+        failure -> {
+          if (failure.code().reaction() == ErrorCode.Reaction.RETRY) {
+            reset();
+            result.completeExceptionally(failure);
+          } else {
+            log.warn("continuing without the metadata cache: {}", failure.getMessage());
+            edges.scheduler().after(REFUSED_NANOS, this::reset);
+            result.complete(Optional.empty());
+          }
+        });
+    return result;
+  }
+
+  private void renew(CacheSession session, long acknowledged) {
+    if (!isInUse(edges.clock().nanos())) {
+      Futures.ignore(end(session));
+      return;
+    }
+    Futures.onDone(
+        timed(
+            "renewal of cache leases",
+            session.id.pollNanos(),
+            master -> master.renewCacheSession(session.id, acknowledged)),
+        renewal -> {
+          if (renewal.reply().ended()) {
+            Futures.ignore(end(session));
+          } else {
+            renew(session, session.apply(renewal.reply(), renewal.requested()));
+          }
+        },
+        failure -> Futures.ignore(end(session)));
+  }
+
+  private synchronized boolean isInUse(long now) {
+    long lookups = hits() + misses();
+    if (lookups != lookupsSeen) {
+      lookupsSeen = lookups;
+      usedNanos = now;
+    }
+    return !closed && now - usedNanos < IDLE_NANOS;
+  }
+
+  /** Closing the session releases the changes that wait for it, so the entries go first. */
+  private CompletableFuture<Void> end(CacheSession session) {
+    session.end();
+    reset();
+    return router.ask("release of cache leases", master -> master.closeCacheSession(session.id));
+  }
+
+  private synchronized void reset() {
+    current = null;
+    opened = null;
+  }
+
+  /** Pairs a reply with the time at which the successful attempt was sent. */
+  private <T> CompletableFuture<Timed<T>> timed(
+      String what, long waitNanos, Function<MasterApi, CompletableFuture<T>> request) {
+    return router.ask(
+        what,
+        waitNanos,
+        master -> {
+          Time requested = Time.now(edges.clock());
+          return request.apply(master).thenApply(reply -> new Timed<>(reply, requested));
+        });
+  }
+}

@@ -1,0 +1,30 @@
+package io.leasefs.client.meta;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.edge.NanoTimeClock;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SessionId;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class CacheSessionTest {
+  @Test
+  void aGrantThatArrivesAfterItsRevocationIsDropped() {
+    Clock clock = new NanoTimeClock();
+    CacheSession.Time now = CacheSession.Time.now(clock);
+    CacheSession session =
+        new CacheSession(
+            new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE), clock, now);
+    FilePath path = new FilePath("/a");
+    session.apply(new Caching.Renewal(false, true, List.of(path)), now);
+    session.put(path, new Caching.Lookup(Optional.empty(), true, 0), 0);
+    assertThat(session.get("/a")).isNull();
+    session.put(path, new Caching.Lookup(Optional.empty(), true, 1), 0);
+    assertThat(session.get("/a")).isNotNull();
+  }
+}

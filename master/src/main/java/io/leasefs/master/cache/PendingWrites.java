@@ -1,0 +1,63 @@
+package io.leasefs.master.cache;
+
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.master.lease.CacheLeaseTable;
+import io.leasefs.master.state.StateView;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The write sets of operations that are waiting or not yet applied. Nothing they may reach is
+ * leased, so readers cannot starve a writer.
+ */
+final class PendingWrites {
+  /** With more files being moved, any directory counts as affected. */
+  private static final int MAX_MOVES_CHECKED = 256;
+
+  private final NavigableMap<String, Integer> paths = new TreeMap<>();
+  private final Map<FileId, Integer> files = new HashMap<>();
+  private final Map<FileId, Integer> moved = new HashMap<>();
+
+  void add(WriteSet write) {
+    count(write, 1);
+  }
+
+  void remove(WriteSet write) {
+    count(write, -1);
+  }
+
+  boolean mayChange(StateView view, FilePath path, Optional<FileStatus> status) {
+    FilePath above = path;
+    while (!above.isRoot() && !paths.containsKey(above.text())) {
+      above = above.parent();
+    }
+    return paths.containsKey(above.text())
+        || !CacheLeaseTable.below(paths, path).isEmpty()
+        || status
+            .filter(
+                found -> found.folder() ? losesEntry(view, path) : files.containsKey(found.id()))
+            .isPresent();
+  }
+
+  private boolean losesEntry(StateView view, FilePath directory) {
+    return moved.size() > MAX_MOVES_CHECKED
+        || moved.keySet().stream()
+            .flatMap(file -> view.path(file).stream())
+            .anyMatch(path -> path.parent().equals(directory));
+  }
+
+  private void count(WriteSet write, int sign) {
+    write.paths.forEach(path -> count(paths, path.text(), sign));
+    write.files.forEach(file -> count(files, file, sign));
+    write.moved.forEach(file -> count(moved, file, sign));
+  }
+
+  private static <K> void count(Map<K, Integer> counts, K key, int sign) {
+    counts.merge(key, sign, (a, b) -> a + b == 0 ? null : a + b);
+  }
+}

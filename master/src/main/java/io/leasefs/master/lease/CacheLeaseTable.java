@@ -1,0 +1,271 @@
+package io.leasefs.master.lease;
+
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.state.CacheSessionEntry;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.OptionalLong;
+import java.util.SequencedSet;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cache leases of one term. A lease leaves the table only when its holder has acknowledged the
+ * revocation, closed its session or expired. Reads no clock.
+ */
+public final class CacheLeaseTable {
+  /** The most revocations in one reply. */
+  static final int PAGE = 256;
+
+  /** An upper estimate of the memory of one lease, without its path. */
+  private static final int LEASE_BYTES = 400;
+
+  /** The paths that a change affects: one path, and possibly everything below it. */
+  public record Scope(FilePath path, boolean subtree) {}
+
+  /** One cache session. */
+  public static final class Holder {
+    private final CacheSessionEntry session;
+    private final int maxLeases;
+
+    /** Leases that are not revoked, oldest first. */
+    private final LinkedHashSet<FilePath> granted = new LinkedHashSet<>();
+
+    /** Revocations that are not acknowledged, in order. */
+    private final LinkedHashSet<FilePath> revoked = new LinkedHashSet<>();
+
+    private long acknowledged;
+    private long sent;
+    private long endNanos;
+
+    private Holder(CacheSessionEntry session, int maxLeases) {
+      this.session = session;
+      this.maxLeases = maxLeases;
+    }
+
+    public CacheSessionEntry session() {
+      return session;
+    }
+
+    /** The number of revocations in this session so far. */
+    public long revocations() {
+      return acknowledged + revoked.size();
+    }
+  }
+
+  private final Map<SessionId, Holder> holders = new LinkedHashMap<>();
+
+  /** Sessions of earlier leaders. Their leases are unknown, so they conflict with every change. */
+  private final LinkedHashSet<Holder> inherited = new LinkedHashSet<>();
+
+  private final NavigableMap<String, SequencedSet<Holder>> byPath = new TreeMap<>();
+  private final LeaseTerms terms;
+  private final long maxBytes;
+  private final Consumer<Holder> onRevocation;
+  private long bytes;
+  private int leases;
+
+  /** {@code onRevocation} must not call back into the table. */
+  public CacheLeaseTable(LeaseTerms terms, long maxBytes, Consumer<Holder> onRevocation) {
+    this.terms = terms;
+    this.maxBytes = maxBytes;
+    this.onRevocation = onRevocation;
+  }
+
+  public Holder open(CacheSessionEntry session, int maxLeases, long now) {
+    Holder holder = new Holder(session, maxLeases);
+    extend(holder, now);
+    holders.put(session.session(), holder);
+    return holder;
+  }
+
+  /** Adds a session that an earlier leader may have renewed until now. */
+  public void inherit(CacheSessionEntry session, long now) {
+    inherited.add(open(session, 0, now));
+  }
+
+  public boolean isInherited(Holder holder) {
+    return inherited.contains(holder);
+  }
+
+  public @Nullable Holder find(SessionId session) {
+    return holders.get(session);
+  }
+
+  /** Grants a lease if there is room. Otherwise revokes an old one to make room for later. */
+  public boolean grant(Holder holder, FilePath path) {
+    if (holder.granted.contains(path)) {
+      return true;
+    }
+    if (holder.revoked.contains(path) || holder.revoked.size() >= holder.maxLeases) {
+      return false;
+    }
+    if (bytes + bytesOf(path) > maxBytes) {
+      revokeOldest(
+          Collections.max(holders.values(), Comparator.comparingInt(one -> one.granted.size())));
+      return false;
+    }
+    if (holder.granted.size() >= holder.maxLeases) {
+      revokeOldest(holder);
+    }
+    holder.granted.add(path);
+    byPath.computeIfAbsent(path.text(), _ -> LinkedHashSet.newLinkedHashSet(1)).add(holder);
+    bytes += bytesOf(path);
+    leases++;
+    return true;
+  }
+
+  public void revoke(Scope scope) {
+    leasesIn(scope)
+        .forEach(
+            range ->
+                range.forEach(
+                    (text, all) -> {
+                      FilePath path = new FilePath(text);
+                      all.forEach(holder -> revoke(holder, path));
+                    }));
+  }
+
+  private void revoke(Holder holder, FilePath path) {
+    if (holder.granted.remove(path)) {
+      holder.revoked.add(path);
+      onRevocation.accept(holder);
+    }
+  }
+
+  /** One holder that may still answer from a lease in these scopes; null if there is none. */
+  public @Nullable Holder blocker(Collection<Scope> scopes) {
+    if (!scopes.isEmpty() && !inherited.isEmpty()) {
+      return inherited.getFirst();
+    }
+    for (Scope scope : scopes) {
+      for (var range : leasesIn(scope)) {
+        if (!range.isEmpty()) {
+          return range.firstEntry().getValue().getFirst();
+        }
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Drops the acknowledged leases, and extends the session if that is all the holder was sent. A
+   * holder therefore keeps a change waiting only while it makes progress.
+   */
+  public boolean renew(Holder holder, long acknowledged, long now) {
+    if (acknowledged < 0 || acknowledged > holder.sent) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "cannot acknowledge " + acknowledged + " revocations: " + holder.sent + " were sent");
+    }
+    for (; holder.acknowledged < acknowledged; holder.acknowledged++) {
+      drop(holder, holder.revoked.removeFirst());
+    }
+    if (acknowledged < holder.sent) {
+      return false;
+    }
+    extend(holder, now);
+    return true;
+  }
+
+  /** The revocations for the reply to a renewal; none if a later renewal has overtaken it. */
+  public List<FilePath> send(Holder holder, long acknowledged) {
+    if (acknowledged != holder.acknowledged) {
+      return List.of();
+    }
+    List<FilePath> page = holder.revoked.stream().limit(PAGE).toList();
+    holder.sent = acknowledged + page.size();
+    return page;
+  }
+
+  /** Removes a session that was closed or has expired. */
+  public void remove(Holder holder) {
+    holders.remove(holder.session.session());
+    inherited.remove(holder);
+    holder.granted.forEach(path -> drop(holder, path));
+    holder.revoked.forEach(path -> drop(holder, path));
+  }
+
+  public List<Holder> expired(long now) {
+    return holders.values().stream().filter(holder -> now >= holder.endNanos).toList();
+  }
+
+  public OptionalLong nextExpiry() {
+    return holders.values().stream().mapToLong(holder -> holder.endNanos).min();
+  }
+
+  public int sessionCount() {
+    return holders.size();
+  }
+
+  public int leaseCount() {
+    return leases;
+  }
+
+  /** The holders of leases at, above or below a path, and all inherited ones. */
+  public List<Caching.Holder> describe(FilePath path, long now) {
+    Predicate<FilePath> related = other -> other.isWithin(path) || path.isWithin(other);
+    List<Caching.Holder> found = new ArrayList<>();
+    for (Holder holder : holders.values()) {
+      int revoked = (int) holder.revoked.stream().filter(related).count();
+      int held = revoked + (int) holder.granted.stream().filter(related).count();
+      if (held > 0 || isInherited(holder)) {
+        found.add(
+            new Caching.Holder(
+                holder.session.client(),
+                holder.session.name(),
+                held,
+                revoked,
+                isInherited(holder),
+                Math.max(0, holder.endNanos - now)));
+      }
+    }
+    return found;
+  }
+
+  /** The entries below a directory in a map keyed by path text. */
+  public static <V> NavigableMap<String, V> below(NavigableMap<String, V> map, FilePath directory) {
+    String prefix = directory.isRoot() ? "" : directory.text();
+    return map.subMap(prefix + '/', false, prefix + (char) ('/' + 1), false);
+  }
+
+  private List<NavigableMap<String, SequencedSet<Holder>>> leasesIn(Scope scope) {
+    var exact = byPath.subMap(scope.path().text(), true, scope.path().text(), true);
+    return scope.subtree() ? List.of(exact, below(byPath, scope.path())) : List.of(exact);
+  }
+
+  private void extend(Holder holder, long now) {
+    holder.endNanos = now + terms.grantorValidityNanos(holder.session.ttlNanos());
+  }
+
+  private void revokeOldest(Holder holder) {
+    if (!holder.granted.isEmpty()) {
+      revoke(holder, holder.granted.getFirst());
+    }
+  }
+
+  private void drop(Holder holder, FilePath path) {
+    byPath.computeIfPresent(
+        path.text(), (_, all) -> all.remove(holder) && all.isEmpty() ? null : all);
+    bytes -= bytesOf(path);
+    leases--;
+  }
+
+  private static long bytesOf(FilePath path) {
+    return LEASE_BYTES + 4L * path.text().length();
+  }
+}

@@ -1,0 +1,138 @@
+package io.leasefs.master.placement;
+
+import io.leasefs.common.model.ServerId;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Chooses replica moves and tracks the loads that they lead to. A server's load is its replica
+ * bytes divided by its capacity. Every move lowers the variance of the loads, so a run ends, and
+ * none lowers the number of racks that hold a chunk. Pure.
+ */
+public final class BalancePlan {
+  /** A server that takes part; its capacity is above zero. */
+  public record Node(ServerId server, String rack, long capacityBytes, long bytes) {
+    double load() {
+      return loadWith(0);
+    }
+
+    double loadWith(double more) {
+      return (bytes + more) / capacityBytes;
+    }
+
+    Node plus(long more) {
+      return new Node(server, rack, capacityBytes, bytes + more);
+    }
+  }
+
+  /** One replica's change of server. */
+  public record Move(ServerId source, ServerId target, long bytes) {}
+
+  private final Map<ServerId, Node> nodes = new LinkedHashMap<>();
+  private final Map<String, Long> rackBytes = new HashMap<>();
+  private final Map<String, Long> rackCapacity = new HashMap<>();
+  private final double meanLoad;
+  private final double tolerance;
+
+  public BalancePlan(List<Node> servers, int thresholdPercent) {
+    for (Node node : servers) {
+      nodes.put(node.server(), node);
+      rackBytes.merge(node.rack(), node.bytes(), Long::sum);
+      rackCapacity.merge(node.rack(), node.capacityBytes(), Long::sum);
+    }
+    meanLoad =
+        servers.stream().mapToDouble(Node::bytes).sum()
+            / Math.max(1, servers.stream().mapToDouble(Node::capacityBytes).sum());
+    tolerance = meanLoad * thresholdPercent / 100;
+  }
+
+  /** The move from the fullest possible holder of a chunk to the emptiest possible server. */
+  public Optional<Move> choose(List<ServerId> holders, long bytes, Predicate<ServerId> accepts) {
+    if (bytes == 0 || !nodes.keySet().containsAll(holders)) {
+      return Optional.empty();
+    }
+    List<Node> sources =
+        holders.stream()
+            .map(this::node)
+            .sorted(Comparator.comparingDouble(Node::load).reversed())
+            .toList();
+    List<String> racks = sources.stream().map(Node::rack).toList();
+    for (Node source : sources) {
+      Optional<Node> target =
+          nodes.values().stream()
+              .filter(node -> improves(source, node, bytes) && keepsRacks(racks, source, node))
+              .filter(node -> !holders.contains(node.server()) && accepts.test(node.server()))
+              .min(Comparator.comparingDouble(Node::load));
+      if (target.isPresent()) {
+        return Optional.of(new Move(source.server(), target.get().server(), bytes));
+      }
+    }
+    return Optional.empty();
+  }
+
+  public void apply(Move move) {
+    add(node(move.source()), -move.bytes());
+    add(node(move.target()), move.bytes());
+  }
+
+  public List<Node> nodes() {
+    return List.copyOf(nodes.values());
+  }
+
+  public long shareBytes(Node node) {
+    return Math.round(meanLoad * node.capacityBytes());
+  }
+
+  /** The least that must move to bring every server within the threshold; zero if all are. */
+  public long remainingBytes() {
+    double excess = 0;
+    double shortage = 0;
+    for (Node node : nodes.values()) {
+      excess += Math.max(0, node.load() - (meanLoad + tolerance)) * node.capacityBytes();
+      shortage += Math.max(0, (meanLoad - tolerance) - node.load()) * node.capacityBytes();
+    }
+    return (long) Math.max(excess, shortage);
+  }
+
+  private boolean improves(Node source, Node target, long bytes) {
+    boolean needed = source.load() > meanLoad + tolerance || target.load() < meanLoad - tolerance;
+    if (!needed || source.loadWith(-bytes / 2.0) <= target.loadWith(bytes / 2.0)) {
+      return false;
+    }
+    // A move between two servers on one side of the mean would have to be followed by another. A
+    // rack that cannot reach the cluster's mean is still evened out around its own.
+    return crosses(meanLoad, source, target)
+        || (source.rack().equals(target.rack())
+            && crosses(rackLoad(source.rack()), source, target));
+  }
+
+  private static boolean crosses(double load, Node source, Node target) {
+    return source.load() >= load && target.load() <= load;
+  }
+
+  private static boolean keepsRacks(List<String> racks, Node source, Node target) {
+    return source.rack().equals(target.rack())
+        || !racks.contains(target.rack())
+        || Collections.frequency(racks, source.rack()) > 1;
+  }
+
+  private double rackLoad(String rack) {
+    return (double) rackBytes.getOrDefault(rack, 0L) / rackCapacity.getOrDefault(rack, 1L);
+  }
+
+  private void add(Node node, long bytes) {
+    nodes.put(node.server(), node.plus(bytes));
+    rackBytes.merge(node.rack(), bytes, Long::sum);
+  }
+
+  private Node node(ServerId server) {
+    return Objects.requireNonNull(nodes.get(server));
+  }
+}

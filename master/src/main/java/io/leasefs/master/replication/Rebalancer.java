@@ -1,0 +1,281 @@
+package io.leasefs.master.replication;
+
+import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.api.Rebalance.State;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.placement.BalancePlan;
+import io.leasefs.master.placement.BalancePlan.Move;
+import io.leasefs.master.placement.BalancePlan.Node;
+import io.leasefs.master.placement.PlacementPolicy.Candidate;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaPlacer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs an operator's rebalance: scans the chunks in slices and starts the moves that {@link
+ * BalancePlan} chooses, at a limited rate, until the servers are balanced or a whole pass moves
+ * nothing. A run ends with the term. Control loop only.
+ */
+public final class Rebalancer {
+  private static final int SLICE = 256;
+  private static final long POLL_NANOS = 50_000_000;
+
+  /** Smaller replicas count as this much, which limits the rate of log operations. */
+  private static final long MIN_CHARGE_BYTES = 16 << 10;
+
+  private static final ChunkHandle FIRST = new ChunkHandle(0);
+
+  private final LeaderContext context;
+  private final ReplicaPlacer placer;
+  private final ReplicaHealth health;
+  private final ReplicaMoves moves;
+  private final BooleanSupplier mustWait;
+  private final Map<ServerId, Long> initialBytes = new HashMap<>();
+
+  private State state = State.IDLE;
+  private Rebalance.Request settings = Rebalance.Request.STATUS;
+  private BalancePlan plan = new BalancePlan(List.of(), 0);
+  private ChunkHandle cursor = FIRST;
+  private boolean passMoved;
+  private boolean scheduled;
+  private long nextMoveNanos;
+  private long movedReplicas;
+  private long movedBytes;
+
+  Rebalancer(
+      LeaderContext context,
+      ReplicaPlacer placer,
+      ReplicaHealth health,
+      ReplicaMoves moves,
+      BooleanSupplier mustWait) {
+    this.context = context;
+    this.placer = placer;
+    this.health = health;
+    this.moves = moves;
+    this.mustWait = mustWait;
+  }
+
+  public Rebalance.Report handle(Rebalance.Request request) {
+    switch (request.action()) {
+      case START, DRY_RUN -> start(request);
+      case STOP -> state = state.isActive() ? State.STOPPED : state;
+      case STATUS -> {}
+    }
+    BalancePlan shown = state == State.IDLE ? measure() : plan;
+    return new Rebalance.Report(
+        state,
+        isDryRun(),
+        movedReplicas,
+        movedBytes,
+        state == State.IDLE ? 0 : shown.remainingBytes(),
+        shown.nodes().stream()
+            .map(
+                node ->
+                    new Rebalance.ServerBalance(
+                        node.server(),
+                        node.rack(),
+                        initialBytes.getOrDefault(node.server(), node.bytes()),
+                        node.bytes(),
+                        shown.shareBytes(node)))
+            .toList());
+  }
+
+  private void start(Rebalance.Request request) {
+    if (request.thresholdPercent() < 1 || request.thresholdPercent() > 99) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "the threshold must be 1% to 99%, not " + request.thresholdPercent() + "%");
+    }
+    if (request.bytesPerSecond() < 1024) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "the rate must be at least 1KiB per second, not " + request.bytesPerSecond() + " bytes");
+    }
+    boolean moving = state.isActive() && !isDryRun();
+    if (moving && request.action() == Rebalance.Action.DRY_RUN) {
+      throw new LeaseFsException(
+          ErrorCode.ALREADY_EXISTS,
+          "a rebalance is already running",
+          "see 'leasefs rebalance --status', or end it with --stop");
+    }
+    if (state.isActive() && request.equals(settings)) {
+      return;
+    }
+    settings = request;
+    nextMoveNanos = context.clock.nanos();
+    cursor = FIRST;
+    plan = measure();
+    if (!moving) {
+      state = State.RUNNING;
+      passMoved = false;
+      movedReplicas = 0;
+      movedBytes = 0;
+      initialBytes.clear();
+    }
+    if (!scheduled) {
+      scheduled = true;
+      context.background(this::step);
+    }
+  }
+
+  private void step() {
+    boolean more = false;
+    try {
+      List<Move> finished = moves.takeFinished(entry -> usableMembers(entry) > health.goal(entry));
+      if (!isDryRun()) {
+        finished.forEach(this::count);
+      }
+      more = state.isActive() && advance();
+    } finally {
+      scheduled = state.isActive() || !moves.isEmpty();
+      if (scheduled) {
+        context.after(more ? 0 : POLL_NANOS, this::step);
+      }
+    }
+  }
+
+  /** Examines one slice; returns whether the next can follow at once. */
+  private boolean advance() {
+    state = mustWait.getAsBoolean() ? State.PAUSED : State.RUNNING;
+    if (state == State.PAUSED || context.clock.nanos() < nextMoveNanos) {
+      return false;
+    }
+    if (!isDryRun() || cursor.equals(FIRST)) {
+      plan = measure();
+      plan.nodes().forEach(node -> initialBytes.putIfAbsent(node.server(), node.bytes()));
+    }
+    List<ChunkEntry> slice =
+        plan.remainingBytes() == 0
+            ? List.of()
+            : context.read(view -> view.chunksAfter(cursor, SLICE));
+    if (slice.isEmpty()) {
+      endPass();
+      return false;
+    }
+    Map<ServerId, Candidate> targets = new HashMap<>();
+    placer.candidates(Set.of()).forEach(target -> targets.put(target.server(), target));
+    for (ChunkEntry entry : slice) {
+      if (isMovable(entry) && !examine(entry, targets)) {
+        return false;
+      }
+      cursor = entry.handle();
+    }
+    return true;
+  }
+
+  private void endPass() {
+    if (!moves.isEmpty()) {
+      return;
+    }
+    if (plan.remainingBytes() == 0) {
+      state = State.BALANCED;
+    } else if (isDryRun() || !passMoved) {
+      state = State.LIMITED;
+    }
+    cursor = FIRST;
+    passMoved = false;
+  }
+
+  /** Returns false if the chunk should move but has to wait. */
+  private boolean examine(ChunkEntry entry, Map<ServerId, Candidate> targets) {
+    List<ServerId> holders =
+        new ArrayList<>(entry.active().members().stream().map(Member::server).toList());
+    Set<ServerId> occupied = context.replicas.of(entry.handle()).keySet();
+    long bytes = entry.seal().orElseThrow().lengthBytes();
+    Predicate<ServerId> accepts =
+        server -> !occupied.contains(server) && hasRoom(targets.get(server), entry);
+    Optional<Move> move = plan.choose(holders, bytes, accepts);
+    // A dry run has only one pass, so it takes all of a chunk's moves at once.
+    while (isDryRun() && move.isPresent()) {
+      plan.apply(move.get());
+      count(move.get());
+      holders.set(holders.indexOf(move.get().source()), move.get().target());
+      move = plan.choose(holders, bytes, accepts);
+    }
+    if (move.isEmpty()) {
+      return true;
+    }
+    long now = context.clock.nanos();
+    if (now < nextMoveNanos || !moves.canStart(move.get())) {
+      return false;
+    }
+    nextMoveNanos =
+        Math.max(nextMoveNanos, now - POLL_NANOS)
+            + (long) (1e9 * Math.max(bytes, MIN_CHARGE_BYTES) / settings.bytesPerSecond());
+    plan.apply(move.get());
+    moves.start(
+        entry, move.get(), placer.place(Objects.requireNonNull(targets.get(move.get().target()))));
+    return true;
+  }
+
+  /** Leaves a twentieth of the disk to writers and repairs. */
+  private static boolean hasRoom(@Nullable Candidate target, ChunkEntry entry) {
+    return target != null
+        && target.freeBytes() >= entry.spec().capacityBytes() + target.totalBytes() / 20;
+  }
+
+  private boolean isMovable(ChunkEntry entry) {
+    int members = entry.active().members().size();
+    return !ReplicaHealth.isActive(entry)
+        && !moves.isBusy(entry.handle())
+        && members == health.goal(entry)
+        && members == usableMembers(entry)
+        && !context.isDeleted(entry);
+  }
+
+  private long usableMembers(ChunkEntry entry) {
+    return entry.active().members().stream()
+        .filter(member -> health.isUsable(entry, member) && !context.draining(member.server()))
+        .count();
+  }
+
+  private void count(Move move) {
+    movedReplicas++;
+    movedBytes += move.bytes();
+    passMoved = true;
+  }
+
+  private boolean isDryRun() {
+    return settings.action() == Rebalance.Action.DRY_RUN;
+  }
+
+  /** The loads of the servers in service, as they will be after the moves in progress. */
+  private BalancePlan measure() {
+    List<Server> servers =
+        context.servers.all().stream()
+            .filter(
+                server ->
+                    server.session().isPresent() && !server.draining() && server.totalBytes() > 0)
+            .toList();
+    List<Node> nodes =
+        context.read(
+            view -> {
+              Map<ServerId, Long> pending = moves.pendingBytes(view);
+              return servers.stream()
+                  .map(
+                      server ->
+                          new Node(
+                              server.id(),
+                              server.rack(),
+                              server.totalBytes(),
+                              view.bytesAt(server.id()) + pending.getOrDefault(server.id(), 0L)))
+                  .toList();
+            });
+    return new BalancePlan(nodes, settings.thresholdPercent());
+  }
+}
