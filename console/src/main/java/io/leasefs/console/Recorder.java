@@ -16,7 +16,6 @@ import io.leasefs.server.threads.TimerThread;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -37,7 +36,7 @@ final class Recorder implements AutoCloseable {
   /** A follower samples only this long after a page last asked. */
   private static final long WATCH_MILLIS = 60_000;
 
-  record EventLine(long millis, EventKind kind, Optional<ChunkHandle> chunk, String text) {}
+  record EventLine(long millis, EventKind kind, String text) {}
 
   private final Host host;
   private final Leader leader;
@@ -130,7 +129,7 @@ final class Recorder implements AutoCloseable {
   /** The latest events, newest first. */
   synchronized List<EventLine> events() {
     return newest.stream()
-        .map(e -> new EventLine(e.wallMillis(), e.kind(), e.chunk(), EventText.describe(e)))
+        .map(e -> new EventLine(e.wallMillis(), e.kind(), EventText.describe(e)))
         .toList();
   }
 

@@ -80,7 +80,7 @@ function serverRow(axis, server, bars, renewals) {
   return row(
     color(server),
     serverName(server),
-    bars.map((bar) => held(axis, bar, `chunk ${bar.chunk} · v${bar.version}`)),
+    bars.map((bar) => held(axis, bar, `${bar.chunk} v${bar.version}`)),
     bars.map((bar) => remainder(axis, bar)),
     ticks.length <= MAX_TICKS && ticks.map((at) => axis.point("renewal", at)),
   );
@@ -108,7 +108,7 @@ function gapMark(axis, { from, to }) {
 
 /** @param {Axis} axis */
 function grid(axis) {
-  const ages = [1, 2, 3, 4].map((i) => (i * axis.past) / 5);
+  const ages = [1, 2, 3].map((i) => (i * axis.past) / 3);
   return [
     ages.map((age) => axis.point("gridline", axis.now - age, `−${duration(age, 0)}`)),
     axis.range("future", axis.now, axis.to),

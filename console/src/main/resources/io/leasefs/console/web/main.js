@@ -27,7 +27,7 @@ function header() {
       h("a", { href: link({ files: "/" }), "aria-current": browsing }, "Files"),
       h("a", { href: "metrics" }, "Metrics"),
     ),
-    status && span("tools", `cluster ${status.clusterId} · version ${status.version}`),
+    status && span("tools", `cluster ${status.clusterId.slice(0, 8)} · version ${status.version}`),
   );
 }
 

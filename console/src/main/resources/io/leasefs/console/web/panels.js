@@ -63,8 +63,8 @@ export function tiles(overview) {
       `${count(status.chunks, "chunk")}, ${count(status.replicas, "replica")}`,
     ),
     tile(
-      "Free space",
-      bytes(status.totalBytes - status.usedBytes),
+      "Disk space used",
+      bytes(status.usedBytes),
       meter("Used space", status.usedBytes, status.totalBytes),
       `of ${bytes(status.totalBytes)}`,
     ),
@@ -134,17 +134,14 @@ export function eventsCard(events) {
     onInput,
   });
   const items = events
-    .filter(({ chunk = "", text }) =>
-      `${text} ${chunk}`.toLowerCase().includes(state.eventFilter.toLowerCase()),
-    )
-    .map(({ millis, kind, chunk, text }) =>
+    .filter(({ text }) => text.toLowerCase().includes(state.eventFilter.toLowerCase()))
+    .map(({ millis, kind, text }) =>
       h(
         "li",
         null,
         span("muted", time(millis)),
         span(`dot ${EVENT_TONES[kind] ?? ""}`),
         printable(text),
-        span("tools", chunk),
       ),
     );
   return card("Events", filter, h("ol", { class: "events", tabIndex: 0 }, items));

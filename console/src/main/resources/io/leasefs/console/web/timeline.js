@@ -7,7 +7,7 @@ import { count, duration, printable } from "./format.js";
 import { act, link, refresh, route, state, update } from "./store.js";
 import { alert, card, div, span } from "./widgets.js";
 
-const WINDOWS = { "30 s": 30, "5 min": 300, "1 h": 3600 };
+const WINDOWS = { "30 s": 30, "3 min": 180, "1 h": 3600 };
 const LEGEND = {
   lease: "Lease held",
   renewal: "Renewal",

@@ -9,7 +9,7 @@ export interface Overview {
   nodes: Server[];
   lanes: Lane[];
   renewals: Record<string, number[]>;
-  events: { millis: number; kind: string; chunk?: string; text: string }[];
+  events: { millis: number; kind: string; text: string }[];
   writer?: Writer;
 }
 

@@ -27,11 +27,24 @@ public final class OwnProcess {
         new Thread(
             () -> {
               pause();
+              sendKillSignal();
               Runtime.getRuntime().halt(KILLED);
             },
             "kill on demand");
     end.setDaemon(true);
     end.start();
+  }
+
+  /** A halting JVM keeps its connections open for some 300 ms, so halting is only the fallback. */
+  private static void sendKillSignal() {
+    try {
+      new ProcessBuilder("/bin/sh", "-c", "kill -KILL " + ProcessHandle.current().pid())
+          .start()
+          .onExit()
+          .join();
+    } catch (IOException e) {
+      // no shell: the caller halts
+    }
   }
 
   private static void pause() {

@@ -1,0 +1,83 @@
+package io.leasefs.cluster.loopback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.master.MasterMain;
+import io.leasefs.server.start.ServerProcess;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The console's HTTP interface, on a master that does not allow faults. */
+class ConsolePagesTest {
+  private static ServerProcess master;
+  private static HttpClient http;
+
+  @BeforeAll
+  static void start(@TempDir Path data) throws Exception {
+    master = MasterMain.within(List.of("--data", data.toString(), "--listen", "127.0.0.1:0"));
+    http = HttpClient.newHttpClient();
+  }
+
+  @AfterAll
+  static void stop() {
+    http.close();
+    master.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "GET, /, 200, LeaseFS console",
+    "GET, /preact.js, 200, export",
+    "GET, /%2e%2e/Console.class, 404, no such page",
+    "GET, /missing.js, 404, no such page",
+    "GET, /console/overview?path=/missing, 200, master1",
+    "GET, /console/overview?seconds=-1, 400, seconds must be a whole number",
+    "GET, /console/overview?seconds=9999999999, 400, from 0 to 3600",
+    "GET, /console/files, 200, entries",
+    "GET, /console/files?path=/missing, 404, /missing",
+    "GET, /console/action?name=start, 405, needs POST",
+    "POST, /console/action?name=start, 403, --allow-faults",
+    "GET, /metrics, 200, leasefs_cluster_chunks_unavailable 0.0",
+  })
+  void answers(String method, String path, int status, String text) throws Exception {
+    HttpResponse<String> response = send(method, path, "Sec-Fetch-Site", "same-origin");
+    assertThat(response.body()).contains(text);
+    assertThat(response.statusCode()).isEqualTo(status);
+    assertThat(response.headers().firstValue("Content-Security-Policy").orElseThrow())
+        .contains("default-src 'self'", "frame-ancestors 'none'");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"Origin, http://other.example", "Origin, null", "Sec-Fetch-Site, same-site"})
+  void refusesActionsFromOtherSites(String header, String value) throws Exception {
+    HttpResponse<String> response = send("POST", "/console/action?name=start", header, value);
+    assertThat(response.statusCode()).isEqualTo(403);
+    assertThat(response.body()).contains("other web sites");
+  }
+
+  @Test
+  void otherSitesMayLinkToTheConsole() throws Exception {
+    assertThat(send("GET", "/", "Sec-Fetch-Site", "cross-site").statusCode()).isEqualTo(200);
+  }
+
+  private static HttpResponse<String> send(String method, String path, String header, String value)
+      throws Exception {
+    URI uri = URI.create("http://" + master.facts().get("admin") + path);
+    HttpRequest request =
+        HttpRequest.newBuilder(uri)
+            .method(method, HttpRequest.BodyPublishers.noBody())
+            .header(header, value)
+            .build();
+    return http.send(request, HttpResponse.BodyHandlers.ofString());
+  }
+}
