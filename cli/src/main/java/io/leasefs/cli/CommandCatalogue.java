@@ -60,7 +60,7 @@ public final class CommandCatalogue {
             "content.Md5sum",
             "content.Sha256sum",
             "namespace.Test"));
-    catalogue.ours(Group.LEASES, List.of("chunk.Lease", "chunk.Why"));
+    catalogue.ours(Group.LEASES, List.of("chunk.Lease", "chunk.Why", "lock.Lock", "lock.Elect"));
     catalogue.ours(
         Group.CLUSTER,
         List.of(

@@ -10,6 +10,7 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
+import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
@@ -75,6 +76,7 @@ public final class LeaseFs implements AutoCloseable {
   private final OpenFiles openFiles;
   private final SmallFileClient smallFiles;
   private final ChunkReads chunkReads;
+  private final LockClient locks;
   private final LocationCache locations = new LocationCache(CACHED_FILES);
   private final BufferPool pool = new BufferPool(Frame.MAX_PAYLOAD, KEPT_BUFFERS);
   private final Callbacks callbacks = new Callbacks();
@@ -101,6 +103,7 @@ public final class LeaseFs implements AutoCloseable {
             timeoutNanos);
     this.openFiles = new OpenFiles(edges, router, session, limits);
     this.smallFiles = new SmallFileClient(edges, router, session, openFiles, limits);
+    this.locks = new LockClient(edges, router);
     this.chunkReads = new ChunkReads(edges, router);
   }
 
@@ -342,6 +345,17 @@ public final class LeaseFs implements AutoCloseable {
    * @param replace whether the commit moves an existing file to the trash instead of failing
    */
   public AtomicPut put(String path, CreateOptions options, boolean replace) {
+    return put(path, options, replace, 0);
+  }
+
+  /**
+   * Like {@link #put(String, CreateOptions, boolean)}, with a fencing token. The new file refuses
+   * smaller tokens, and the commit fails with FENCED if the file it would replace has been written
+   * with a larger token of a lock.
+   *
+   * @param token 0 for none
+   */
+  public AtomicPut put(String path, CreateOptions options, boolean replace, long token) {
     FilePath target = FilePath.parse(path);
     Optional<FileStatus> existing = ifFound(() -> loggedStatus(path));
     if (existing.isPresent() && existing.get().folder()) {
@@ -352,11 +366,19 @@ public final class LeaseFs implements AutoCloseable {
     }
     FilePath sibling = HiddenSibling.of(target, edges.random().nextLong());
     try {
-      return new AtomicPut(this, target, sibling, replace, create(sibling, options, false));
+      FileWriter writer =
+          token == 0 ? create(sibling, options, false) : createFenced(sibling, options, token);
+      return new AtomicPut(this, target, sibling, replace, writer);
     } catch (LeaseFsException failure) {
       String message = String.valueOf(failure.getMessage());
       throw failure.saying(message.replace(sibling.text(), target.text()));
     }
+  }
+
+  private FileWriter createFenced(FilePath path, CreateOptions options, long token) {
+    Waits.change(
+        opened(openFiles.create(request(path, options, false))).close(Optional.empty(), false));
+    return writer(opened(openFiles.openForWrite(path, token)), true, false);
   }
 
   // reading ----------------------------------------------------------------------------------
@@ -660,6 +682,12 @@ public final class LeaseFs implements AutoCloseable {
 
   // the cluster ------------------------------------------------------------------------------
 
+  /** Returns the interface for locks and leader elections. */
+  public Locks locks() {
+    checkCluster();
+    return new Locks(locks, router, callbacks);
+  }
+
   /**
    * Returns the administration interface. Its futures complete on the callback thread; see {@link
    * #join}.
@@ -683,8 +711,8 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
-   * Flushes and closes open writers and appenders, then disconnects. Uncommitted puts are
-   * discarded, and other calls still in progress fail. Closing again has no effect.
+   * Flushes and closes open writers and appenders, releases locks, then disconnects. Uncommitted
+   * puts are discarded, and other calls still in progress fail. Closing again has no effect.
    *
    * @throws LeaseFsException if a writer could not be flushed or closed; the client is closed
    *     anyway
@@ -695,6 +723,7 @@ public final class LeaseFs implements AutoCloseable {
       openWriters.closeAll(this::disconnect);
       Waits.join(smallFiles.flushCloses());
     } finally {
+      Locks.awaitQuietly(locks.close());
       disconnect();
       callbacks.close();
     }
@@ -704,6 +733,7 @@ public final class LeaseFs implements AutoCloseable {
     if (disconnected.getAndSet(true)) {
       return;
     }
+    Futures.ignore(locks.close());
     session.stop();
     router.close();
     openFiles.end();

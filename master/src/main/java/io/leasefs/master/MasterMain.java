@@ -11,6 +11,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.MasterServer;
 import io.leasefs.common.rpc.Servers;
 import io.leasefs.master.leader.HeapLimit;
+import io.leasefs.master.lock.LockMetrics;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationLog.Role;
 import io.leasefs.master.log.ratis.RatisOperationLog;
@@ -147,6 +148,7 @@ public final class MasterMain {
     AdminServer admin =
         process.startAdmin(
             Advertised.hosts(config, MasterConfig.LISTEN), () -> health(master, cluster));
+    LockMetrics.register(process.metrics(), state);
     Gauge.builder("leasefs.master.leading", () -> master.role().leading() ? 1 : 0)
         .register(process.metrics());
     Gauge.builder("leasefs.master.log.applied", state, ReplicatedState::lastApplied)

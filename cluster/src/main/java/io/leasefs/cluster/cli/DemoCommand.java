@@ -28,6 +28,7 @@ import picocli.CommandLine.Parameters;
       DemoCommand.Partition.class,
       DemoCommand.Drain.class,
       DemoCommand.Secondary.class,
+      LockDemoCommand.class,
       DemoCommand.Verify.class
     },
     footer =

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * the caller lets the master wait. Any thread; never blocks; futures and callbacks complete on the
  * channel's threads.
  */
-public final class RemoteMaster implements MasterRpcs, AdminRpcs, ClusterRpcs {
+public final class RemoteMaster implements MasterRpcs, LockRpcs, AdminRpcs, ClusterRpcs {
   private static final int MAX_MESSAGE_BYTES = 16 << 20;
   private static final int READY_BYTES = 64 << 10;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ServerAddress;
 import java.lang.reflect.Method;
@@ -77,7 +78,8 @@ class EveryMethodTest {
   }
 
   static Stream<Method> unaryMethods() {
-    return Stream.of(MasterApi.class, AdminApi.class, ClusterApi.class, ChunkApi.class)
+    return Stream.of(
+            MasterApi.class, LockApi.class, AdminApi.class, ClusterApi.class, ChunkApi.class)
         .flatMap(api -> Arrays.stream(api.getDeclaredMethods()))
         .filter(method -> method.getReturnType() == CompletableFuture.class)
         .filter(method -> !List.of(method.getParameterTypes()).contains(ChunkApi.Sink.class))

@@ -525,6 +525,51 @@ public final class ClientService implements MasterApi {
         });
   }
 
+  // ------------------------------------------------------------------ locks
+
+  @Override
+  public CompletableFuture<SessionId> openLockSession(
+      String owner, long ttlNanos, boolean detached) {
+    return loop.later(
+        (leader, reply) -> leader.locks().openSession(owner, ttlNanos, detached, reply));
+  }
+
+  @Override
+  public CompletableFuture<List<Long>> renewLockSession(SessionId session) {
+    return loop.urgently((leader, reply) -> leader.locks().renew(session, reply));
+  }
+
+  @Override
+  public CompletableFuture<Void> closeLockSession(SessionId session) {
+    return loop.later((leader, reply) -> leader.locks().closeSession(session, reply));
+  }
+
+  @Override
+  public CompletableFuture<Long> acquireLock(LockRequest request, long waitNanos) {
+    return loop.later((leader, reply) -> leader.locks().acquire(request, waitNanos, reply));
+  }
+
+  @Override
+  public CompletableFuture<Void> releaseLock(String name, ClaimId claim) {
+    return loop.later((leader, reply) -> leader.locks().release(name, claim, reply));
+  }
+
+  @Override
+  public CompletableFuture<Void> revokeLock(String name, long token) {
+    return loop.later((leader, reply) -> leader.locks().revoke(name, token, reply));
+  }
+
+  @Override
+  public CompletableFuture<Optional<LockStatus>> getLock(
+      String name, long knownToken, long waitNanos) {
+    return loop.later((leader, reply) -> leader.locks().get(name, knownToken, waitNanos, reply));
+  }
+
+  @Override
+  public CompletableFuture<List<LockStatus>> listLocks(String after, int limit) {
+    return loop.later((leader, reply) -> leader.locks().list(after, limit, reply));
+  }
+
   // ------------------------------------------------------------------ small parts
 
   private <T> CompletableFuture<T> lookUp(Function<StateView, T> reads) {

@@ -1,0 +1,208 @@
+package io.leasefs.cluster.loopback;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.client.Election;
+import io.leasefs.client.FencedLock;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LockOptions;
+import io.leasefs.common.api.LockApi.LockStatus;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Locks and elections through the library and the command line, over gRPC. */
+@Timeout(120)
+class LocksTest {
+  private static InProcessCluster cluster;
+  private final LeaseFs alice = cluster.client();
+  private final LeaseFs bob = cluster.client();
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = InProcessCluster.start(1);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @AfterEach
+  void disconnect() {
+    alice.close();
+    bob.close();
+    threads.close();
+  }
+
+  private static void await(BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      Thread.sleep(5);
+    }
+  }
+
+  private void awaitWaiters(String name, int count) throws InterruptedException {
+    await(() -> alice.locks().get(name).orElseThrow().waiters() == count);
+  }
+
+  @Test
+  void threadsOfSeveralClientsTakeTurnsWithIncreasingTokens() throws Exception {
+    List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
+    List<Future<?>> contenders = new ArrayList<>();
+    for (LeaseFs client : List.of(alice, alice, bob, bob)) {
+      contenders.add(
+          threads.submit(
+              () -> {
+                for (int i = 0; i < 10; i++) {
+                  try (FencedLock lock = client.locks().acquire("turns")) {
+                    assertThat(client.locks().get("turns").map(LockStatus::token))
+                        .contains(lock.token());
+                    tokens.add(lock.token());
+                  }
+                }
+              }));
+    }
+    for (Future<?> contender : contenders) {
+      contender.get();
+    }
+    assertThat(tokens).hasSize(40).isSorted().doesNotHaveDuplicates();
+  }
+
+  @Test
+  void waiterThatGivesUpLeavesTheQueueAndClosingTheClientReleases() throws Exception {
+    FencedLock held = alice.locks().acquire("queue");
+    assertThat(bob.locks().tryAcquire("queue")).isEmpty();
+    assertThat(bob.locks().tryAcquire("queue", LockOptions.DEFAULT, Duration.ofMillis(30)))
+        .isEmpty();
+    awaitWaiters("queue", 0);
+    Future<FencedLock> waiter = threads.submit(() -> bob.locks().acquire("queue"));
+    awaitWaiters("queue", 1);
+    waiter.cancel(true);
+    awaitWaiters("queue", 0);
+    alice.close();
+    assertThat(held.isHeld()).isFalse();
+    assertThat(bob.locks().tryAcquire("queue")).isPresent();
+  }
+
+  @Test
+  void observerSeesEachLeader() throws Exception {
+    BlockingQueue<String> seen = new LinkedBlockingQueue<>();
+    Election first = alice.locks().election("leader");
+    var observing = first.observe(leader -> seen.add(leader.map(LockStatus::value).orElse("none")));
+    assertThat(seen.take()).isEqualTo("none");
+    first.campaign("alice");
+    assertThat(seen.take()).isEqualTo("alice");
+    Future<FencedLock> second =
+        threads.submit(() -> bob.locks().election("leader").campaign("bob"));
+    awaitWaiters("leader", 1);
+    first.resign();
+    assertThat(seen.take()).isEqualTo("bob");
+    assertThat(cluster.shell().run("elect", "leader").mustBe(0).out()).isEqualTo("bob\n");
+    second.get().close();
+    assertThat(seen.take()).isEqualTo("none");
+    assertThat(observing.cancel(false)).isTrue();
+  }
+
+  @Test
+  void commandsAcquireAndReleaseByToken() {
+    Shell shell = cluster.shell();
+    String token =
+        shell.run("lock", "acquire", "cli", "--ttl", "5m", "--owner", "me").mustBe(0).out().strip();
+    assertThat(shell.run("lock", "ls").out()).containsPattern("cli +" + token + " +me");
+    assertThat(
+            shell.run("lock", "get", "cli", "--json").json().getFirst().getAsJsonObject().keySet())
+        .containsExactly(
+            "name",
+            "token",
+            "owner",
+            "value",
+            "acquired",
+            "ttlMillis",
+            "remainingMillis",
+            "waiters");
+    shell
+        .run("lock", "run", "cli", "--wait", "0", "--", "true")
+        .mustFail(10, "held by someone else");
+    shell.run("lock", "release", "cli").mustFail(2, "not confirmed");
+    shell.run("lock", "release", "cli", "--token", "1").mustFail(8, "held by me");
+    shell.run("lock", "release", "cli", "--token", token).mustBe(0);
+    shell
+        .run(
+            "lock",
+            "run",
+            "cli",
+            "--",
+            "sh",
+            "-c",
+            "test $LEASEFS_FENCING_TOKEN -gt " + token + " && exit 42")
+        .mustBe(42);
+    shell.run("lock", "run", "cli", "--", "/no/such/program").mustFail(2, "cannot run");
+    shell.run("lock", "get", "cli").mustFail(3, "nobody holds cli");
+    shell.run("lock", "acquire", "cli", "--ttl", "2h").mustFail(2, "between 1s and 1h");
+    shell.run("lock", "acquire", "a\nb").mustFail(2, "control characters");
+  }
+
+  @Test
+  @Tag("slow")
+  void commandThatIgnoresSigtermIsKilledWhenItsLockIsLost(@TempDir Path directory)
+      throws Exception {
+    Future<CommandLineRun> run =
+        threads.submit(
+            () ->
+                cluster
+                    .shell()
+                    .in(directory)
+                    .run(
+                        "lock",
+                        "run",
+                        "lost",
+                        "--",
+                        "sh",
+                        "-c",
+                        "trap '' TERM; echo $$ > new; mv new pid; sleep 60"));
+    await(() -> Files.exists(directory.resolve("pid")));
+    ProcessHandle command =
+        ProcessHandle.of(Long.parseLong(Files.readString(directory.resolve("pid"), UTF_8).strip()))
+            .orElseThrow();
+    cluster.shell().run("lock", "release", "lost", "--yes").mustBe(0);
+    run.get().mustFail(8, "lost the lock lost: it was revoked");
+    assertThat(command.isAlive()).isFalse();
+  }
+
+  @Test
+  @Tag("slow")
+  void holderAndWaiterSurviveAMasterRestartThatIsShorterThanTheirTtl() throws Exception {
+    LockOptions minute = LockOptions.DEFAULT.withTtl(Duration.ofMinutes(1));
+    FencedLock held = alice.locks().acquire("restart", minute);
+    FencedLock brief = alice.locks().acquire("brief", minute.withTtl(Duration.ofSeconds(1)));
+    Future<FencedLock> waiter = threads.submit(() -> bob.locks().acquire("restart", minute));
+    awaitWaiters("restart", 1);
+    cluster.stopMaster();
+    assertThat(brief.whenLost().get()).contains("not renewed");
+    cluster.startMaster();
+    assertThat(bob.locks().get("restart").map(LockStatus::token)).contains(held.token());
+    assertThat(held.isHeld()).isTrue();
+    assertThat(brief.isHeld()).isFalse();
+    assertThat(waiter).isNotDone();
+    held.close();
+    assertThat(waiter.get().token()).isGreaterThan(held.token());
+  }
+}
