@@ -110,7 +110,7 @@ public final class ErrorReport {
   /** Servers refuse in few words: what to do about it is the same for all such refusals. */
   private static @Nullable String usualHint(ErrorCode code) {
     return switch (code) {
-      case FENCED -> "another writer holds a newer fencing token; open the file again";
+      case FENCED -> "acquire the file's lock and pass its token with --token";
       case NO_SPACE -> "free some space or add chunkservers; see 'leasefs node ls'";
       case TOO_FEW_SERVERS -> "start more chunkservers; see 'leasefs node ls'";
       case CORRUPT -> "see which replicas are bad with 'leasefs fsck'";

@@ -2,6 +2,7 @@ package io.leasefs.cli.content;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.FencingToken;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.content.Fates.Fate;
 import io.leasefs.cli.output.Json;
@@ -17,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -38,6 +40,8 @@ final class AppendCommand extends BaseCommand {
 
   @Option(names = "--create", description = "Create the file if it does not exist.")
   private boolean create;
+
+  @Mixin private FencingToken token = new FencingToken();
 
   @Parameters(
       index = "0",
@@ -92,10 +96,14 @@ final class AppendCommand extends BaseCommand {
 
   private FileWriter open() {
     try {
-      return client().append(target);
+      return client().append(target, token.value());
     } catch (LeaseFsException e) {
       if (create && e.code() == ErrorCode.NOT_FOUND) {
-        return client().create(target, CreateOptions.DEFAULT);
+        if (token.value() == 0) {
+          return client().create(target, CreateOptions.DEFAULT);
+        }
+        var _ = client().touch(target, CreateOptions.DEFAULT, System.currentTimeMillis());
+        return client().append(target, token.value());
       }
       throw e;
     }

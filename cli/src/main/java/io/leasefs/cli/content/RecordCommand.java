@@ -2,6 +2,7 @@ package io.leasefs.cli.content;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.FencingToken;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.content.Fates.Fate;
 import io.leasefs.cli.output.Json;
@@ -24,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -53,6 +55,8 @@ final class RecordCommand extends BaseCommand {
       names = "--same-chunk",
       description = "If the primary fails, wait for its successor instead of starting a new chunk.")
   private boolean sameChunk;
+
+  @Mixin private FencingToken token = new FencingToken();
 
   @Parameters(
       index = "0",
@@ -136,12 +140,12 @@ final class RecordCommand extends BaseCommand {
 
   private RecordAppender open() {
     try {
-      return client().recordAppender(target);
+      return client().recordAppender(target, token.value());
     } catch (LeaseFsException e) {
       if (create && e.code() == ErrorCode.NOT_FOUND) {
         // without a chunk: the first record makes it
         var _ = client().touch(target, CreateOptions.DEFAULT, System.currentTimeMillis());
-        return client().recordAppender(target);
+        return client().recordAppender(target, token.value());
       }
       throw e;
     }

@@ -48,6 +48,7 @@ final class ClusterTree implements FileTree<FilePath> {
   private final UnaryOperator<CreateOptions> settings;
   private final LongFunction<Optional<Long>> time;
   private @Nullable BulkWriter bulk;
+  private long token;
 
   /** {@code settings} turns the options of a source into those of its copy. */
   ClusterTree(LeaseFs client, WriteMode writeMode, UnaryOperator<CreateOptions> settings) {
@@ -64,6 +65,11 @@ final class ClusterTree implements FileTree<FilePath> {
     this.time = time;
     this.writeMode = writeMode;
     this.settings = settings;
+  }
+
+  /** Makes atomic writes carry a fencing token, which batched ones cannot. */
+  void setToken(long fencingToken) {
+    token = fencingToken;
   }
 
   static TreeEntry<FilePath> entry(FileStatus status) {
@@ -113,7 +119,9 @@ final class ClusterTree implements FileTree<FilePath> {
       throws IOException {
     Optional<Long> modifiedMillis = time.apply(source.modifiedMillis());
     InputStream content = in;
-    if (writeMode != WriteMode.IN_PLACE && source.lengthBytes() <= BulkWriter.MAX_FILE_BYTES) {
+    if (writeMode != WriteMode.IN_PLACE
+        && token == 0
+        && source.lengthBytes() <= BulkWriter.MAX_FILE_BYTES) {
       // The length is only a hint: files in /proc, for example, claim to be empty.
       byte[] head = in.readNBytes(BulkWriter.MAX_FILE_BYTES + 1);
       long length = head.length;
@@ -154,7 +162,7 @@ final class ClusterTree implements FileTree<FilePath> {
       return putInPlace(path, options, modifiedMillis, in, progress);
     }
     AtomicPut put =
-        client.put(path.text(), settings.apply(options), writeMode == WriteMode.REPLACE);
+        client.put(path.text(), settings.apply(options), writeMode == WriteMode.REPLACE, token);
     try {
       long length;
       try {

@@ -1,6 +1,7 @@
 package io.leasefs.cli.transfer;
 
 import io.leasefs.cli.command.Destination;
+import io.leasefs.cli.command.FencingToken;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Progress;
 import io.leasefs.cli.output.Quantities;
@@ -72,6 +73,8 @@ final class PutCommand extends TransferCommand {
       description = "Fail unless the input has exactly this size.")
   private @Nullable String size;
 
+  @Mixin private FencingToken token = new FencingToken();
+
   @Parameters(
       paramLabel = "SRC... DST",
       arity = "2..*",
@@ -84,12 +87,17 @@ final class PutCommand extends TransferCommand {
     String typed = paths.getLast();
     List<String> sources = paths.subList(0, paths.size() - 1);
     checkSize(sources);
+    if (direct && token.value() != 0) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "--direct cannot be combined with --token", "omit --direct");
+    }
     LocalTree local = new LocalTree(LinkPolicy.of(links, followLinks), false);
     ClusterTree cluster =
         new ClusterTree(
             client(),
             direct ? ClusterTree.WriteMode.IN_PLACE : ClusterTree.WriteMode.atomic(force),
             storage.settings(parents));
+    cluster.setToken(token.value());
     Destination destination =
         new Destination(
             typed,

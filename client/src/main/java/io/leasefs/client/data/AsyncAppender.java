@@ -20,13 +20,16 @@ public final class AsyncAppender {
   private final FileWrites writes;
   private final FileStatus status;
   private final long openNumber;
+  private final long token;
   private final WriteStream stream = new WriteStream();
   private final AtomicBoolean ended = new AtomicBoolean();
 
   /** Which opening the master is to close: that of the newest session, once one was lost. */
   private volatile long toClose;
 
-  AsyncAppender(OpenFiles owner, FileWrites writes, FileStatus status, long openNumber) {
+  AsyncAppender(
+      OpenFiles owner, FileWrites writes, FileStatus status, long openNumber, long token) {
+    this.token = token;
     this.owner = owner;
     this.writes = writes;
     this.status = status;
@@ -55,7 +58,7 @@ public final class AsyncAppender {
    */
   public CompletableFuture<Written> append(
       ByteBuffer payload, Checksums checksums, boolean endsChunk) {
-    return writes.append(payload, checksums, endsChunk, null);
+    return writes.append(payload, checksums, endsChunk, null, token);
   }
 
   /**
@@ -64,7 +67,7 @@ public final class AsyncAppender {
    */
   public CompletableFuture<Written> appendNext(
       ByteBuffer payload, Checksums checksums, boolean endsChunk) {
-    return writes.append(payload, checksums, endsChunk, stream);
+    return writes.append(payload, checksums, endsChunk, stream, token);
   }
 
   /**

@@ -79,12 +79,21 @@ final class FileWrites
   }
 
   CompletableFuture<Written> append(
-      ByteBuffer payload, Checksums checksums, boolean endsChunk, @Nullable WriteStream stream) {
+      ByteBuffer payload,
+      Checksums checksums,
+      boolean endsChunk,
+      @Nullable WriteStream stream,
+      long writerToken) {
     CompletableFuture<Written> ticket = new CompletableFuture<>();
     mailbox.execute(
         () -> {
           if (closed) {
             ticket.completeExceptionally(closedFailure());
+          } else if (writerToken != 0 && writerToken < token) {
+            // Frames carry this process's largest token, so the chunkserver would accept this one.
+            ticket.completeExceptionally(
+                new LeaseFsException(
+                    ErrorCode.FENCED, path() + ": a newer token is in force: " + token));
           } else {
             carryOut(core.append(ticket, payload, checksums, endsChunk, stream, now()));
           }

@@ -96,7 +96,7 @@ public final class OpenFiles {
     if (shared != null) {
       shared.openedAgain(token);
     }
-    return new AsyncAppender(this, writes, open.status(), open.openNumber());
+    return new AsyncAppender(this, writes, open.status(), open.openNumber(), token);
   }
 
   private FileWrites newWrites(OpenFile open, long token) {

@@ -2,18 +2,27 @@ package io.leasefs.cluster.loopback;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.client.BulkWriter;
+import io.leasefs.client.CreateOptions;
 import io.leasefs.client.Election;
 import io.leasefs.client.FencedLock;
+import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LockOptions;
+import io.leasefs.client.RecordAppender;
 import io.leasefs.common.api.LockApi.LockStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -38,7 +47,7 @@ class LocksTest {
 
   @BeforeAll
   static void start() throws Exception {
-    cluster = InProcessCluster.start(1);
+    cluster = InProcessCluster.start(2);
   }
 
   @AfterAll
@@ -204,5 +213,65 @@ class LocksTest {
     assertThat(waiter).isNotDone();
     held.close();
     assertThat(waiter.get().token()).isGreaterThan(held.token());
+  }
+
+  private long nextToken() {
+    try (FencedLock lock = alice.locks().acquire("fence")) {
+      return lock.token();
+    }
+  }
+
+  private static void assertFenced(Runnable write) {
+    assertThatThrownBy(write::run)
+        .isInstanceOfSatisfying(
+            LeaseFsException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.FENCED));
+  }
+
+  @Test
+  void formerHolderIsFencedInAnotherClientAndInTheSameOne() {
+    alice.touch("/records", CreateOptions.DEFAULT, 0);
+    RecordAppender first = alice.recordAppender("/records", nextToken());
+    first.append(UTF_8.encode("1"));
+    RecordAppender second = bob.recordAppender("/records", nextToken());
+    assertFenced(() -> first.append(UTF_8.encode("late")));
+    second.append(UTF_8.encode("2"));
+    RecordAppender third = bob.recordAppender("/records", nextToken());
+    assertFenced(() -> second.append(UTF_8.encode("late")));
+    third.append(UTF_8.encode("3"));
+    assertThat(cluster.shell().run("cat", "/records").out()).isEqualTo("123");
+  }
+
+  @Test
+  void smallFilesAndReplacementsCannotBypassTheToken() {
+    Shell shell = cluster.shell();
+    String old = Long.toString(nextToken());
+    long token = nextToken();
+    byte[] late = "late".getBytes(UTF_8);
+    FileWriter buffered = alice.create("/small");
+    buffered.write(ByteBuffer.wrap(late));
+    bob.append("/small", token).close();
+    assertFenced(buffered::close);
+
+    shell.pipe("new".getBytes(UTF_8), "put", "-f", "--token=" + token, "-", "/small").mustBe(0);
+    shell.pipe(late, "put", "-f", "--token", old, "-", "/small").mustBe(8);
+    shell.pipe(late, "put", "-f", "-", "/small").mustBe(8);
+    shell.pipe(late, "append", "--token", old, "-", "/small").mustBe(8);
+    shell.pipe(late, "record", "-", "/small").mustBe(8);
+    assertFenced(
+        () -> {
+          try (BulkWriter bulk = alice.bulkWriter()) {
+            LeaseFs.join(
+                bulk.put(
+                    "/small",
+                    ByteBuffer.wrap(late),
+                    CreateOptions.DEFAULT,
+                    true,
+                    Optional.empty()));
+          }
+        });
+    shell.pipe(late, "append", "--create", "--token", old, "-", "/other").mustBe(0);
+    assertFenced(() -> alice.rename("/other", "/small", true));
+    shell.pipe("er".getBytes(UTF_8), "record", "--token=" + token, "-", "/small").mustBe(0);
+    assertThat(shell.run("cat", "/small").out()).isEqualTo("newer");
   }
 }

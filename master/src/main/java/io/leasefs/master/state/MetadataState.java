@@ -80,6 +80,7 @@ public final class MetadataState implements StateView {
     this.chunks = chunks;
     this.sessions = sessions;
     this.history = history;
+    namespace.writers().setFirstLockToken(locks::firstToken);
     files = new FileReads(namespace, chunks);
     chunkChanges = new ChunkChanges(namespace, chunks, sessions);
     sessionChanges = new SessionChanges(sessions, history, namespace, chunks, chunkChanges);

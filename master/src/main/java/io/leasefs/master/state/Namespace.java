@@ -293,6 +293,7 @@ final class Namespace {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     }
     if (existing != null && replace) {
+      writers.checkReplace(path, existing.id, id);
       moveToTrash(existing, path, ordinal, wallMillis);
     }
     Inode.Folder parent = make(slotFor(path, parents), ordinal, wallMillis);
@@ -346,6 +347,7 @@ final class Namespace {
           ErrorCode.INVALID_PATH, to + ": a path below it would exceed 4096 bytes");
     }
     if (there != null) {
+      writers.checkReplace(to, there.id, moved.id);
       moveToTrash(there, to, ordinal, wallMillis);
     }
     detach(moved, wallMillis);

@@ -1,6 +1,9 @@
 package io.leasefs.master.state;
 
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.FileEntry.Opening;
 import java.util.ArrayList;
@@ -10,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 
 /** The files that are open for writing, their fencing tokens, and the owners of unfinished puts. */
 final class WriterTable {
@@ -17,6 +21,7 @@ final class WriterTable {
   private final NavigableMap<SessionId, NavigableSet<FileId>> openFiles = new TreeMap<>();
   private final NavigableMap<Long, Long> fenceFloors = new TreeMap<>();
   private final NavigableMap<Long, SessionId> hidden = new TreeMap<>();
+  private LongSupplier firstLockToken = () -> Long.MAX_VALUE;
   private final NavigableSet<Long> truncated = new TreeSet<>();
 
   List<Opening> openings(FileId file) {
@@ -38,6 +43,22 @@ final class WriterTable {
 
   void markTruncated(FileId file) {
     truncated.add(file.value());
+  }
+
+  void setFirstLockToken(LongSupplier source) {
+    firstLockToken = source;
+  }
+
+  /**
+   * Keeps a former lock holder from replacing a file that it can no longer write. Tokens below the
+   * first lock's are exempt, so that logs from before locks existed keep their meaning.
+   */
+  void checkReplace(FilePath path, long existing, long replacement) {
+    long floor = fenceFloor(new FileId(existing));
+    if (floor >= firstLockToken.getAsLong() && fenceFloor(new FileId(replacement)) < floor) {
+      throw new LeaseFsException(
+          ErrorCode.FENCED, path + ": replacing it needs a fencing token of at least " + floor);
+    }
   }
 
   void open(Inode.File file, Opening opening) {
