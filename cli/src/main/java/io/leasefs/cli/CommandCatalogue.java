@@ -67,6 +67,7 @@ public final class CommandCatalogue {
             "admin.Status",
             "admin.Events",
             "admin.Node",
+            "admin.Rebalance",
             "chunk.Chunk",
             "chunk.Fsck",
             "chunk.Quarantine",

@@ -11,6 +11,7 @@ import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.placement.SpreadPlacement;
@@ -139,5 +140,10 @@ public final class Master {
   /** What it is now. */
   public OperationLog.Role role() {
     return loop.role();
+  }
+
+  /** The cache leases of the current term; all zero on a follower. */
+  public CacheStats cacheStats() {
+    return loop.cacheStats();
   }
 }

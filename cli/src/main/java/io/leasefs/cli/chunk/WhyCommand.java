@@ -4,9 +4,14 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FilePath;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -28,8 +33,13 @@ final class WhyCommand extends BaseCommand {
 
   @Override
   protected int run() {
-    List<ChunkHandle> handles = ChunkNames.all(client(), chunk);
+    List<Caching.Holder> holders =
+        chunk.startsWith("/")
+            ? await(client().admin().cacheHolders(FilePath.parse(chunk)))
+            : List.of();
+    List<ChunkHandle> handles = chunks(holders.stream().anyMatch(WhyCommand::blocks));
     Listing listing = out().listing("", "", "").withoutHeader();
+    holders.stream().filter(WhyCommand::blocks).forEach(holder -> add(listing, holder));
     for (ChunkHandle handle : handles) {
       for (AdminApi.Wait wait : await(client().admin().why(handle))) {
         listing.add(
@@ -50,10 +60,64 @@ final class WhyCommand extends BaseCommand {
     if (listing.size() == 0 && !out().isJson()) {
       out()
           .line(
-              "nothing is blocked: "
-                  + Quantities.count(handles.size(), "chunk", "chunks")
-                  + " can be read and written, and replication is complete");
+              handles.isEmpty()
+                  ? "nothing is blocked"
+                  : "nothing is blocked: "
+                      + Quantities.count(handles.size(), "chunk", "chunks")
+                      + " can be read and written, and replication is complete");
+    }
+    for (Caching.Holder holder : holders) {
+      if (!blocks(holder) && !out().isJson()) {
+        out()
+            .line(
+                Printable.of(holder.name())
+                    + " holds "
+                    + Quantities.count(holder.leases(), "cache lease", "cache leases")
+                    + " at, above or below this path");
+      }
     }
     return ExitCode.DONE;
+  }
+
+  /** A directory has no chunks, and a missing path may be waiting to be created. */
+  private List<ChunkHandle> chunks(boolean blocked) {
+    try {
+      return ChunkNames.all(client(), chunk);
+    } catch (LeaseFsException e) {
+      if (e.code() == ErrorCode.IS_A_DIRECTORY || (blocked && e.code() == ErrorCode.NOT_FOUND)) {
+        return List.of();
+      }
+      throw e;
+    }
+  }
+
+  private static boolean blocks(Caching.Holder holder) {
+    return holder.revoked() > 0 || holder.inherited();
+  }
+
+  private void add(Listing listing, Caching.Holder holder) {
+    String what =
+        "changes wait for "
+            + holder.name()
+            + " (client "
+            + holder.client()
+            + ") to give up "
+            + (holder.inherited()
+                ? "its cache leases from the previous leader"
+                : Quantities.count(holder.revoked(), "cache lease", "cache leases"));
+    listing.add(
+        chunk,
+        Json.object(
+            "chunk",
+            null,
+            "what",
+            what,
+            "holder",
+            holder.name(),
+            "untilNanos",
+            holder.remainingNanos()),
+        chunk + ":",
+        what,
+        "(expires in " + Quantities.duration(holder.remainingNanos()) + ")");
   }
 }

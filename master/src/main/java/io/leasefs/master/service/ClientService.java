@@ -1,5 +1,6 @@
 package io.leasefs.master.service;
 
+import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -71,6 +72,7 @@ public final class ClientService implements MasterApi {
   private final StateReads state;
   private final LongSupplier wallMillis;
   private final Layouts layouts;
+  private final CacheLookups cacheLookups;
   private final boolean staleOk;
   private final SmallFileService smallFiles;
 
@@ -91,6 +93,7 @@ public final class ClientService implements MasterApi {
     this.state = state;
     this.wallMillis = wallMillis;
     this.layouts = new Layouts(side);
+    this.cacheLookups = new CacheLookups(loop, layouts);
     this.smallFiles = new SmallFileService(loop, settings, layouts);
   }
 
@@ -424,6 +427,37 @@ public final class ClientService implements MasterApi {
                     }
                   });
         });
+  }
+
+  // ------------------------------------------------------------------ cache leases
+
+  @Override
+  public CompletableFuture<Caching.Session> openCacheSession(
+      ClientId client, String name, int maxLeases) {
+    return loop.later(
+        (leader, reply) -> leader.caches().openSession(client, name, maxLeases, reply));
+  }
+
+  @Override
+  public CompletableFuture<Caching.Renewal> renewCacheSession(
+      Caching.Session session, long acknowledged) {
+    return loop.urgently(
+        (leader, reply) -> leader.caches().renewSession(session, acknowledged, reply));
+  }
+
+  @Override
+  public CompletableFuture<Void> closeCacheSession(Caching.Session session) {
+    return loop.urgently(
+        (leader, reply) -> {
+          leader.caches().closeSession(session);
+          reply.complete(null);
+        });
+  }
+
+  @Override
+  public CompletableFuture<Caching.Lookup> cacheLookup(
+      Caching.Session session, FilePath path, int maxChunks) {
+    return cacheLookups.lookUp(session, path, maxChunks);
   }
 
   // ------------------------------------------------------------------ namespace

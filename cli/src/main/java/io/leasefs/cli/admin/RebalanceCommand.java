@@ -1,0 +1,187 @@
+package io.leasefs.cli.admin;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Progress;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.api.Rebalance.Action;
+import io.leasefs.common.api.Rebalance.Report;
+import io.leasefs.common.api.Rebalance.Request;
+import io.leasefs.common.api.Rebalance.State;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code leasefs rebalance}. */
+@Command(
+    description = "Move replicas from fuller to emptier chunkservers.",
+    footer =
+        """
+
+        A server's share of the data is proportional to its disk capacity. A move never reduces
+        the number of replicas or racks of a chunk. The master does the work, so it continues
+        if this command is interrupted; run the command again to follow it or change its rate.
+        Exits with 10 if the run was stopped before it finished.
+
+        Examples:
+          leasefs rebalance --dry-run
+          leasefs rebalance --threshold 10%% --rate 200MiB
+          leasefs rebalance --status
+        """)
+final class RebalanceCommand extends BaseCommand {
+  private static final long POLL_MILLIS = 200;
+
+  @Option(names = "--dry-run", description = "Estimate the result without moving anything.")
+  private boolean dryRun;
+
+  @Option(
+      names = "--threshold",
+      paramLabel = "PERCENT",
+      description = "How far a server may be from its share. Default: 5%%.")
+  private String threshold = "5%";
+
+  @Option(
+      names = "--rate",
+      paramLabel = "SIZE",
+      description = "Bytes copied per second in the whole cluster. Default: 50MiB.")
+  private String rate = "50MiB";
+
+  @Option(names = "--no-wait", description = "Start the run and return.")
+  private boolean noWait;
+
+  @Option(names = "--status", description = "Show the current or last run.")
+  private boolean status;
+
+  @Option(names = "--stop", description = "End the current run.")
+  private boolean stop;
+
+  @Override
+  protected int run() throws InterruptedException {
+    if (Stream.of(dryRun, noWait, status, stop).filter(given -> given).count() > 1) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "give only one of --dry-run, --no-wait, --status and --stop");
+    }
+    if (!threshold.matches("[1-9]\\d?%?")) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "--threshold must be a whole percentage from 1 to 99, not '" + threshold + "'");
+    }
+    Request start =
+        new Request(
+            dryRun ? Action.DRY_RUN : Action.START,
+            Integer.parseInt(threshold.replace("%", "")),
+            Quantities.parseSize(rate.replaceFirst("/s$", "")));
+    if (status || stop || noWait) {
+      print(send(status ? Request.STATUS : stop ? Request.STOP : start));
+      return ExitCode.DONE;
+    }
+    Report report = follow(start);
+    print(report);
+    return report.state() == State.STOPPED ? ExitCode.CHECK_FAILED : ExitCode.DONE;
+  }
+
+  private Report follow(Request start) throws InterruptedException {
+    Report report = send(start);
+    long estimate = report.movedBytes() + report.remainingBytes();
+    try (Progress progress = progress(dryRun ? "planning" : "rebalancing", estimate)) {
+      while (report.state().isActive()) {
+        Thread.sleep(POLL_MILLIS);
+        Report before = report;
+        report = send(Request.STATUS);
+        // A new leader does not know the run, and another operator may have replaced it.
+        if (report.state() == State.IDLE || report.dryRun() != dryRun) {
+          report = send(start);
+        }
+        if (report.state() == State.PAUSED && before.state() != State.PAUSED) {
+          note(outcome(report));
+        }
+        progress.add(Math.max(0, Math.min(estimate, report.movedBytes()) - progress.done()));
+      }
+    }
+    return report;
+  }
+
+  private Report send(Request request) {
+    return await(client().admin().rebalance(request));
+  }
+
+  private void print(Report report) {
+    if (out().isJson()) {
+      out()
+          .answer(
+              Json.object(
+                  "state",
+                  report.state().name().toLowerCase(Locale.ROOT),
+                  "dryRun",
+                  report.dryRun(),
+                  "movedReplicas",
+                  report.movedReplicas(),
+                  "movedBytes",
+                  report.movedBytes(),
+                  "remainingBytes",
+                  report.remainingBytes(),
+                  "servers",
+                  report.servers().stream().map(RebalanceCommand::json).toList()),
+              "");
+      return;
+    }
+    Listing listing = out().listing("NODE", "RACK", "BEFORE", "AFTER", "SHARE", "DEVIATION");
+    for (Rebalance.ServerBalance server : report.servers()) {
+      listing.add(
+          server.server().name(),
+          json(server),
+          server.server().name(),
+          server.rack(),
+          Quantities.human(server.initialBytes()),
+          Quantities.human(server.bytes()),
+          Quantities.human(server.shareBytes()),
+          String.format(
+              Locale.ROOT,
+              "%+.1f%%",
+              100.0 * (server.bytes() - server.shareBytes()) / Math.max(1, server.shareBytes())));
+    }
+    listing.finish();
+    out().line(outcome(report));
+  }
+
+  private static Map<String, Object> json(Rebalance.ServerBalance server) {
+    return Json.object(
+        "node",
+        server.server().name(),
+        "rack",
+        server.rack(),
+        "initialBytes",
+        server.initialBytes(),
+        "bytes",
+        server.bytes(),
+        "shareBytes",
+        server.shareBytes());
+  }
+
+  private static String outcome(Report report) {
+    String moved =
+        (report.dryRun() ? "would move " : "moved ")
+            + Quantities.count(report.movedReplicas(), "replica", "replicas")
+            + " ("
+            + Quantities.human(report.movedBytes())
+            + ")";
+    return switch (report.state()) {
+      case IDLE -> "no rebalance is running";
+      case RUNNING ->
+          "running: " + moved + ", about " + Quantities.human(report.remainingBytes()) + " to go";
+      case PAUSED -> "paused until repairs finish and all chunkservers report: " + moved;
+      case BALANCED -> moved + ", leaving every server within the threshold";
+      case LIMITED ->
+          moved
+              + "; racks, chunk sizes, free space or unavailable replicas prevent a closer balance";
+      case STOPPED -> "stopped: " + moved;
+    };
+  }
+}
