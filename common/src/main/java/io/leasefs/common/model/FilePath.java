@@ -26,7 +26,7 @@ public record FilePath(String text) implements Comparable<FilePath> {
     if (!text.startsWith("/")) {
       throw invalid(text.isEmpty() ? "''" : text, "paths begin with '/'");
     }
-    if (text.length() > 1) {
+    if (text.length() > 1 && !isPlainlyValid(text)) {
       if (text.getBytes(StandardCharsets.UTF_8).length > MAX_PATH_BYTES) {
         throw invalid(text.substring(0, 40) + "...", "a path has at most 4096 bytes");
       }
@@ -34,6 +34,22 @@ public record FilePath(String text) implements Comparable<FilePath> {
         checkName(text, name);
       }
     }
+  }
+
+  /** Accepts most paths without allocating. A char takes at most three bytes in UTF-8. */
+  private static boolean isPlainlyValid(String text) {
+    if (text.length() > MAX_NAME_BYTES / 3) {
+      return false;
+    }
+    char previous = '/';
+    for (int i = 1; i < text.length(); i++) {
+      char next = text.charAt(i);
+      if (next == 0 || (previous == '/' && (next == '/' || next == '.'))) {
+        return false;
+      }
+      previous = next;
+    }
+    return previous != '/';
   }
 
   private static void checkName(String text, String name) {

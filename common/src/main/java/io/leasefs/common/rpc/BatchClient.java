@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a busy client's unary calls to a master over one stream, where concurrent calls share
+ * Sends a busy client's unary calls to a server over one stream, where concurrent calls share
  * messages and none needs HTTP/2 headers or a timer of its own. The stream opens after a burst of
  * calls and closes when idle. Thread-safe; never blocks.
  */
@@ -61,7 +61,7 @@ final class BatchClient {
   /** Starts a call with the default timeout; false if it must be made as an ordinary call. */
   <Q, R> boolean tryCall(
       MethodDescriptor<Q, R> method, Q request, ClientCall.Listener<R> listener) {
-    if (!BatchServer.carries(method.getServiceName())
+    if (!BatchServer.carries(method)
         || !(request instanceof MessageLite message)
         || message.getSerializedSize() > MAX_REQUEST_BYTES) {
       return false;
@@ -92,7 +92,7 @@ final class BatchClient {
 
     private volatile @Nullable ClientCall<CallBatch, ReplyBatch> call;
 
-    /** Set once the master has accepted the stream. */
+    /** Set once the server has accepted the stream. */
     private @Nullable BatchSender<CallProto> sender;
 
     private long lastId;
@@ -195,7 +195,7 @@ final class BatchClient {
       boolean finished;
       synchronized (BatchClient.this) {
         expired = removeExpired();
-        // Retiring after a timeout bounds what can queue up for a master that does not read.
+        // Retiring after a timeout bounds what can queue up for a server that does not read.
         if (!expired.isEmpty() || lastId == lastIdAtTick) {
           retire();
         }

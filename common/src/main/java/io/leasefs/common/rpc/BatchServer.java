@@ -15,6 +15,7 @@ import io.grpc.protobuf.StatusProto;
 import io.leasefs.proto.v1.BatchServiceGrpc;
 import io.leasefs.proto.v1.CallBatch;
 import io.leasefs.proto.v1.CallProto;
+import io.leasefs.proto.v1.ChunkServiceGrpc;
 import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.ReplyBatch;
 import io.leasefs.proto.v1.ReplyProto;
@@ -33,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BatchServer implements ServerStream.Inbound<CallBatch> {
   static final int MAX_CALLS = 256;
+
+  private static final String SYNC = ChunkServiceGrpc.SERVICE_NAME + "/Sync";
 
   /** Leaves room for the envelope in the 16 MiB that a client accepts. */
   private static final int MAX_RESPONSE_BYTES = (16 << 20) - 64;
@@ -60,17 +63,19 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
             batch -> stream.send(ReplyBatch.newBuilder().addAllReplies(batch).build()));
   }
 
-  /** Whether calls of this service may be batched. */
-  static boolean carries(@Nullable String service) {
-    return MasterServiceGrpc.SERVICE_NAME.equals(service);
+  /** Whether calls of this method may be batched. */
+  static boolean carries(MethodDescriptor<?, ?> method) {
+    return method.getType() == MethodDescriptor.MethodType.UNARY
+        && (MasterServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+            || SYNC.equals(method.getFullMethodName()));
   }
 
-  /** Returns a batch service for the unary methods of {@code service}. */
+  /** Returns a batch service for the methods of {@code service} that it {@link #carries}. */
   static ServerServiceDefinition of(
       ServerServiceDefinition service, List<ServerStreamTracer.Factory> tracers) {
     Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-      if (method.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY) {
+      if (carries(method.getMethodDescriptor())) {
         methods.put(RemoteCalls.name(method.getMethodDescriptor()), method);
       }
     }

@@ -111,7 +111,7 @@ public final class Servers implements AutoCloseable {
     tracers.forEach(builder::addStreamTracerFactory);
     for (ServerServiceDefinition definition : definitions) {
       builder.addService(definition);
-      if (BatchServer.carries(definition.getServiceDescriptor().getName())) {
+      if (definition.getServiceDescriptor().getMethods().stream().anyMatch(BatchServer::carries)) {
         builder.addService(BatchServer.of(definition, tracers));
       }
       offered.add(definition.getServiceDescriptor().getName());

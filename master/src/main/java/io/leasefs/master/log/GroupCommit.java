@@ -1,5 +1,6 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.log.OperationLog.Committed;
@@ -9,12 +10,17 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Packs operations into log entries, in order. One entry is in flight at a time; operations that
- * arrive meanwhile share the next entry and its fsync. An idle log adds no delay. Thread-safe, with
- * no thread of its own.
+ * arrive meanwhile share the next entry and its fsync. Thread-safe.
+ *
+ * <p>Clients that were just answered usually send their next operations together. An entry
+ * therefore waits for as many operations as were outstanding at the last commit, but no longer than
+ * that commit took. A lone client never waits, and after a wait that times out the next entries do
+ * not either.
  */
 public final class GroupCommit {
   /** A larger operation gets an entry to itself. */
@@ -26,14 +32,30 @@ public final class GroupCommit {
   static final int MAX_QUEUED_BYTES = 32 << 20;
   static final int MAX_QUEUED_OPERATIONS = 1 << 15;
 
+  private static final long MAX_WAIT_NANOS = 10_000_000;
+  private static final int MAX_BACKOFF_ENTRIES = 64;
+
+  /** With this many operations, the fixed cost of an entry no longer matters. */
+  private static final int ENOUGH_OPERATIONS = 32;
+
   private final Consumer<Batch> log;
+  private final LongSupplier clock;
+  private final Scheduler timers;
   private final Deque<byte[]> queued = new ArrayDeque<>();
   private final Deque<CompletableFuture<Committed>> queuedResults = new ArrayDeque<>();
   private long queuedBytes;
   private @Nullable Batch inFlight;
+  private long entries;
+  private int expectedOperations;
+  private long waitNanos;
+  private Scheduler.@Nullable Cancellable waitTimer;
+  private int backoffEntries;
+  private long nextEntryThatMayWait;
 
   /** The log must eventually call {@link Batch#committed} or {@link Batch#fail} on each batch. */
-  public GroupCommit(Consumer<Batch> log) {
+  public GroupCommit(Consumer<Batch> log, LongSupplier clock, Scheduler timers) {
+    this.clock = clock;
+    this.timers = timers;
     this.log = log;
   }
 
@@ -67,7 +89,12 @@ public final class GroupCommit {
       if (inFlight != finished) {
         return;
       }
-      next = queued.isEmpty() ? null : take(MAX_BATCH_BYTES);
+      if (finished != null) {
+        expectedOperations =
+            Math.min(ENOUGH_OPERATIONS, finished.operations.size() + queued.size());
+        waitNanos = Math.min(MAX_WAIT_NANOS, clock.getAsLong() - finished.sentAt);
+      }
+      next = queued.isEmpty() || waitForMore() ? null : take(MAX_BATCH_BYTES);
       inFlight = next;
     }
     if (next != null) {
@@ -75,7 +102,45 @@ public final class GroupCommit {
     }
   }
 
+  /** Decides whether the next entry waits, and starts or stops the timer accordingly. */
+  private boolean waitForMore() {
+    boolean wait =
+        queued.size() < expectedOperations
+            && queuedBytes < MAX_BATCH_BYTES
+            && entries >= nextEntryThatMayWait;
+    if (wait && waitTimer == null) {
+      long entry = entries;
+      waitTimer = timers.after(waitNanos, () -> timedOut(entry));
+    } else if (!wait && waitTimer != null) {
+      waitTimer.cancel();
+      waitTimer = null;
+      backoffEntries /= 2;
+    }
+    return wait;
+  }
+
+  private void timedOut(long entry) {
+    synchronized (this) {
+      if (entry != entries) {
+        return;
+      }
+      waitTimer = null;
+      backoffEntries = Math.min(MAX_BACKOFF_ENTRIES, 2 * backoffEntries + 1);
+      nextEntryThatMayWait = Math.max(nextEntryThatMayWait, entries + backoffEntries);
+    }
+    sendAfter(null);
+  }
+
+  /** Sends what is waiting, and uses no timer from now on. */
+  public void stopWaiting() {
+    synchronized (this) {
+      nextEntryThatMayWait = Long.MAX_VALUE;
+    }
+    sendAfter(null);
+  }
+
   private Batch take(long maxBytes) {
+    entries++;
     Batch batch = new Batch();
     long bytes = 0;
     while (!queued.isEmpty() && (bytes == 0 || bytes + queued.getFirst().length <= maxBytes)) {
@@ -92,11 +157,13 @@ public final class GroupCommit {
       return List.of();
     }
     inFlight = null;
+    expectedOperations = 0;
     return take(Long.MAX_VALUE).results;
   }
 
   /** The operations of one log entry. */
   public final class Batch {
+    private final long sentAt = clock.getAsLong();
     private final List<byte[]> operations = new ArrayList<>();
     private final List<CompletableFuture<Committed>> results = new ArrayList<>();
 

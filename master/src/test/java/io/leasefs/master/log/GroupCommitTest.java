@@ -12,7 +12,15 @@ import org.junit.jupiter.api.Test;
 
 class GroupCommitTest {
   private final List<GroupCommit.Batch> sent = new ArrayList<>();
-  private final GroupCommit log = new GroupCommit(sent::add);
+  private final List<Runnable> timers = new ArrayList<>();
+  private final GroupCommit log =
+      new GroupCommit(
+          sent::add,
+          () -> 0,
+          (_, task) -> {
+            timers.add(task);
+            return () -> timers.remove(task);
+          });
 
   private static Operation operation(int number) {
     return new Operation.RaiseGeneration(number);
@@ -31,6 +39,7 @@ class GroupCommitTest {
     var results = List.of(append(1), append(2), append(3));
     assertThat(sent).hasSize(1);
     sent.getFirst().committed();
+    timers.removeFirst().run();
     assertThat(sent)
         .extracting(batch -> LogEntryCodec.decode(batch.encode()))
         .containsExactly(List.of(operation(1)), List.of(operation(2), operation(3)));
@@ -38,6 +47,52 @@ class GroupCommitTest {
     sent.getLast().applied(0, second);
     assertThat(results.get(1)).isCompletedWithValue(second);
     assertThat(results.get(2)).isNotDone();
+  }
+
+  @Test
+  void loneClientNeverWaits() {
+    for (int i = 1; i <= 5; i++) {
+      var _ = append(i);
+      assertThat(sent).hasSize(i);
+      sent.getLast().committed();
+    }
+  }
+
+  @Test
+  void concurrentClientsEndUpInOneEntry() {
+    var _ = List.of(append(1), append(2), append(3));
+    sent.getLast().committed();
+    var _ = append(4);
+    sent.getLast().committed();
+    var _ = List.of(append(5), append(6), append(7));
+    assertThat(sent)
+        .extracting(batch -> LogEntryCodec.decode(batch.encode()).size())
+        .containsExactly(1, 3, 3);
+    assertThat(timers).isEmpty();
+  }
+
+  @Test
+  void waitsThatTimeOutBecomeRare() {
+    var _ = append(0);
+    int waits = 0;
+    for (int i = 1; i <= 500; i++) {
+      var _ = append(i);
+      sent.getLast().committed();
+      if (!timers.isEmpty()) {
+        waits++;
+        timers.removeFirst().run();
+      }
+    }
+    assertThat(sent).hasSize(501);
+    assertThat(waits).isBetween(1, 15);
+  }
+
+  @Test
+  void stoppingSendsWhatWaits() {
+    var _ = List.of(append(1), append(2));
+    sent.getLast().committed();
+    log.stopWaiting();
+    assertThat(sent).hasSize(2);
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.leasefs.master.log.OperationCodec;
 import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.server.threads.TimerThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -64,7 +65,8 @@ public final class RatisOperationLog implements OperationLog {
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
   private final BarrierBatch barriers = new BarrierBatch(this::confirmLeadership);
-  private final GroupCommit batches = new GroupCommit(this::send);
+  private final TimerThread timer = new TimerThread("group-commit");
+  private final GroupCommit batches = new GroupCommit(this::send, System::nanoTime, timer);
   private final LogStateMachine machine;
   private final Roles roles;
   private final LocalMember member;
@@ -342,6 +344,8 @@ public final class RatisOperationLog implements OperationLog {
 
   @Override
   public void close() {
+    batches.stopWaiting();
+    timer.close();
     machine.expectStop();
     group.close();
     closeQuietly(raft);
