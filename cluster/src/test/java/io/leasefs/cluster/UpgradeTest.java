@@ -7,7 +7,9 @@ import com.google.common.primitives.Bytes;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.edge.Disk;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
@@ -82,6 +84,21 @@ class UpgradeTest {
       cluster.servers().forEach(ServerChild::kill);
       cluster.restartAll();
       assertContents(cluster);
+    }
+  }
+
+  @Test
+  void releasedMasterGrowsToThreeAndCanBeReplaced() throws IOException {
+    try (MiniCluster cluster = MiniCluster.start(config().withMasters(3));
+        LeaseFs files = cluster.connect()) {
+      MastersApi masters = files.admin().masters();
+      LeaseFs.join(masters.remove(new ServerId("master1")));
+      cluster.master().kill();
+      assertContents(cluster);
+      files.mkdir("/without-the-first");
+      assertThat(LeaseFs.join(masters.list()))
+          .extracting(master -> master.id().name())
+          .containsExactly("master2", "master3");
     }
   }
 

@@ -10,7 +10,9 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.server.start.ServerKeys;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -40,9 +42,14 @@ record MasterConfig(
       ConfigKey.duration("quarantine.expiry", "how long replicas of unknown chunks are kept")
           .withDefault("24h");
   static final ConfigKey<String> PEERS =
-      ConfigKey.text(
-              "peers", "Raft addresses of all masters (experimental): 1=HOST:PORT,2=HOST:PORT")
+      ConfigKey.text("peers", "Raft addresses of all masters: 1=HOST:PORT,2=HOST:PORT").optional();
+
+  static final ConfigKey<ServerAddress> LISTEN_RAFT =
+      ConfigKey.address(
+              "listen.raft", "where to bind the Raft port, if not at the address in peers")
           .optional();
+  static final ConfigKey<Path> RESTORE =
+      ConfigKey.path("restore", "backup file to load into an empty data directory").optional();
 
   /** All keys, in the order in which they are shown. */
   static List<ConfigKey<?>> keys() {
@@ -61,6 +68,8 @@ record MasterConfig(
         TRASH_EXPIRY,
         QUARANTINE_EXPIRY,
         PEERS,
+        LISTEN_RAFT,
+        RESTORE,
         ServerKeys.ALLOW_FAULTS,
         ServerKeys.FAULT_DRIFT,
         ServerKeys.FAULT_WALL);
@@ -74,6 +83,12 @@ record MasterConfig(
           ErrorCode.INVALID_ARGUMENT,
           "--chunk-size " + chunkBytes + " is not between 1 MiB and 1 GiB",
           "64MiB suits most");
+    }
+    if (config.find(RESTORE).isPresent() && config.find(PEERS).isPresent()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "--restore cannot be combined with --peers",
+          "restore a single master, then add the others");
     }
     return new MasterConfig(
         name(config.get(ID)),
@@ -104,6 +119,13 @@ record MasterConfig(
             "write --peers 1=HOST:PORT,2=HOST:PORT,3=HOST:PORT",
             e);
       }
+    }
+    if (peers.size() > 1
+        && (new HashSet<>(peers.values()).size() != text.split(",", -1).length
+            || peers.values().stream().anyMatch(address -> address.port() == 0))) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "--peers: each master needs its own number and address, with a port other than 0");
     }
     return peers;
   }

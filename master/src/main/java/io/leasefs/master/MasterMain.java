@@ -8,12 +8,14 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.MasterGroupServer;
 import io.leasefs.common.rpc.MasterServer;
 import io.leasefs.common.rpc.Servers;
 import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.lock.LockMetrics;
-import io.leasefs.master.log.OperationLog;
 import io.leasefs.master.log.OperationLog.Role;
+import io.leasefs.master.log.ratis.Backups;
+import io.leasefs.master.log.ratis.MasterGroup;
 import io.leasefs.master.log.ratis.RatisOperationLog;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.master.replicated.ReplicatedState;
@@ -45,7 +47,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** {@code leasefs master}: builds a master from its settings, top to bottom, and serves. */
 public final class MasterMain {
@@ -81,9 +85,14 @@ public final class MasterMain {
         DataFolder.open(data, "master", mine.self().name(), config.find(ServerKeys.CLUSTER_ID));
     process.onStop("folder", folder);
     Path logFolder = data.resolve("log");
+    Optional<Path> backup = config.find(MasterConfig.RESTORE);
+    if (backup.isPresent()) {
+      Backups.restore(backup.get(), mine.self(), logFolder);
+    }
     checkLogIsThere(folder, logFolder);
-    RatisOperationLog.cutTornTail(ratis(mine, logFolder));
-    String cluster = joinCluster(folder);
+    RatisOperationLog.cutTornTail(ratis(config, mine, logFolder));
+    // Used only if this master becomes the first leader of a new cluster.
+    String proposedCluster = folder.cluster().orElseGet(DataFolder::newClusterId);
 
     Clock clock = ServerKeys.clock(config, SystemClock.grantor());
     EventLines lines = new EventLines(new LocalDisk(data).open(EVENTS, true));
@@ -98,8 +107,14 @@ public final class MasterMain {
     events.restore(earlier);
 
     ReplicatedState state = new ReplicatedState();
-    OperationLog log = RatisOperationLog.open(ratis(mine, logFolder), state, process::halt);
+    Supplier<String> cluster =
+        () ->
+            state.read(
+                view -> view.clusterId().orElse(mine.peers().isEmpty() ? proposedCluster : ""));
+    RatisOperationLog log =
+        RatisOperationLog.open(ratis(config, mine, logFolder), state, process::halt);
     process.onStop("log", log);
+    MasterGroup group = log.group();
     TimerThread timers = new TimerThread("timers");
     process.onStop("timers", timers);
     SerialThread control = new SerialThread("control");
@@ -108,7 +123,7 @@ public final class MasterMain {
     ControlSettings settings =
         new ControlSettings(
             mine.self(),
-            cluster,
+            proposedCluster,
             version(),
             mine.terms(),
             ControlSettings.CLIENT_TTL_NANOS,
@@ -135,19 +150,21 @@ public final class MasterMain {
     process.onStop("listeners", () -> servers.closeGracefully(STOP_NANOS));
     process.instrument(servers);
     ServerAddress bound =
-        servers.listen(config.get(MasterConfig.LISTEN), service(master, Endpoints::internal));
+        servers.listen(
+            config.get(MasterConfig.LISTEN), service(master, group, Endpoints::internal));
     Optional<ServerAddress> external = config.find(ServerKeys.LISTEN_EXTERNAL);
     Optional<Integer> externalPort = Optional.empty();
     if (external.isPresent()) {
       externalPort =
-          Optional.of(servers.listen(external.get(), service(master, Endpoints::external)).port());
+          Optional.of(
+              servers.listen(external.get(), service(master, group, Endpoints::external)).port());
     }
     Endpoints endpoints =
         Advertised.endpoints(config, MasterConfig.LISTEN, bound.port(), externalPort);
 
     AdminServer admin =
         process.startAdmin(
-            Advertised.hosts(config, MasterConfig.LISTEN), () -> health(master, cluster));
+            Advertised.hosts(config, MasterConfig.LISTEN), () -> health(master, cluster.get()));
     LockMetrics.register(process.metrics(), state);
     Gauge.builder("leasefs.master.leading", () -> master.role().leading() ? 1 : 0)
         .register(process.metrics());
@@ -171,14 +188,21 @@ public final class MasterMain {
     for (MasterPlugin plugin : ServiceLoader.load(MasterPlugin.class)) {
       process.onStop("admin pages", plugin.install(admin, host));
     }
-    awaitLeader(master);
-    process.ready(facts(mine, cluster, endpoints, admin.address()));
+    group.advertise(endpoints, admin.address());
+    group.bindMetrics(process.metrics());
+    process.onStop("leadership", group::resign);
+    awaitUntil(
+        () -> group.isWaitingToBeAdded() || (isServed(master.role()) && !cluster.get().isEmpty()));
+    if (folder.cluster().isEmpty() && isServed(master.role()) && !cluster.get().isEmpty()) {
+      folder.joinCluster(cluster.get());
+    }
+    process.ready(facts(mine, cluster.get(), endpoints, admin.address()));
   }
 
   /** Who is told that this master is ready finds a leader, unless electing one takes long. */
-  private static void awaitLeader(Master master) {
+  private static void awaitUntil(BooleanSupplier settled) {
     long deadline = System.nanoTime() + LEADER_NANOS;
-    while (!isServed(master.role()) && System.nanoTime() < deadline) {
+    while (!settled.getAsBoolean() && System.nanoTime() < deadline) {
       LockSupport.parkNanos(LOOK_NANOS);
     }
   }
@@ -198,23 +222,24 @@ public final class MasterMain {
     Files.createDirectories(logFolder);
   }
 
-  /** A fresh folder founds a cluster, unless it was told which one to join. */
-  private static String joinCluster(DataFolder folder) throws IOException {
-    String cluster = folder.cluster().orElseGet(DataFolder::newClusterId);
-    folder.joinCluster(cluster);
-    return cluster;
-  }
-
-  private static RatisSettings ratis(MasterConfig mine, Path folder) {
-    return mine.peers().isEmpty()
-        ? RatisSettings.alone(mine.self(), folder)
-        : new RatisSettings(
+  private static RatisSettings ratis(Config config, MasterConfig mine, Path folder) {
+    if (mine.peers().isEmpty()) {
+      return RatisSettings.alone(mine.self(), folder);
+    }
+    RatisSettings group =
+        new RatisSettings(
             mine.self(), folder, mine.peers().get(), RatisSettings.DEFAULT_CHECKPOINT_EVERY);
+    return config.find(MasterConfig.LISTEN_RAFT).map(group::listeningAt).orElse(group);
   }
 
-  private static MasterServer service(Master master, Function<Endpoints, ServerAddress> side) {
+  private static MasterGroupServer service(
+      Master master, MasterGroup group, Function<Endpoints, ServerAddress> side) {
     AdminApi operators = master.operators(side);
-    return new MasterServer(master.clients(side), operators, master.chunkservers());
+    return new MasterGroupServer(
+        new MasterServer(master.clients(side), operators, master.chunkservers()),
+        group.api(side),
+        master.staleReaders(side),
+        () -> group.redirect(side));
   }
 
   private static Health health(Master master, String cluster) {

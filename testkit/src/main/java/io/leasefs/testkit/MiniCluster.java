@@ -1,8 +1,11 @@
 package io.leasefs.testkit;
 
+import com.google.common.base.Joiner;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.api.MastersApi.MasterState;
+import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -14,15 +17,19 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One master and some chunkservers as child processes of this JVM, on free ports of loopback. They
- * end with it, whichever way it ends in order; {@link #close} stops them all.
+ * Masters and chunkservers as child processes of this JVM, on free ports of loopback. They end with
+ * it, whichever way it ends in order; {@link #close} stops them all.
  */
 public final class MiniCluster implements AutoCloseable {
   private static final long START_LIMIT_NANOS = 60_000_000_000L;
@@ -38,21 +45,22 @@ public final class MiniCluster implements AutoCloseable {
   private static final String ANY_PORT = "127.0.0.1:0";
 
   private final MiniConfig config;
-  private final ServerChild master;
+  private final List<ServerChild> masters;
   private final List<ServerChild> chunkServers;
   private final Thread hook;
-  private ServerAddress masterAddress;
+  private final Map<ServerChild, ServerAddress> masterAddresses = new ConcurrentHashMap<>();
   private @Nullable LeaseFsException shortage;
   private volatile boolean over;
 
   /** Guarded by this. */
   private boolean stopped;
 
-  private MiniCluster(MiniConfig config, ServerChild master, List<ServerChild> chunkServers) {
+  private MiniCluster(
+      MiniConfig config, List<ServerChild> masters, List<ServerChild> chunkServers) {
     this.config = config;
-    this.master = master;
+    this.masters = masters;
     this.chunkServers = Collections.unmodifiableList(chunkServers);
-    this.masterAddress = new ServerAddress("127.0.0.1", 0);
+
     this.hook = new Thread(() -> end(config.temporary()), "stop the mini-cluster");
   }
 
@@ -84,13 +92,7 @@ public final class MiniCluster implements AutoCloseable {
       flags.addAll(config.ownFlags().getOrDefault(name, List.of()));
       chunkServers.add(child(config, name, CHUNKSERVER_MAIN, flags));
     }
-    List<String> flags = new ArrayList<>();
-    flags.addAll(List.of("--id", "1", "--data", config.folder().resolve("master").toString()));
-    flags.addAll(List.of("--admin", ANY_PORT));
-    flags.addAll(config.masterFlags());
-    flags.addAll(config.ownFlags().getOrDefault(MASTER, List.of()));
-    MiniCluster cluster =
-        new MiniCluster(config, child(config, MASTER, MASTER_MAIN, flags), chunkServers);
+    MiniCluster cluster = new MiniCluster(config, masterChildren(config), chunkServers);
     Runtime.getRuntime().addShutdownHook(cluster.hook);
     try {
       cluster.startMaster();
@@ -100,12 +102,62 @@ public final class MiniCluster implements AutoCloseable {
       for (ServerChild chunkServer : chunkServers) {
         chunkServer.awaitReady(START_LIMIT_NANOS);
       }
+      cluster.addJoiningMasters();
       cluster.awaitNodes(chunkServers.size());
     } catch (RuntimeException e) {
       cluster.close(false);
       throw e;
     }
     return cluster;
+  }
+
+  private static List<ServerChild> masterChildren(MiniConfig config) throws IOException {
+    StringJoiner peers = new StringJoiner(",");
+    for (int i = 1; i <= config.masters(); i++) {
+      peers.add(i + "=" + FreePorts.next());
+    }
+    List<ServerChild> masters = new ArrayList<>();
+    for (int i = 1; i <= config.masters(); i++) {
+      String name = config.masterNames().get(i - 1);
+      List<String> flags =
+          new ArrayList<>(List.of("--id", Integer.toString(i), "--admin", ANY_PORT));
+      flags.addAll(List.of("--data", config.folder().resolve(name).toString()));
+      flags.addAll(config.masterFlags());
+      flags.addAll(config.ownFlags().getOrDefault(name, List.of()));
+      if (config.masters() > 1 && !flags.contains("--peers")) {
+        flags.addAll(List.of("--peers", peers.toString()));
+      }
+      masters.add(child(config, name, MASTER_MAIN, flags));
+    }
+    return List.copyOf(masters);
+  }
+
+  private void addJoiningMasters() {
+    if (masters.size() > 1) {
+      await(
+          "not all masters have joined",
+          masters,
+          client -> {
+            for (MasterStatus master : group(client)) {
+              if (master.state() == MasterState.JOINING && master.address().isPresent()) {
+                LeaseFs.join(client.admin().masters().add(master.id(), master.raftAddress()));
+              }
+            }
+            return mastersUp(client) == masters.size();
+          });
+    }
+  }
+
+  /** The masters as their leader sees them. */
+  private static List<MasterStatus> group(LeaseFs client) {
+    var _ = LeaseFs.join(client.admin().status());
+    return LeaseFs.join(client.admin().masters().list());
+  }
+
+  private static long mastersUp(LeaseFs client) {
+    return group(client).stream()
+        .filter(master -> master.isUp() && master.address().isPresent())
+        .count();
   }
 
   private static ServerChild child(
@@ -183,21 +235,19 @@ public final class MiniCluster implements AutoCloseable {
 
   /** Opens a new client of this cluster. The caller closes it. */
   public LeaseFs connect() {
-    return LeaseFs.connect(LeaseFsConfig.of(List.of(masterAddress)));
+    return LeaseFs.connect(LeaseFsConfig.of(masterAddresses()));
   }
 
-  /** The master, followed by the chunkservers. */
+  /** The masters, followed by the chunkservers. */
   public List<ServerChild> servers() {
-    return Stream.concat(Stream.of(master), chunkServers.stream()).toList();
+    return Stream.concat(masters.stream(), chunkServers.stream()).toList();
   }
 
   /** Starts all servers that are not running, in parallel, and waits until they have registered. */
   public void restartAll() {
     List<ServerChild> down = chunkServers.stream().filter(server -> !server.isAlive()).toList();
     down.forEach(this::launch);
-    if (!master.isAlive()) {
-      startMaster();
-    }
+    startMaster();
     for (ServerChild chunkServer : down) {
       chunkServer.awaitReady(START_LIMIT_NANOS);
       awaitRegistered(chunkServer);
@@ -205,8 +255,8 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until exactly the running chunkservers are live, have reported their replicas, and every
-   * chunk is fully replicated.
+   * Waits until exactly the running servers are live, have reported their replicas, and every chunk
+   * is fully replicated.
    *
    * @throws LeaseFsException TIMED_OUT if that does not happen within the limit
    */
@@ -219,6 +269,7 @@ public final class MiniCluster implements AutoCloseable {
         client -> {
           ClusterStatus status = LeaseFs.join(client.admin().status());
           return status.reportsIn()
+              && mastersUp(client) == runningMasters()
               && status.nodesLive() + status.nodesDraining() == running.size()
               && status.nodesSilent() == 0
               && status.underReplicated() + status.damaged() + status.unavailable() == 0;
@@ -230,21 +281,38 @@ public final class MiniCluster implements AutoCloseable {
     return Optional.ofNullable(shortage);
   }
 
-  /** Starts the master, on the port that it had before if it had one. */
+  /** Starts every master that is not running, on the port that it had before. */
   public void startMaster() {
-    master.start(List.of("--listen", masterAddress.toString()));
-    master.awaitReady(START_LIMIT_NANOS);
-    masterAddress = master.address();
+    startMasters(masters.stream().filter(master -> !master.isAlive()).toList());
+  }
+
+  private void startMasters(List<ServerChild> down) {
+    for (ServerChild master : down) {
+      master.start(List.of("--listen", Objects.toString(masterAddresses.get(master), ANY_PORT)));
+    }
+    for (ServerChild master : down) {
+      master.awaitReady(START_LIMIT_NANOS);
+      masterAddresses.put(master, master.address());
+    }
+  }
+
+  private long runningMasters() {
+    return masters.stream().filter(ServerChild::isAlive).count();
   }
 
   private void launch(ServerChild chunkServer) {
-    chunkServer.start(List.of("--master", masterAddress.toString(), "--listen", ANY_PORT));
+    chunkServer.start(
+        List.of("--master", Joiner.on(',').join(masterAddresses()), "--listen", ANY_PORT));
   }
 
-  /** Starts a chunkserver that was stopped or killed and waits until it serves. */
-  public void restart(ServerChild chunkServer) {
-    launch(chunkServer);
-    chunkServer.awaitReady(START_LIMIT_NANOS);
+  /** Starts a server that was stopped or killed and waits until it serves. */
+  public void restart(ServerChild server) {
+    if (masters.contains(server)) {
+      startMasters(List.of(server));
+    } else {
+      launch(server);
+      server.awaitReady(START_LIMIT_NANOS);
+    }
   }
 
   /**
@@ -253,7 +321,7 @@ public final class MiniCluster implements AutoCloseable {
    * @throws LeaseFsException it was refused, in its own words; TIMED_OUT
    */
   public void awaitRegistered(ServerChild chunkServer) {
-    if (master.isAlive()) {
+    if (runningMasters() > masters.size() / 2) {
       await(
           chunkServer.name() + " has not registered",
           List.of(chunkServer),
@@ -274,12 +342,32 @@ public final class MiniCluster implements AutoCloseable {
     }
   }
 
+  /** The address of the first master. */
   public ServerAddress masterAddress() {
-    return masterAddress;
+    return masterAddresses().getFirst();
   }
 
+  public List<ServerAddress> masterAddresses() {
+    return masters.stream()
+        .map(master -> Objects.requireNonNull(masterAddresses.get(master)))
+        .toList();
+  }
+
+  /** The first master. */
   public ServerChild master() {
-    return master;
+    return masters.getFirst();
+  }
+
+  public List<ServerChild> masters() {
+    return masters;
+  }
+
+  /** The leading master; waits for an election. */
+  public ServerChild leader() {
+    try (LeaseFs client = connect()) {
+      return masters.get(
+          Integer.parseInt(client.greeting().leader().name().substring(MASTER.length())) - 1);
+    }
   }
 
   public List<ServerChild> chunkServers() {
@@ -297,12 +385,7 @@ public final class MiniCluster implements AutoCloseable {
 
   /** Servers that do not run, the master first; none where the cluster itself is being stopped. */
   public List<ServerChild> ended() {
-    List<ServerChild> ended = new ArrayList<>();
-    if (!master.isAlive()) {
-      ended.add(master);
-    }
-    chunkServers.stream().filter(c -> !c.isAlive()).forEach(ended::add);
-    return over ? List.of() : ended;
+    return over ? List.of() : servers().stream().filter(server -> !server.isAlive()).toList();
   }
 
   /** Whether it is being stopped, or has been: by {@link #close}, or because this JVM ends. */
@@ -337,7 +420,8 @@ public final class MiniCluster implements AutoCloseable {
     stopped = true;
     chunkServers.forEach(ServerChild::askToStop);
     chunkServers.forEach(c -> c.stop(STOP_SECONDS));
-    master.stop(STOP_SECONDS);
+    masters.forEach(ServerChild::askToStop);
+    masters.forEach(master -> master.stop(STOP_SECONDS));
     if (remove) {
       try {
         TemporaryFolders.remove(config.folder());

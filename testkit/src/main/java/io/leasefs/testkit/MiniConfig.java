@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /**
  * How a mini-cluster is made.
@@ -18,8 +19,9 @@ import java.util.Map;
  * @param chunkServers how many, 1 to 32, named cs1, cs2 ...; each in a rack of its own pair
  * @param masterFlags more flags of the master, such as {@code --lease-ttl 3s}
  * @param chunkServerFlags more flags of each chunkserver
- * @param ownFlags more flags of single servers, by name: {@code master}, {@code cs1}
+ * @param ownFlags more flags of single servers, by name: master, master2, cs1
  * @param jvmFlags more flags of each JVM
+ * @param masters how many, 1 to 5, named master, master2 ...
  */
 public record MiniConfig(
     Path folder,
@@ -28,8 +30,10 @@ public record MiniConfig(
     List<String> masterFlags,
     List<String> chunkServerFlags,
     Map<String, List<String>> ownFlags,
-    List<String> jvmFlags) {
+    List<String> jvmFlags,
+    int masters) {
   private static final int MOST = 32;
+  private static final int MOST_MASTERS = 5;
 
   /**
    * Checked and copied.
@@ -42,10 +46,27 @@ public record MiniConfig(
           ErrorCode.INVALID_ARGUMENT,
           "a mini-cluster has 1 to " + MOST + " chunkservers, not " + chunkServers);
     }
+    if (masters < 1 || masters > MOST_MASTERS) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "a mini-cluster has 1 to " + MOST_MASTERS + " masters, not " + masters);
+    }
     masterFlags = List.copyOf(masterFlags);
     chunkServerFlags = List.copyOf(chunkServerFlags);
     ownFlags = Map.copyOf(ownFlags);
     jvmFlags = List.copyOf(jvmFlags);
+  }
+
+  /** With one master. */
+  public MiniConfig(
+      Path folder,
+      boolean temporary,
+      int chunkServers,
+      List<String> masterFlags,
+      List<String> chunkServerFlags,
+      Map<String, List<String>> ownFlags,
+      List<String> jvmFlags) {
+    this(folder, temporary, chunkServers, masterFlags, chunkServerFlags, ownFlags, jvmFlags, 1);
   }
 
   /** In this folder, which stays. */
@@ -96,12 +117,31 @@ public record MiniConfig(
   /** The same with more flags of each JVM. */
   public MiniConfig withJvmFlags(String... flags) {
     return new MiniConfig(
-        folder, temporary, chunkServers, masterFlags, chunkServerFlags, ownFlags, List.of(flags));
+        folder,
+        temporary,
+        chunkServers,
+        masterFlags,
+        chunkServerFlags,
+        ownFlags,
+        List.of(flags),
+        masters);
   }
 
   /** The same with more flags of single servers. */
   public MiniConfig withOwnFlags(Map<String, List<String>> flags) {
     return new MiniConfig(
-        folder, temporary, chunkServers, masterFlags, chunkServerFlags, flags, jvmFlags);
+        folder, temporary, chunkServers, masterFlags, chunkServerFlags, flags, jvmFlags, masters);
+  }
+
+  /** The same with this many masters. An existing cluster with fewer is grown. */
+  public MiniConfig withMasters(int count) {
+    return new MiniConfig(
+        folder, temporary, chunkServers, masterFlags, chunkServerFlags, ownFlags, jvmFlags, count);
+  }
+
+  public List<String> masterNames() {
+    return IntStream.rangeClosed(1, masters)
+        .mapToObj(i -> i == 1 ? "master" : "master" + i)
+        .toList();
   }
 }

@@ -4,21 +4,221 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.MastersApi;
+import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
-/** {@code leasefs masters raise-generation}. */
+/** {@code leasefs masters}. */
 @Command(
-    description = "Recover a master that was restored from an old backup.",
-    subcommands = {MastersCommand.RaiseGeneration.class},
+    description = "List, add, remove and back up masters.",
+    subcommands = {
+      MastersCommand.Ls.class,
+      MastersCommand.Add.class,
+      MastersCommand.Rm.class,
+      MastersCommand.TransferLeader.class,
+      MastersBackupCommand.class,
+      MastersCommand.RaiseGeneration.class
+    },
     footer =
         """
 
         Examples:
-          leasefs masters raise-generation --dry-run
-          leasefs masters raise-generation --dry-run --json
+          leasefs masters ls
+          leasefs masters backup -f metadata.backup
         """)
 final class MastersCommand extends CommandGroup {
+  private static final Pattern NAME = Pattern.compile("(?:master)?([1-9][0-9]?)");
+
+  private static ServerId master(String typed) {
+    Matcher name = NAME.matcher(typed);
+    if (!name.matches()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "'" + typed + "' is not a master",
+          "give its number or name, such as 2 or master2");
+    }
+    return new ServerId("master" + name.group(1));
+  }
+
+  static String state(MasterStatus master) {
+    return master.state().name().toLowerCase(Locale.ROOT);
+  }
+
+  static Map<String, Object> json(MasterStatus master) {
+    return Json.object(
+        "name",
+        master.id().name(),
+        "state",
+        state(master),
+        "address",
+        master.address().map(Object::toString).orElse(null),
+        "admin",
+        master.adminAddress().map(Object::toString).orElse(null),
+        "raftAddress",
+        master.raftAddress().toString(),
+        "term",
+        master.term(),
+        "appliedIndex",
+        master.appliedIndex(),
+        "lagEntries",
+        master.lagEntries(),
+        "silentMillis",
+        master.silentNanos() / 1_000_000);
+  }
+
+  @Command(
+      name = "ls",
+      description = "List the masters with their state and lag.",
+      footer =
+          """
+          Shows the view of the first master that answers, so it works without a quorum.
+          LAG is the number of log entries behind the most advanced master.
+
+          Examples:
+            leasefs masters ls
+            leasefs masters ls --json
+          """)
+  static final class Ls extends BaseCommand {
+    @Override
+    protected boolean acceptsStaleLookups() {
+      return true;
+    }
+
+    @Override
+    protected int run() {
+      Listing listing =
+          out().listing("NAME", "STATE", "ADDRESS", "RAFT", "+ADMIN", ">TERM", ">APPLIED", ">LAG");
+      for (MasterStatus master : await(client().admin().masters().list())) {
+        listing.add(
+            master.id().name(),
+            json(master),
+            master.id().name(),
+            state(master),
+            master.address().map(Object::toString).orElse("-"),
+            master.raftAddress().port() == 0 ? "-" : master.raftAddress().toString(),
+            master.adminAddress().map(Object::toString).orElse("-"),
+            Long.toString(master.term()),
+            master.appliedIndex() < 0 ? "-" : Long.toString(master.appliedIndex()),
+            Long.toString(master.lagEntries()));
+      }
+      listing.finish();
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "add",
+      description = "Add a running master to the group.",
+      footer =
+          """
+          Start the new master first, with an empty data directory and --peers. It gets a vote
+          once it has copied the metadata.
+
+          Examples:
+            leasefs masters add 2=master2.example:9803
+            leasefs masters add 2=master2.example:9803 3=master3.example:9803
+          """)
+  static final class Add extends BaseCommand {
+    @Parameters(
+        paramLabel = "ID=HOST:PORT",
+        arity = "1..*",
+        description = "A master and its Raft address, as in --peers.")
+    private List<String> peers = new ArrayList<>();
+
+    @Override
+    protected int run() {
+      Map<ServerId, ServerAddress> added = new LinkedHashMap<>();
+      for (String peer : peers) {
+        int equals = peer.indexOf('=');
+        if (equals < 0) {
+          throw new LeaseFsException(
+              ErrorCode.INVALID_ARGUMENT,
+              "'" + peer + "' is not ID=HOST:PORT",
+              "write it as in --peers, such as 2=master2.example:9803");
+        }
+        added.put(
+            master(peer.substring(0, equals)), ServerAddress.parse(peer.substring(equals + 1)));
+      }
+      added.forEach((id, address) -> LeaseFs.join(client().admin().masters().add(id, address)));
+      List<String> names = added.keySet().stream().map(ServerId::name).toList();
+      out()
+          .answer(
+              Json.object("added", names),
+              "added "
+                  + String.join(", ", names)
+                  + "; list all masters in the --master setting of chunkservers and clients");
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "rm",
+      description = "Remove a master from the group.",
+      footer =
+          """
+          A running master exits after it is removed.
+
+          Examples:
+            leasefs masters rm master3
+            leasefs masters rm 3 --yes
+          """)
+  static final class Rm extends BaseCommand {
+    @Parameters(paramLabel = "MASTER", description = "Its number or name.")
+    private String name = "";
+
+    @Override
+    protected int run() {
+      ServerId id = master(name);
+      await(client().admin().status()); // so that the list comes from the leader
+      MastersApi masters = client().admin().masters();
+      if (await(masters.list()).stream().noneMatch(master -> master.id().equals(id))) {
+        throw new LeaseFsException(
+            ErrorCode.NOT_FOUND, id + ": no such master", "see 'leasefs masters ls'");
+      }
+      confirm("remove " + id);
+      await(masters.remove(id));
+      out().answer(Json.object("removed", id.name()), "removed " + id);
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "transfer-leader",
+      description = "Make a master the leader.",
+      footer =
+          """
+          Examples:
+            leasefs masters transfer-leader master1
+            leasefs masters transfer-leader 1 --json
+          """)
+  static final class TransferLeader extends BaseCommand {
+    @Parameters(paramLabel = "MASTER", description = "Its number or name.")
+    private String name = "";
+
+    @Override
+    protected int run() {
+      ServerId id = master(name);
+      await(client().admin().masters().transferLeader(id));
+      out().answer(Json.object("leader", id.name()), id + " is the leader");
+      return ExitCode.DONE;
+    }
+  }
+
   @Command(
       name = "raise-generation",
       description = "Accept the loss of recent metadata and resume service.",

@@ -7,8 +7,12 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
@@ -43,8 +47,11 @@ final class StatusCommand extends BaseCommand {
   protected int run() throws InterruptedException {
     while (true) {
       ClusterStatus status = await(client().admin().status());
-      String health = health(status);
-      out().answer(json(status, health), text(status, health));
+      List<MasterStatus> masters = masters(this);
+      String health = health(status, masters);
+      Map<String, Object> json = new LinkedHashMap<>(json(status, health));
+      json.put("masters", masters.stream().map(MastersCommand::json).toList());
+      out().answer(json, text(status, masters, health));
       out().flush();
       if (!watch) {
         return check && !health.equals("healthy") ? ExitCode.CHECK_FAILED : ExitCode.DONE;
@@ -53,8 +60,20 @@ final class StatusCommand extends BaseCommand {
     }
   }
 
+  /** Empty if the master is too old to list its group. */
+  static List<MasterStatus> masters(BaseCommand command) {
+    try {
+      return command.await(command.client().admin().masters().list());
+    } catch (LeaseFsException e) {
+      if (e.code() != ErrorCode.INVALID_ARGUMENT) {
+        throw e;
+      }
+      return List.of();
+    }
+  }
+
   /** One word, worst first. */
-  static String health(ClusterStatus status) {
+  static String health(ClusterStatus status, List<MasterStatus> masters) {
     if (status.damaged() > 0 || status.unavailable() > 0) {
       return "damaged";
     }
@@ -63,7 +82,7 @@ final class StatusCommand extends BaseCommand {
     }
     boolean whole =
         status.underReplicated() == 0 && status.nodesDead() == 0 && status.nodesSilent() == 0;
-    return whole ? "healthy" : "degraded";
+    return whole && masters.stream().allMatch(MasterStatus::isUp) ? "healthy" : "degraded";
   }
 
   private static Map<String, Object> json(ClusterStatus status, String health) {
@@ -96,13 +115,23 @@ final class StatusCommand extends BaseCommand {
         "lastReassignment", status.lastReassignment().map(EventRows::json).orElse(null));
   }
 
-  private String text(ClusterStatus s, String health) {
+  private String text(ClusterStatus s, List<MasterStatus> masters, String health) {
     List<String> lines = new ArrayList<>();
-    lines.add(String.format("cluster  %s  %s%s", s.clusterId(), health, causes(s)));
+    lines.add(String.format("cluster  %s  %s%s", s.clusterId(), health, causes(s, masters)));
     lines.add(
         String.format(
             "master   %s, version %s, up %s",
             s.leader(), s.version(), Quantities.duration(s.upMillis() * 1_000_000)));
+    for (MasterStatus master : masters) {
+      if (!master.id().equals(s.leader())) {
+        lines.add(
+            String.format(
+                "         %s, %s, %s behind",
+                master.id(),
+                MastersCommand.state(master),
+                Quantities.count(master.lagEntries(), "entry", "entries")));
+      }
+    }
     lines.add(
         String.format(
             "nodes    %d live, %d unresponsive, %d draining, %d dead",
@@ -135,7 +164,7 @@ final class StatusCommand extends BaseCommand {
   }
 
   /** Why the cluster is not healthy, in parentheses; empty if it is. */
-  private static String causes(ClusterStatus s) {
+  private static String causes(ClusterStatus s, List<MasterStatus> masters) {
     StringJoiner causes = new StringJoiner(", ", " (", ")").setEmptyValue("");
     if (s.unavailable() > 0) {
       causes.add("unavailable chunks");
@@ -151,6 +180,9 @@ final class StatusCommand extends BaseCommand {
     }
     if (s.underReplicated() > 0) {
       causes.add("under-replicated chunks");
+    }
+    if (!masters.stream().allMatch(MasterStatus::isUp)) {
+      causes.add("masters down");
     }
     return causes.toString();
   }

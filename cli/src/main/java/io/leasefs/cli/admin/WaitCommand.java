@@ -53,7 +53,7 @@ final class WaitCommand extends BaseCommand {
         if (!ask || !reachable()) {
           yield false;
         }
-        String health = StatusCommand.health(status());
+        String health = StatusCommand.health(status(), StatusCommand.masters(this));
         now = "it is " + health;
         yield health.equals("healthy");
       }

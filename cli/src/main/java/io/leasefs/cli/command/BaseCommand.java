@@ -29,6 +29,9 @@ import picocli.CommandLine.Spec;
 
 /** What every command can do: print, ask, connect. A command is run once, on the main thread. */
 public abstract class BaseCommand implements Callable<Integer> {
+  /** Lets the client report its own timeout, which names the cause. */
+  private static final long GRACE_NANOS = 100_000_000;
+
   @Spec protected @Nullable CommandSpec spec;
 
   private @Nullable Output output;
@@ -203,10 +206,15 @@ public abstract class BaseCommand implements Callable<Integer> {
     return defaults;
   }
 
+  /** Whether a master other than the leader may answer lookups. */
+  protected boolean acceptsStaleLookups() {
+    return options().staleOk;
+  }
+
   /** A client of the chosen cluster, closed when the command ends. */
   public LeaseFs client() {
     if (client == null) {
-      client = settings().connect(this::clientConfig, this::note);
+      client = settings().connect(this::clientConfig, this::note, acceptsStaleLookups());
     }
     return client;
   }
@@ -215,7 +223,9 @@ public abstract class BaseCommand implements Callable<Integer> {
   public <T> T await(CompletableFuture<T> answer) {
     try {
       long limit = timeoutNanos();
-      return limit == 0 ? answer.get() : answer.get(limit, TimeUnit.NANOSECONDS);
+      return limit == 0
+          ? answer.get()
+          : answer.get(Math.max(limit, limit + GRACE_NANOS), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof LeaseFsException known
           ? known

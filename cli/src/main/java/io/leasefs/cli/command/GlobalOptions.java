@@ -74,6 +74,12 @@ public final class GlobalOptions {
   @Option(names = "--no-color", scope = ScopeType.INHERIT, description = "No colour.")
   boolean noColor;
 
+  @Option(
+      names = "--stale-ok",
+      scope = ScopeType.INHERIT,
+      description = "Let any master answer lookups; they may be out of date.")
+  boolean staleOk;
+
   @Option(names = "--yes", scope = ScopeType.INHERIT, description = "Do not ask for confirmation.")
   boolean yes;
 

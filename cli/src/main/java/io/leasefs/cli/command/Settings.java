@@ -5,6 +5,7 @@ import io.leasefs.cli.output.OutputFormat;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -250,15 +251,17 @@ public final class Settings {
             List.of(all.split(",")).stream().map(String::trim).map(ServerAddress::parse).toList());
   }
 
-  LeaseFs connect(UnaryOperator<LeaseFsConfig> adjust, Consumer<String> note) {
+  LeaseFs connect(UnaryOperator<LeaseFsConfig> adjust, Consumer<String> note, boolean staleOk) {
     long timeout = timeoutNanos();
     List<ServerAddress> masters = masters();
     LeaseFsConfig config =
         LeaseFsConfig.of(masters)
             .withTimeout(timeout == 0 ? Duration.ofDays(365) : Duration.ofNanos(timeout))
             .withShortLived(true);
-    return LeaseFs.connect(
-        adjust.apply(cluster().map(config::withClusterId).orElse(config)),
-        new MasterWait(masters, contextHint().orElse(null), note));
+    config = adjust.apply(cluster().map(config::withClusterId).orElse(config));
+    return staleOk
+        ? LeaseFs.connect(
+            config, new RemoteNetwork(config.timeout().toNanos(), /* staleLookups= */ true))
+        : LeaseFs.connect(config, new MasterWait(masters, contextHint().orElse(null), note));
   }
 }

@@ -21,12 +21,19 @@ public final class RemoteNetwork implements Network {
   private final DirectReadClient directReads =
       new DirectReadClient(channels, this::remoteChunkServer);
   private final long callTimeoutNanos;
+  private final boolean staleLookups;
 
   /**
    * @param callTimeoutNanos after which one call counts as failed; whether it is made again is the
    *     caller's
    */
   public RemoteNetwork(long callTimeoutNanos) {
+    this(callTimeoutNanos, false);
+  }
+
+  /** With {@code staleLookups}, any master may answer lookups. */
+  public RemoteNetwork(long callTimeoutNanos, boolean staleLookups) {
+    this.staleLookups = staleLookups;
     this.callTimeoutNanos = callTimeoutNanos;
   }
 
@@ -41,7 +48,8 @@ public final class RemoteNetwork implements Network {
   }
 
   private RemoteMaster remoteMaster(ServerAddress address) {
-    return masters.computeIfAbsent(address, a -> new RemoteMaster(channels, a, callTimeoutNanos));
+    return masters.computeIfAbsent(
+        address, a -> new RemoteMaster(channels, a, callTimeoutNanos, staleLookups));
   }
 
   @Override

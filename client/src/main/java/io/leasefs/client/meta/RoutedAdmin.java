@@ -3,6 +3,7 @@ package io.leasefs.client.meta;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
@@ -36,6 +37,11 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public CompletableFuture<ClusterStatus> status() {
     return ask("status", 0, AdminApi::status);
+  }
+
+  @Override
+  public MastersApi masters() {
+    return new RoutedMasters(router, callbacks);
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.bench.Bench;
+import io.leasefs.cluster.bench.MastersBench;
 import io.leasefs.cluster.bench.ScaleBench;
 import io.leasefs.cluster.bench.SyntheticCluster;
 import io.leasefs.cluster.bench.TtlTable;
@@ -34,7 +35,8 @@ import picocli.CommandLine.Parameters;
       "cpu is the whole machine's busy time: client, servers and kernel.",
       "heap is the bytes allocated per payload byte; chunkservers report it with --mini only.",
       "",
-      "Two more workloads run alone, on temporary clusters:",
+      "These workloads run alone, on temporary clusters:",
+      "masters  warm stat and create rates of one master and of three.",
       "ttl    lease renewals and failover gaps for each of --ttls.",
       "scale  memory, write rate, idle CPU and restart time with --files files of 4 KiB, then one",
       "       master with synthetic chunkservers. The defaults need 14 GB of disk and 8 GB of RAM.",
@@ -48,6 +50,7 @@ import picocli.CommandLine.Parameters;
 public final class BenchCommand extends BaseCommand {
   private static final String TTL = "ttl";
   private static final String SCALE = "scale";
+  private static final String MASTERS = "masters";
   private static final int NODES = 4;
 
   @Option(
@@ -109,7 +112,7 @@ public final class BenchCommand extends BaseCommand {
   @Override
   protected int run() throws Exception {
     for (String workload : workloads) {
-      boolean alone = workload.equals(TTL) || workload.equals(SCALE);
+      boolean alone = workload.equals(TTL) || workload.equals(SCALE) || workload.equals(MASTERS);
       if (alone && workloads.size() > 1) {
         throw new LeaseFsException(
             ErrorCode.INVALID_ARGUMENT,
@@ -120,7 +123,7 @@ public final class BenchCommand extends BaseCommand {
         throw new LeaseFsException(
             ErrorCode.INVALID_ARGUMENT,
             "no workload named '" + workload + "'",
-            "one of: " + String.join(" ", Bench.ALL) + " " + TTL + " " + SCALE);
+            "one of: " + String.join(" ", Bench.ALL) + " " + TTL + " " + SCALE + " " + MASTERS);
       }
     }
     atLeastOne("--operations", operations);
@@ -132,6 +135,10 @@ public final class BenchCommand extends BaseCommand {
     }
     if (workloads.contains(TTL)) {
       return ttlTable();
+    }
+    if (workloads.contains(MASTERS)) {
+      new MastersBench(files.orElse(10_000), out()::event).run();
+      return ExitCode.DONE;
     }
     if (workloads.contains(SCALE)) {
       return scale();

@@ -27,6 +27,7 @@ import picocli.CommandLine.Parameters;
       DemoCommand.Pause.class,
       DemoCommand.Partition.class,
       DemoCommand.Drain.class,
+      MasterDemoCommand.class,
       DemoCommand.Secondary.class,
       LockDemoCommand.class,
       DemoCommand.Verify.class

@@ -1,5 +1,6 @@
 package io.leasefs.cluster.cli;
 
+import com.google.common.base.Joiner;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.context.ContextFile;
@@ -35,7 +36,7 @@ import picocli.CommandLine.Option;
 
         Examples:
           leasefs mini
-          leasefs mini --name lab --nodes 5 --ttl 3s --data lab
+          leasefs mini --name lab --masters 3 --nodes 5 --ttl 3s --data lab
         """)
 public final class MiniCommand extends BaseCommand {
   private static final long LOOK_MILLIS = 200;
@@ -48,6 +49,13 @@ public final class MiniCommand extends BaseCommand {
       defaultValue = "4",
       description = "Chunkservers, 1 to 32. Default: 4.")
   private int nodes = 4;
+
+  @Option(
+      names = "--masters",
+      paramLabel = "N",
+      defaultValue = "1",
+      description = "Masters, 1 to 5. Three survive the loss of one. Default: 1.")
+  private int masters = 1;
 
   @Option(
       names = "--data",
@@ -88,7 +96,7 @@ public final class MiniCommand extends BaseCommand {
   @Override
   protected int run() throws Exception {
     long begun = System.nanoTime();
-    try (MiniCluster cluster = MiniCluster.start(config());
+    try (MiniCluster cluster = MiniCluster.start(config().withMasters(masters));
         var _ = MiniProcess.register(cluster.folder())) {
       String context = writeContext(cluster);
       Thread forget = new Thread(() -> forget(context, cluster), "forget the context");
@@ -116,8 +124,17 @@ public final class MiniCommand extends BaseCommand {
     for (ServerChild server : cluster.chunkServers()) {
       servers.add(
           Json.object(
-              "name", server.name(), "address", server.address().toString(), "pid", server.pid()));
+              "name",
+              server.name(),
+              "address",
+              server.address().toString(),
+              "admin",
+              server.fact("admin"),
+              "pid",
+              server.pid()));
     }
+    List<String> consoles =
+        cluster.masters().stream().map(master -> "http://" + master.fact("admin") + "/").toList();
     out()
         .event(
             Json.object(
@@ -129,6 +146,22 @@ public final class MiniCommand extends BaseCommand {
                 cluster.masterAddress().toString(),
                 "admin",
                 cluster.master().fact("admin"),
+                "console",
+                consoles.getFirst(),
+                "masters",
+                cluster.masters().stream()
+                    .map(
+                        master ->
+                            Json.object(
+                                "name",
+                                master.name(),
+                                "address",
+                                master.address().toString(),
+                                "admin",
+                                master.fact("admin"),
+                                "pid",
+                                master.pid()))
+                    .toList(),
                 "masterPid",
                 cluster.master().pid(),
                 "chunkservers",
@@ -138,14 +171,17 @@ public final class MiniCommand extends BaseCommand {
                 "millis",
                 tookNanos / 1_000_000),
             String.format(
-                "cluster ready: 1 master (%s), %d chunkservers, in %s%n"
+                "cluster ready: %s (%s), %d chunkservers, in %s%n"
                     + "the current context is '%s': try 'leasefs status' in another terminal%n"
+                    + "console: %s%n"
                     + "master metrics: http://%s/metrics%n"
                     + "stop it with Ctrl-C or 'leasefs mini stop'",
-                cluster.masterAddress(),
+                Quantities.count(masters, "master", "masters"),
+                Joiner.on(',').join(cluster.masterAddresses()),
                 cluster.chunkServers().size(),
                 cluster.folder(),
                 context,
+                String.join(" ", consoles),
                 cluster.master().fact("admin")));
   }
 
@@ -177,18 +213,14 @@ public final class MiniCommand extends BaseCommand {
   /** Why it could not be started; empty where it runs. */
   private static String restart(MiniCluster cluster, String server) {
     try {
-      if (server.equals(cluster.master().name())) {
-        cluster.master().stop(STOP_SECONDS);
-        cluster.startMaster();
-      } else {
-        Optional<ServerChild> child = cluster.chunkServer(server);
-        if (child.isEmpty()) {
-          return server + " is not a server of this mini-cluster";
-        }
-        child.get().stop(STOP_SECONDS);
-        cluster.restart(child.get());
-        cluster.awaitRegistered(child.get());
+      Optional<ServerChild> child =
+          cluster.servers().stream().filter(one -> one.name().equals(server)).findFirst();
+      if (child.isEmpty()) {
+        return server + " is not a server of this mini-cluster";
       }
+      child.get().stop(STOP_SECONDS);
+      cluster.restart(child.get());
+      cluster.chunkServer(server).ifPresent(cluster::awaitRegistered);
       return "";
     } catch (LeaseFsException e) {
       return String.valueOf(e.getMessage());
@@ -201,7 +233,7 @@ public final class MiniCommand extends BaseCommand {
     file.with(
             chosen,
             new ContextFile.Context(
-                List.of(cluster.masterAddress().toString()),
+                cluster.masterAddresses().stream().map(Object::toString).toList(),
                 cluster.folder().toString(),
                 Optional.of(cluster.id())),
             true)

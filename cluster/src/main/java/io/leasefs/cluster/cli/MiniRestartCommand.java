@@ -26,11 +26,11 @@ import picocli.CommandLine.Parameters;
           leasefs mini restart master
         """)
 final class MiniRestartCommand extends BaseCommand {
-  private static final Pattern NAME = Pattern.compile("master|cs[0-9]{1,2}");
+  private static final Pattern NAME = Pattern.compile("master[1-9]?|cs[0-9]{1,2}");
   private static final long TAKEN_WITHIN_NANOS = 5_000_000_000L;
   private static final long LOOK_MILLIS = 20;
 
-  @Parameters(paramLabel = "SERVER", description = "master, cs1, cs2, ...")
+  @Parameters(paramLabel = "SERVER", description = "master, master2, cs1, cs2, ...")
   private String server = "";
 
   @Override
@@ -41,6 +41,7 @@ final class MiniRestartCommand extends BaseCommand {
           "SERVER: '" + server + "' is not a server name",
           "use master, cs1, cs2, ...");
     }
+    server = server.equals("master1") ? "master" : server;
     Path folder =
         settings()
             .miniFolder()
@@ -56,7 +57,7 @@ final class MiniRestartCommand extends BaseCommand {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND,
           server + " is not a server of this mini-cluster",
-          "'leasefs node ls' names its chunkservers; the other one is master");
+          "'leasefs node ls' and 'leasefs masters ls' list its servers");
     }
     RestartRequests requests = new RestartRequests(folder);
     requests.ask(server);

@@ -37,6 +37,7 @@ import picocli.CommandLine.Parameters;
 
         Examples:
           leasefs torture 2m
+          leasefs torture 10m --masters 3
           leasefs torture 10m --seed 7 --faults kill,cut --ttl 2s
         """)
 public final class TortureCommand extends BaseCommand {
@@ -47,6 +48,12 @@ public final class TortureCommand extends BaseCommand {
 
   @Option(names = "--seed", paramLabel = "N", description = "Random seed. Default: 1.")
   private long seed = 1;
+
+  @Option(
+      names = "--masters",
+      paramLabel = "N",
+      description = "Masters, 1 to 5. Several add the fault master-cut. Default: 1.")
+  private int masters = 1;
 
   @Option(
       names = "--ttl",
@@ -82,6 +89,10 @@ public final class TortureCommand extends BaseCommand {
             "known: " + String.join(", ", Torture.faults()));
       }
     }
+    if (masters == 1 && chosen.contains("master-cut")) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "master-cut needs several masters", "add --masters 3");
+    }
     long harmNanos = Quantities.parseDuration(duration);
     if (harmNanos < LEAST_NANOS) {
       throw new LeaseFsException(
@@ -94,6 +105,7 @@ public final class TortureCommand extends BaseCommand {
             harmNanos,
             LeaseTimes.parse("--ttl", ttl),
             seed,
+            masters,
             chosen,
             (seconds, line) -> {
               if (!out().isJson()) {

@@ -5,6 +5,7 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.RaftLinks;
 import io.leasefs.testkit.ServerChild;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -22,7 +23,7 @@ import java.util.function.Consumer;
 
 /**
  * Harm to a mini-cluster's servers, drawn from a seed: what, whom, when and for how long. At most
- * {@link #AT_ONCE} chunkservers suffer at a time, and the master beside them. One thread.
+ * {@link #AT_ONCE} chunkservers suffer at a time, and one master beside them. One thread.
  */
 final class Harms {
   /** What can be done. */
@@ -43,6 +44,8 @@ final class Harms {
     MASTER_KILL,
     /** SIGSTOP of the master, SIGCONT later. */
     MASTER_FREEZE,
+    /** A master is cut off from the other masters. */
+    MASTER_CUT,
     /** From the start to the end: see {@link WrongClocks}. */
     WRONG_CLOCKS;
 
@@ -57,12 +60,13 @@ final class Harms {
 
   private static final int AT_ONCE = 2;
   private static final Duration ORDER_TIMEOUT = Duration.ofSeconds(5);
-  private static final String MASTER = "master";
+
   private static final long MILLION = 1_000_000;
 
   private record Healing(String server, Runnable act) {}
 
   private final MiniCluster cluster;
+  private final RaftLinks links;
   private final LeaseTerms terms;
   private final List<Kind> kinds;
   private final Random random;
@@ -74,8 +78,15 @@ final class Harms {
   private final List<String> unhealed = new ArrayList<>();
 
   /** {@code story} gets a line for each harm. */
-  Harms(MiniCluster cluster, LeaseTerms terms, Set<Kind> kinds, long seed, Consumer<String> story) {
+  Harms(
+      MiniCluster cluster,
+      RaftLinks links,
+      LeaseTerms terms,
+      Set<Kind> kinds,
+      long seed,
+      Consumer<String> story) {
     this.cluster = cluster;
+    this.links = links;
     this.terms = terms;
     this.kinds = kinds.stream().filter(kind -> kind != Kind.WRONG_CLOCKS).sorted().toList();
     this.random = new Random(seed);
@@ -111,14 +122,17 @@ final class Harms {
 
   private void harm(long now) {
     Kind kind = kinds.get(random.nextInt(kinds.size()));
-    boolean ofMaster = kind == Kind.MASTER_KILL || kind == Kind.MASTER_FREEZE;
+    boolean ofMaster =
+        kind == Kind.MASTER_KILL || kind == Kind.MASTER_FREEZE || kind == Kind.MASTER_CUT;
     List<ServerChild> well =
         cluster.chunkServers().stream().filter(c -> !suffering.contains(c.name())).toList();
     boolean tooMany = cluster.chunkServers().size() - well.size() >= AT_ONCE;
-    if (ofMaster ? suffering.contains(MASTER) : tooMany) {
+    if (ofMaster
+        ? cluster.masters().stream().map(ServerChild::name).anyMatch(suffering::contains)
+        : tooMany) {
       return;
     }
-    ServerChild victim = ofMaster ? cluster.master() : well.get(random.nextInt(well.size()));
+    ServerChild victim = ofMaster ? chooseMaster() : well.get(random.nextInt(well.size()));
     String name = victim.name();
     long lasts = drawn(terms.heartbeatNanos(), 2 * terms.grantorValidityNanos());
     switch (kind) {
@@ -138,6 +152,11 @@ final class Harms {
         long stands = ofMaster ? drawn(0, terms.ttlNanos()) : lasts;
         healings.put(now + stands, new Healing(name, victim::thaw));
         told(kind, name, " for " + stands / MILLION + " ms");
+      }
+      case MASTER_CUT -> {
+        links.isolate(victim);
+        healings.put(now + lasts, new Healing(name, () -> links.reconnect(victim)));
+        told(kind, name, " for " + lasts / MILLION + " ms");
       }
       case CUT -> {
         String party = party(name);
@@ -173,6 +192,15 @@ final class Harms {
       }
       case WRONG_CLOCKS -> throw new IllegalStateException("not a moment's harm");
     }
+  }
+
+  /** Prefers the leader, whose faults matter most. */
+  private ServerChild chooseMaster() {
+    List<ServerChild> masters = cluster.masters();
+    if (masters.size() == 1) {
+      return masters.getFirst();
+    }
+    return random.nextBoolean() ? cluster.leader() : masters.get(random.nextInt(masters.size()));
   }
 
   private void told(Kind kind, String server, String more) {

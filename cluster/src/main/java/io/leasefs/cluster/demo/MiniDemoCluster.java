@@ -24,7 +24,7 @@ final class MiniDemoCluster implements DemoCluster {
 
   @Override
   public List<ServerAddress> masters() {
-    return List.of(cluster.masterAddress());
+    return cluster.masterAddresses();
   }
 
   private ServerChild server(String name) {

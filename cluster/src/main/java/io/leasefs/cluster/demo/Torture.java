@@ -1,9 +1,9 @@
 package io.leasefs.cluster.demo;
 
+import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.demo.Evidence.Acknowledged;
 import io.leasefs.cluster.demo.Evidence.Copy;
 import io.leasefs.cluster.demo.Evidence.Found;
@@ -14,6 +14,7 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
+import io.leasefs.testkit.RaftLinks;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -65,6 +66,7 @@ public final class Torture {
   private final long durationNanos;
   private final LeaseTerms terms;
   private final long seed;
+  private final int masterCount;
   private final Set<Harms.Kind> kinds;
   private final WrongClocks clocks;
   private final BiConsumer<Double, String> lines;
@@ -80,20 +82,25 @@ public final class Torture {
       long durationNanos,
       long ttlNanos,
       long seed,
+      int masters,
       List<String> faults,
       BiConsumer<Double, String> lines) {
     this.durationNanos = durationNanos;
     this.terms = LeaseTerms.ofTtl(ttlNanos);
     this.seed = seed;
+    this.masterCount = masters;
     this.kinds = EnumSet.noneOf(Harms.Kind.class);
     for (Harms.Kind kind : Harms.Kind.values()) {
       if (faults.isEmpty() || faults.contains(kind.text())) {
         kinds.add(kind);
       }
     }
+    if (masters == 1) {
+      kinds.remove(Harms.Kind.MASTER_CUT);
+    }
     this.clocks =
         kinds.contains(Harms.Kind.WRONG_CLOCKS)
-            ? WrongClocks.draw(new Random(seed), terms.driftPpm(), NODES)
+            ? WrongClocks.draw(new Random(seed), terms.driftPpm(), masters, NODES)
             : WrongClocks.none();
     this.lines = lines;
   }
@@ -119,26 +126,35 @@ public final class Torture {
                     .toList(),
                 List.of("--allow-faults"))
             .withJvmFlags("-XX:TieredStopAtLevel=1")
+            .withMasters(masterCount)
             .withOwnFlags(clocks.flags());
-    tell("starting 1 master and " + NODES + " chunkservers in " + config.folder());
+    tell(
+        "starting "
+            + Quantities.count(masterCount, "master", "masters")
+            + " and "
+            + NODES
+            + " chunkservers in "
+            + config.folder());
     if (!clocks.driftPpm().isEmpty()) {
       tell("wrong clocks: " + clocks + "; wall clocks are off by up to a day");
     }
-    try (MiniCluster cluster = MiniCluster.start(config)) {
-      return runOn(cluster);
+    try (RaftLinks links = new RaftLinks();
+        MiniCluster cluster = MiniCluster.start(links.connect(config))) {
+      return runOn(cluster, links);
     }
   }
 
-  private TortureVerdict runOn(MiniCluster cluster) throws IOException, InterruptedException {
+  private TortureVerdict runOn(MiniCluster cluster, RaftLinks links)
+      throws IOException, InterruptedException {
     List<Writers> writers = new ArrayList<>();
     List<Readers> readers = new ArrayList<>();
-    try (LeaseFs client = LeaseFs.connect(LeaseFsConfig.of(List.of(cluster.masterAddress())))) {
+    try (LeaseFs client = cluster.connect()) {
       var _ = client.mkdir(FOLDER, true, 0755);
       FILES.forEach((file, writesOn) -> start(cluster, client, file, writers, readers));
       boolean _ = awaitProgress(writers, readers, System.nanoTime());
       long perSecond = warmUp(writers);
       tell("before the first fault: " + perSecond + " appends a second");
-      Harms harms = new Harms(cluster, terms, kinds, seed, this::tell);
+      Harms harms = new Harms(cluster, links, terms, kinds, seed, this::tell);
       if (perSecond >= TortureVerdict.LEAST_PER_SECOND) {
         harms.run(System.nanoTime() + durationNanos);
         tell(harms.unhealed().isEmpty() ? "all is healed" : "the harm ends here");
@@ -190,7 +206,7 @@ public final class Torture {
       String file,
       List<Writers> writers,
       List<Readers> readers) {
-    List<ServerAddress> masters = List.of(cluster.masterAddress());
+    List<ServerAddress> masters = cluster.masterAddresses();
     create(client, file);
     writers.add(
         new Writers(

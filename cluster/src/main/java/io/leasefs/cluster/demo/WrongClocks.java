@@ -35,12 +35,15 @@ record WrongClocks(Map<String, Long> driftPpm, Map<String, Long> wallSeconds) {
     return new WrongClocks(Map.of(), Map.of());
   }
 
-  /** The master's and so many chunkservers' clocks, by chance. */
-  static WrongClocks draw(Random random, long boundPpm, int chunkServers) {
+  /** The masters' and so many chunkservers' clocks, by chance. */
+  static WrongClocks draw(Random random, long boundPpm, int masters, int chunkServers) {
     Map<String, Long> drifts = new LinkedHashMap<>();
     Map<String, Long> walls = new LinkedHashMap<>();
     long most = Math.max(0, boundPpm - SPARE_PPM);
     List<String> servers = new ArrayList<>(List.of("master"));
+    for (int i = 2; i <= masters; i++) {
+      servers.add("master" + i);
+    }
     for (int i = 1; i <= chunkServers; i++) {
       servers.add("cs" + i);
     }

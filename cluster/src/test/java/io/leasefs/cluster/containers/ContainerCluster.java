@@ -30,10 +30,13 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.testcontainers.DockerClientFactory;
 
 /**
- * A master and some chunkservers as containers of the real image, each with a read-only root.
+ * Masters and chunkservers as containers of the real image, each with a read-only root.
  *
  * <p>Two networks: on the one the master talks with the chunkservers, on the other chunkservers
  * talk with one another and are reached from outside. So a server can be cut from the master alone.
@@ -44,29 +47,38 @@ final class ContainerCluster implements AutoCloseable {
   private static final int PORT = 9800;
   private static final int ADMIN_PORT = 9801;
   private static final int EXTERNAL_PORT = 9802;
+  private static final int RAFT_PORT = 9803;
 
   private final DockerClient docker = DockerClientFactory.instance().client();
   private final Map<String, String> containers = new LinkedHashMap<>();
   private final List<String> networks = new ArrayList<>();
   private final String dataNetwork;
   private final String masterNetwork;
-  private final int masterPort;
+  private final List<Integer> masterPorts = new ArrayList<>();
   private final String leaseTtl;
 
-  private ContainerCluster(String leaseTtl) throws IOException {
+  private ContainerCluster(int masters, String leaseTtl) throws IOException {
     this.leaseTtl = leaseTtl;
     String name = "leasefs-" + ProcessHandle.current().pid() + "-" + System.nanoTime();
     // Published ports belong to the network that comes first by name.
     this.dataNetwork = network(name + "-a-data");
     this.masterNetwork = network(name + "-b-master");
-    this.masterPort = freePort();
+    for (int i = 0; i < masters; i++) {
+      masterPorts.add(freePort());
+    }
   }
 
   /** Starts a cluster and waits until all its chunkservers are known to the master. */
   static ContainerCluster start(int chunkServers, String leaseTtl) throws IOException {
-    ContainerCluster cluster = new ContainerCluster(leaseTtl);
+    return start(1, chunkServers, leaseTtl);
+  }
+
+  static ContainerCluster start(int masters, int chunkServers, String leaseTtl) throws IOException {
+    ContainerCluster cluster = new ContainerCluster(masters, leaseTtl);
     try {
-      cluster.startMaster();
+      for (int i = 1; i <= masters; i++) {
+        cluster.startMaster(i);
+      }
       for (int i = 1; i <= chunkServers; i++) {
         cluster.startChunkServer("cs" + i, "r" + (i + 1) / 2);
       }
@@ -106,20 +118,35 @@ final class ContainerCluster implements AutoCloseable {
   /** A client on this host. */
   LeaseFs connect() {
     return LeaseFs.connect(
-        LeaseFsConfig.of("127.0.0.1:" + masterPort).withTimeout(Duration.ofSeconds(60)));
+        LeaseFsConfig.of(eachMaster(i -> "127.0.0.1:" + masterPorts.get(i - 1)))
+            .withTimeout(Duration.ofSeconds(60)));
   }
 
-  private void startMaster() {
+  /** The container of the master with this number. */
+  static String master(int number) {
+    return number == 1 ? MASTER : MASTER + number;
+  }
+
+  private String eachMaster(IntFunction<String> text) {
+    return IntStream.rangeClosed(1, masterPorts.size())
+        .mapToObj(text)
+        .collect(Collectors.joining(","));
+  }
+
+  private void startMaster(int number) {
+    int masterPort = masterPorts.get(number - 1);
     run(
-        MASTER,
+        master(number),
         masterNetwork,
         masterPort,
         List.of(
             MASTER,
-            "--id=1",
+            "--id=" + number,
+            "--peers=" + eachMaster(i -> i + "=" + master(i) + ":" + RAFT_PORT),
+            "--listen-raft=0.0.0.0:" + RAFT_PORT,
             "--data=/data",
             "--listen=0.0.0.0:" + PORT,
-            "--advertise=" + MASTER + ":" + PORT,
+            "--advertise=" + master(number) + ":" + PORT,
             "--listen-external=0.0.0.0:" + EXTERNAL_PORT,
             "--advertise-external=127.0.0.1:" + masterPort,
             "--admin=0.0.0.0:" + ADMIN_PORT,
@@ -137,7 +164,7 @@ final class ContainerCluster implements AutoCloseable {
             "--name=" + name,
             "--rack=" + rack,
             "--data=/data",
-            "--master=" + MASTER + ":" + PORT,
+            "--master=" + eachMaster(i -> master(i) + ":" + PORT),
             "--listen=0.0.0.0:" + PORT,
             "--advertise=" + name + ":" + PORT,
             "--listen-external=0.0.0.0:" + EXTERNAL_PORT,
@@ -216,11 +243,11 @@ final class ContainerCluster implements AutoCloseable {
           found.getNetworkSettings().getNetworks().values().stream()
               .map(ContainerNetwork::getNetworkID)
               .forEach(joined::add);
-          if (!name.equals(MASTER) && !joined.contains(dataNetwork)) {
+          if (!name.startsWith(MASTER) && !joined.contains(dataNetwork)) {
             join(dataNetwork, name, List.of(name));
           }
           if (!joined.contains(masterNetwork)) {
-            join(masterNetwork, name, List.of());
+            join(masterNetwork, name, name.startsWith(MASTER) ? List.of(name) : List.of());
           }
           if (Boolean.TRUE.equals(found.getState().getPaused())) {
             unpause(name);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
+import io.leasefs.testkit.RaftLinks;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,10 +24,11 @@ class HarmsTest {
     MiniConfig config =
         MiniConfig.in(folder, 1, List.of(), List.of()).withJvmFlags("-XX:TieredStopAtLevel=1");
     List<String> story = new ArrayList<>();
-    try (MiniCluster cluster = MiniCluster.start(config)) {
+    try (RaftLinks links = new RaftLinks();
+        MiniCluster cluster = MiniCluster.start(config)) {
       Files.writeString(folder.resolve("master/VERSION"), "rubbish");
       LeaseTerms terms = LeaseTerms.ofTtl(3 * SECOND);
-      new Harms(cluster, terms, Set.of(Harms.Kind.MASTER_KILL), 1, story::add)
+      new Harms(cluster, links, terms, Set.of(Harms.Kind.MASTER_KILL), 1, story::add)
           .run(System.nanoTime() + 3_600 * SECOND);
     }
     assertThat(story.getLast()).startsWith("master did not come up again: ");

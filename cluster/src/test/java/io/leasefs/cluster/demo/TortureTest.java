@@ -22,6 +22,7 @@ class TortureTest {
             durationNanos,
             3_000_000_000L,
             Long.getLong("leasefs.torture.seed", 1),
+            Integer.getInteger("leasefs.torture.masters", 1),
             List.of(),
             (seconds, line) ->
                 System.out.println(String.format(Locale.ROOT, "[%7.1fs] %s", seconds, line)));

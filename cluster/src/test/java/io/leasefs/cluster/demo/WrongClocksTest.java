@@ -40,13 +40,13 @@ class WrongClocksTest {
   @Test
   void clocksAreWrongWithinTheBoundAndSomeAlmostAtIt() {
     for (int seed = 0; seed < 50; seed++) {
-      WrongClocks clocks = WrongClocks.draw(new Random(seed), 10_000, 5);
+      WrongClocks clocks = WrongClocks.draw(new Random(seed), 10_000, 1, 5);
       assertThat(clocks.driftPpm()).hasSize(6);
       assertThat(clocks.driftPpm().values())
           .allSatisfy(d -> assertThat(d).isBetween(-9_500L, 9_500L));
       assertThat(clocks.flags().get("master")).hasSize(2);
     }
-    assertThat(WrongClocks.draw(new Random(1), 10_000, 5).driftPpm().values())
+    assertThat(WrongClocks.draw(new Random(1), 10_000, 1, 5).driftPpm().values())
         .anyMatch(d -> Math.abs(d) == 9_500);
   }
 }

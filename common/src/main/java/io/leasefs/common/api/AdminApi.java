@@ -21,6 +21,11 @@ import java.util.concurrent.CompletableFuture;
 public interface AdminApi {
   CompletableFuture<ClusterStatus> status();
 
+  /** Administration of the masters themselves. */
+  default MastersApi masters() {
+    throw new UnsupportedOperationException("masters");
+  }
+
   /**
    * The whole cluster in one look.
    *

@@ -4,6 +4,7 @@ import static io.leasefs.common.rpc.ProtoCodec.each;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
@@ -45,6 +46,11 @@ interface AdminRpcs extends AdminApi {
       new MethodTable<>(AdminServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
 
   RemoteCalls calls();
+
+  @Override
+  default MastersApi masters() {
+    return new MastersRpcs(calls());
+  }
 
   Rpc<StatusRequest, ClusterStatus> STATUS =
       TABLE.add(

@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc;
 
+import io.grpc.Metadata;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
@@ -23,7 +24,18 @@ public final class RemoteMaster implements MasterRpcs, LockRpcs, AdminRpcs, Clus
    * @param timeoutNanos for each call
    */
   public RemoteMaster(Channels channels, ServerAddress address, long timeoutNanos) {
-    this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES);
+    this(channels, address, timeoutNanos, false);
+  }
+
+  /** With {@code staleLookups}, a master that is not the leader answers lookups too. */
+  public RemoteMaster(
+      Channels channels, ServerAddress address, long timeoutNanos, boolean staleLookups) {
+    Metadata headers = null;
+    if (staleLookups) {
+      headers = new Metadata();
+      headers.put(MasterGroupServer.STALE_OK, "true");
+    }
+    this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, headers);
   }
 
   @Override
