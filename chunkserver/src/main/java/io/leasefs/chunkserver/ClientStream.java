@@ -109,7 +109,7 @@ final class ClientStream implements FrameStream {
     }
     ReplicaLoop loop = table.forFrame(frame);
     if (loop == null) {
-      settle(pending, refusal(ErrorCode.NOT_PRIMARY, "chunk " + frame.chunk() + " is not here"));
+      settle(pending, refusal(ErrorCode.NOT_FOUND, "chunk " + frame.chunk() + " is not here"));
       return;
     }
     loop.whenRoom(() -> takeIn(pending, loop));

@@ -1,6 +1,7 @@
 package io.leasefs.client;
 
 import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.data.ChunkReads;
 import io.leasefs.client.data.FileSync;
@@ -47,6 +48,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -305,6 +307,74 @@ public final class LeaseFs implements AutoCloseable {
     } catch (LeaseFsException failure) {
       throw IoExceptions.of(failure);
     }
+  }
+
+  /** Opens an existing file for reading, writing at any offset up to its end, and truncating. */
+  public LeaseFsChannel newByteChannel(String path) throws IOException {
+    return newByteChannel(path, 0);
+  }
+
+  /** Opens a channel with a fencing token; see {@link #append(String, long)}. */
+  public LeaseFsChannel newByteChannel(String path, long token) throws IOException {
+    try {
+      return channel(path, token);
+    } catch (LeaseFsException failure) {
+      throw IoExceptions.of(failure);
+    }
+  }
+
+  /**
+   * Shortens a file in one atomic step: after any crash it has its old length or the new one. Fails
+   * with INVALID_ARGUMENT if the file is shorter than {@code length}.
+   */
+  public void truncate(String path, long length) {
+    truncate(path, length, 0);
+  }
+
+  /** Truncates with a fencing token; see {@link #append(String, long)}. */
+  public void truncate(String path, long length, long token) {
+    // Checked first because opening the file for writing can change its time and fencing token.
+    try (FileReader reader = open(path, ReadMode.DEFAULT)) {
+      long current = reader.length();
+      if (length < 0 || length > current) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            path + ": cannot truncate to " + length + " bytes: the file has " + current,
+            "truncate only shortens a file");
+      }
+    }
+    try (LeaseFsChannel channel = channel(path, token)) {
+      channel.truncateUnchecked(length);
+    } catch (IOException closing) {
+      throw Futures.failureOf(Objects.requireNonNull(closing.getCause()))
+          .saying(path + ": truncated, but not closed: " + closing.getMessage());
+    }
+  }
+
+  private LeaseFsChannel channel(String path, long token) {
+    beforeRequest();
+    long timeout = config.timeoutNanos();
+    MasterRouter own =
+        router.forClient(new ClientId(edges.random().nextLong(), edges.random().nextLong()));
+    CompletableFuture<AsyncEditor> opening =
+        AsyncEditor.open(edges, own, FilePath.parse(path), token, timeout);
+    AsyncEditor editor;
+    try {
+      editor = Waits.change(opening);
+    } catch (LeaseFsException failure) {
+      Futures.ignore(opening.thenCompose(AsyncEditor::close));
+      throw failure;
+    }
+    AsyncReader.Source uncached =
+        new AsyncReader.Source(
+            edges, router, new LocationCache(1), chunkReads, RetryPolicy.DEFAULT, 0, timeout);
+    ReadMode mode = config.readMode() == ReadMode.STRICT ? ReadMode.STRICT : ReadMode.DEFAULT;
+    FileReader reader =
+        new FileReader(new AsyncReader(editor.file(), editor.path(), uncached, mode), pool, 0);
+    LeaseFsChannel channel =
+        new LeaseFsChannel(editor, reader, openWriters, () -> locations.forget(editor.file()));
+    openWriters.add(channel, channel::closeUnchecked);
+    return channel;
   }
 
   /** Opens a file for record appends. */
@@ -677,7 +747,11 @@ public final class LeaseFs implements AutoCloseable {
       page = Waits.join(router.ask(what, master -> master.layout(file, from, LIST_PAGE)));
       chunks.addAll(page.chunks());
     }
-    return new FileLayout(file, page.status(), chunks, page.complete());
+    return new FileLayout(
+        file,
+        page.status(),
+        chunks.stream().map(ChunkLayout::withoutPlaceholder).toList(),
+        page.complete());
   }
 
   // the cluster ------------------------------------------------------------------------------

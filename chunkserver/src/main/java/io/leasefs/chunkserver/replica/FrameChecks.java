@@ -35,6 +35,15 @@ final class FrameChecks {
     };
   }
 
+  /** Whether a chunk that must keep this length can accept the frame. */
+  static boolean keepsLength(Frame frame, long length) {
+    return switch (frame.kind()) {
+      case WRITE -> frame.offset() <= length - frame.payload().remaining();
+      case APPEND, TRUNCATE -> false;
+      case SEAL, ABORT, DEAD, FORGET, VERSION_START -> true;
+    };
+  }
+
   /** Is this the frame that has this result, come again. */
   static boolean sameFrame(Result known, Frame frame) {
     int length = frame.payload().remaining();

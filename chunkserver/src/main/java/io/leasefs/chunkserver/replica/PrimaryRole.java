@@ -119,8 +119,10 @@ final class PrimaryRole {
       return;
     }
     use();
-    if (frame.token() < replica.log.fence()) {
-      refuse(ticket, ErrorCode.FENCED, "a newer token is in force: " + replica.log.fence());
+    // A new chunk has no version start, and a reopened one may have started before the token.
+    long fence = Math.max(replica.log.fence(), grant.fenceFloor());
+    if (frame.token() < fence) {
+      refuse(ticket, ErrorCode.FENCED, "a newer token is in force: " + fence);
       return;
     }
     if (replica.log.table().forgotten(frame.session())) {
@@ -226,10 +228,17 @@ final class PrimaryRole {
 
   private void place(long ticket, Frame frame) {
     ChunkLog log = replica.log;
+    trim();
     long tail = log.lastLength();
     int bytes = frame.payload().remaining();
     long offset = frame.offset();
     long length = tail;
+    if (grant.fixedLength() > 0 && !FrameChecks.keepsLength(frame, tail)) {
+      // Only a committed seal lets an appender move on to the next chunk.
+      append(kindOnly(MutationKind.SEAL, 0));
+      waitForSeal(ticket, frame, log.lastSerial());
+      return;
+    }
     switch (frame.kind()) {
       case APPEND -> {
         offset = tail;
@@ -284,6 +293,27 @@ final class PrimaryRole {
     settle();
   }
 
+  /** Cuts off the bytes that a truncation in the master's log has removed from the file. */
+  private void trim() {
+    long length = grant.fixedLength();
+    if (length > 0 && replica.log.lastLength() > length) {
+      append(
+          new Mutation(
+              version(),
+              replica.log.lastSerial() + 1,
+              MutationKind.TRUNCATE,
+              length,
+              replica.spec.file(),
+              new SessionId(0),
+              0,
+              0,
+              length,
+              0,
+              Checksums.NONE,
+              NOTHING));
+    }
+  }
+
   /** A mutation of the primary's own. */
   private Mutation kindOnly(MutationKind kind, long detail) {
     ChunkLog log = replica.log;
@@ -315,6 +345,7 @@ final class PrimaryRole {
   /** Seals the chunk in its own order. */
   void close() {
     if (leads() && replica.log.seal() == null) {
+      trim();
       append(kindOnly(MutationKind.SEAL, 0));
     } else if (replica.log.committedSeal() != null) {
       replica.emit(new ReplicaAction.ReportReplica(replica.report()));

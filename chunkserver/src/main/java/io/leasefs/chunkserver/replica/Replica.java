@@ -237,7 +237,10 @@ final class Replica {
         keepPayload || mutation.kind() == MutationKind.FORGET
             ? mutation
             : mutation.withoutPayload());
-    disk.append(mutation, force || spec.durability() == Durability.SYNCED, now, whenDone);
+    // A reopened chunk holds old data, which is unreadable if all replicas lose the logged seal.
+    boolean reseals = mutation.seals() && mutation.version() > 1;
+    disk.append(
+        mutation, force || reseals || spec.durability() == Durability.SYNCED, now, whenDone);
     if (mutation.seals()) {
       sealTold = false;
       checksumSerial = mutation.serial();

@@ -173,10 +173,20 @@ public final class AsyncReader {
         part.limit((int) Math.min(part.limit(), part.position() + left));
       }
       Futures.onDone(
-          source.reads().read(chunk, at - chunk.fileOffset(), part, mode, cancellation),
+          source
+              .reads()
+              .read(chunk.withoutPlaceholder(), at - chunk.fileOffset(), part, mode, cancellation),
           end -> {
             target.position(part.position());
-            partRead(chunk, askedAt, end);
+            if (chunk.seal().isPresent() && part.hasRemaining()) {
+              failed(
+                  new LeaseFsException(
+                      ErrorCode.STALE_VERSION, "chunk " + chunk.handle() + " ended early"),
+                  this::go,
+                  result);
+            } else {
+              partRead(chunk, askedAt, end);
+            }
           },
           failure -> {
             target.position(part.position());

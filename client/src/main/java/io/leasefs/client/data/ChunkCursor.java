@@ -3,6 +3,7 @@ package io.leasefs.client.data;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.LeaseGrant;
@@ -43,6 +44,9 @@ final class ChunkCursor<T> {
 
   /** A write was answered NOT_APPLIED and the reason is not known yet. */
   boolean notAppliedUnexplained;
+
+  /** The chunk of the latest layout request. */
+  @Nullable ChunkHandle layoutAskedFor;
 
   boolean layoutAsked;
   boolean layoutWanted;
@@ -137,6 +141,7 @@ final class ChunkCursor<T> {
     }
     layoutWanted = false;
     layoutAsked = true;
+    layoutAskedFor = chunk.handle();
     long wait = Math.min(MAX_WAIT_NANOS, FIRST_WAIT_NANOS << Math.min(10, layoutTries));
     layoutTries++;
     actions.add(

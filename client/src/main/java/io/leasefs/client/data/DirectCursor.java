@@ -116,7 +116,7 @@ public final class DirectCursor implements AutoCloseable {
     long notBefore = source.edges().clock().nanos() - source.cachedNanos();
     ChunkLayout chunk = source.cache().find(file, at, notBefore).chunk().orElse(null);
     return chunk == null
-            || chunk.seal().isEmpty()
+            || chunk.withoutPlaceholder().seal().isEmpty()
             || chunk.locations().isEmpty()
             || chunk.handle().equals(declined)
         ? null

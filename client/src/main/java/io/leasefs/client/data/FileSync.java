@@ -56,6 +56,7 @@ public final class FileSync {
   public CompletableFuture<Void> sync(Optional<AppendResult> newest) {
     Call call = new Call();
     ChunkLayout known = last;
+    firstIndex = known == null ? 0 : known.index();
     if (known != null
         && newest.isPresent()
         && newest.get().chunk().equals(known.handle())
@@ -67,7 +68,8 @@ public final class FileSync {
     return call.result;
   }
 
-  private CompletableFuture<Void> force(ChunkLayout chunk) {
+  private CompletableFuture<Void> force(ChunkLayout logged) {
+    ChunkLayout chunk = logged.withoutPlaceholder();
     int members = chunk.configuration().members().size();
     int needed = chunk.seal().isPresent() ? Math.min(2, members) : members;
     if (chunk.locations().size() < Math.max(1, needed)) {
@@ -110,6 +112,16 @@ public final class FileSync {
     }
 
     private void forcePage(FileLayout page) {
+      ChunkLayout known = last;
+      if (known != null
+          && known.index() == firstIndex
+          && (page.chunks().isEmpty() || !page.chunks().get(0).handle().equals(known.handle()))) {
+        // A truncation removed that chunk, so earlier indexes may hold new data.
+        last = null;
+        firstIndex = 0;
+        nextPage();
+        return;
+      }
       if (page.chunks().isEmpty()) {
         result.complete(null);
         return;

@@ -87,6 +87,9 @@ final class FrameAnswerHandler<T> {
   private void refused(PendingWrite<T> write, FrameAnswer.Refused refused, long now) {
     switch (refused.code()) {
       case NOT_PRIMARY, STALE_VERSION, NOT_FOUND -> {
+        if (refused.code() == ErrorCode.NOT_FOUND && write.sendings == 1) {
+          write.unknown = false; // Its only frame reached no replica.
+        }
         write.toSend = true;
         if (cursor.seal.isPresent()) {
           cursor.nextMember();

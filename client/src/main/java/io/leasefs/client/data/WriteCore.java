@@ -186,6 +186,8 @@ public final class WriteCore<T> {
         window.resendOutstanding();
         cursor.nextMember();
       }
+      // Only the primary can answer for a chunk that is open for overwrites.
+      layout.primary().ifPresent(primary -> cursor.target = primary.address());
       return finish(now);
     }
     if (wasSealed && layout.configuration().version() <= cursor.sealedIn) {
@@ -230,8 +232,29 @@ public final class WriteCore<T> {
   public List<WriteAction<T>> layoutFailed(LeaseFsException failure, long now) {
     cursor.layoutAsked = false;
     cursor.layoutWanted = true;
-    masterFailed(failure, now);
+    if (failure.code() != ErrorCode.NOT_FOUND) {
+      masterFailed(failure, now);
+    } else if (cursor.chunk != null && cursor.chunk.handle().equals(cursor.layoutAskedFor)) {
+      leaveRemovedChunk(failure);
+    }
     return finish(now);
+  }
+
+  /**
+   * The file was truncated or deleted, and AddChunk will tell which. Writes that may have reached
+   * the chunk fail, because repeating them could apply them twice.
+   */
+  private void leaveRemovedChunk(LeaseFsException failure) {
+    for (PendingWrite<T> write : List.copyOf(window.numbered.values())) {
+      if (write.unknown) {
+        window.fail(write, failure.saying("the file was truncated or deleted during the write"));
+      } else {
+        write.displace();
+      }
+    }
+    cursor.chunk = null;
+    cursor.seal = Optional.empty();
+    cursor.target = null;
   }
 
   /** {@link WriteAction.AddChunk} succeeded. */

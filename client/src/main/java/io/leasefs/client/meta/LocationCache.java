@@ -43,10 +43,17 @@ public final class LocationCache {
    */
   public synchronized void put(FileLayout layout, int fromIndex, long askedAt) {
     TreeMap<Integer, Page> pages = files.computeIfAbsent(layout.file(), f -> new TreeMap<>());
-    if (layout.complete()) {
+    Page page = new Page(layout, askedAt);
+    // Pages from before and after a truncation must not be combined.
+    Page previous = pages.get(fromIndex - PAGE);
+    if (previous != null && !adjoin(previous, page)) {
+      pages.clear();
+    }
+    Page next = pages.get(fromIndex + PAGE);
+    if (layout.complete() || (next != null && !adjoin(page, next))) {
       pages.tailMap(fromIndex, false).clear();
     }
-    pages.put(fromIndex, new Page(layout, askedAt));
+    pages.put(fromIndex, page);
     while (files.size() > maxFiles) {
       files.remove(files.keySet().iterator().next());
     }
@@ -102,6 +109,11 @@ public final class LocationCache {
       return 0;
     }
     return sealedEnd(pages.lastEntry().getValue());
+  }
+
+  private static boolean adjoin(Page first, Page second) {
+    List<ChunkLayout> chunks = second.layout().chunks();
+    return !chunks.isEmpty() && chunks.get(0).fileOffset() == sealedEnd(first);
   }
 
   private static long sealedEnd(Page page) {

@@ -1,5 +1,7 @@
 package io.leasefs.common.api;
 
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
@@ -264,5 +266,24 @@ public interface MasterApi extends LockApi {
   default CompletableFuture<Caching.Lookup> cacheLookup(
       Caching.Session session, FilePath path, int maxChunks) {
     return Caching.unsupported();
+  }
+
+  /**
+   * Returns the chunk that holds the offset, or else the file's last chunk, after trying to make it
+   * writable. Fails with UNKNOWN_SESSION if the opening has ended, and FENCED if its token is too
+   * small.
+   */
+  default CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(
+            ErrorCode.INTERNAL, "this master does not support writes at an offset"));
+  }
+
+  /**
+   * Atomically shortens a file that the client has open. INVALID_ARGUMENT if it is shorter already.
+   */
+  default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support truncate"));
   }
 }

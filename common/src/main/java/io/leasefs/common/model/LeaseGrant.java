@@ -11,11 +11,24 @@ import java.util.TreeMap;
  * @param token fencing token, constant for the tenure
  * @param configuration version, members in chain order (holder first), serial of the version start
  * @param peers where the members listen (internal addresses)
+ * @param fenceFloor the file's fencing token when the grant was sent; 0 if it has none
+ * @param fixedLength the length that the chunk must be trimmed to and keep; 0 if it may grow
  */
 public record LeaseGrant(
-    ChunkSpec spec, long token, Configuration configuration, Map<ServerId, ServerAddress> peers) {
+    ChunkSpec spec,
+    long token,
+    Configuration configuration,
+    Map<ServerId, ServerAddress> peers,
+    long fenceFloor,
+    long fixedLength) {
   public LeaseGrant {
     peers = Collections.unmodifiableMap(new TreeMap<>(peers));
+  }
+
+  /** A grant for a chunk that may grow, in a file without a fencing token. */
+  public LeaseGrant(
+      ChunkSpec spec, long token, Configuration configuration, Map<ServerId, ServerAddress> peers) {
+    this(spec, token, configuration, peers, 0, 0);
   }
 
   public ChunkHandle handle() {

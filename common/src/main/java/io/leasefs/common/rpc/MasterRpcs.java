@@ -34,6 +34,7 @@ import io.leasefs.proto.v1.ListRequest;
 import io.leasefs.proto.v1.ListResponse;
 import io.leasefs.proto.v1.ListTrashRequest;
 import io.leasefs.proto.v1.ListTrashResponse;
+import io.leasefs.proto.v1.LocateWriteRequest;
 import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.MkdirRequest;
 import io.leasefs.proto.v1.OpenCacheSessionRequest;
@@ -50,6 +51,7 @@ import io.leasefs.proto.v1.SetAttributesRequest;
 import io.leasefs.proto.v1.StatRequest;
 import io.leasefs.proto.v1.TrashRequest;
 import io.leasefs.proto.v1.TrashResponse;
+import io.leasefs.proto.v1.TruncateRequest;
 import io.leasefs.proto.v1.UsageRequest;
 import io.leasefs.proto.v1.WriteFilesRequest;
 import java.util.List;
@@ -468,6 +470,48 @@ interface MasterRpcs extends MasterApi {
     return SET_ATTRIBUTES.call(
         calls(),
         MasterCodec.toProto(attributes).setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<LocateWriteRequest, FileLayout> LOCATE_WRITE =
+      TABLE.add(
+          MasterServiceGrpc.getLocateWriteMethod(),
+          (master, request) ->
+              master.locateWrite(
+                  new FileId(request.getFile()), request.getOpenNumber(), request.getOffset()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
+    return LOCATE_WRITE.call(
+        calls(),
+        LocateWriteRequest.newBuilder()
+            .setFile(file.value())
+            .setOpenNumber(openNumber)
+            .setOffset(offset)
+            .build());
+  }
+
+  Rpc<TruncateRequest, Void> TRUNCATE =
+      TABLE.add(
+          MasterServiceGrpc.getTruncateMethod(),
+          (master, request) ->
+              master.truncate(
+                  ProtoCodec.toModel(request.getId()),
+                  new FileId(request.getFile()),
+                  request.getLengthBytes()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
+    return TRUNCATE.call(
+        calls(),
+        TruncateRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFile(file.value())
+            .setLengthBytes(lengthBytes)
+            .build());
   }
 
   Rpc<ListTrashRequest, TrashPage> LIST_TRASH =

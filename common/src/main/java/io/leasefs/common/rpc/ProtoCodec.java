@@ -272,6 +272,8 @@ public final class ProtoCodec {
     LeaseGrantProto.Builder builder =
         LeaseGrantProto.newBuilder()
             .setSpec(toProto(value.spec()))
+            .setFenceFloor(value.fenceFloor())
+            .setFixedLength(value.fixedLength())
             .setToken(value.token())
             .setConfiguration(toProto(value.configuration()));
     value
@@ -291,7 +293,12 @@ public final class ProtoCodec {
       peers.put(new ServerId(peer.getServer()), toModel(peer.getAddress()));
     }
     return new LeaseGrant(
-        toModel(value.getSpec()), value.getToken(), toModel(value.getConfiguration()), peers);
+        toModel(value.getSpec()),
+        value.getToken(),
+        toModel(value.getConfiguration()),
+        peers,
+        value.getFenceFloor(),
+        value.getFixedLength());
   }
 
   public static FileStatusProto toProto(FileStatus value) {

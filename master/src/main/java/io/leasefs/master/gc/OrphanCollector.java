@@ -86,6 +86,13 @@ public final class OrphanCollector {
     purged.add(chunk);
   }
 
+  /** Has the chunk's replicas deleted without quarantine if a truncation has just removed it. */
+  public void truncated(ChunkHandle chunk) {
+    if (context.chunk(chunk) == null) {
+      purged(chunk);
+    }
+  }
+
   boolean hasQuarantinedReplica(ChunkHandle chunk) {
     ChunkEntry entry = context.chunk(chunk);
     return context.replicas.of(chunk).entrySet().stream()

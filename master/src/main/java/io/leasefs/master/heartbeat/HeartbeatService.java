@@ -21,6 +21,7 @@ import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lease.LeaseTable.Answer;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.FileEntry;
 import io.leasefs.master.state.ServerEntry;
 import io.leasefs.master.state.SessionEntry;
 import io.leasefs.master.state.StateView;
@@ -407,6 +408,14 @@ public final class HeartbeatService {
         peers.put(member.server(), server.endpoints().internal());
       }
     }
-    return new LeaseGrant(entry.spec(), entry.lease().orElseThrow().token(), entry.active(), peers);
+    long fenceFloor =
+        context.read(view -> view.file(entry.spec().file())).map(FileEntry::fenceFloor).orElse(0L);
+    return new LeaseGrant(
+        entry.spec(),
+        entry.lease().orElseThrow().token(),
+        entry.active(),
+        peers,
+        fenceFloor,
+        entry.fixedLength());
   }
 }

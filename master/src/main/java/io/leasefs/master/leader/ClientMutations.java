@@ -12,6 +12,7 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Added;
 import io.leasefs.master.log.OperationResult.Opened;
 import io.leasefs.master.reconfig.ChunkCloser;
+import io.leasefs.master.reconfig.FileEdits;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.ChunkEntry;
 import io.leasefs.master.state.FileEntry;
@@ -27,13 +28,19 @@ final class ClientMutations {
   private final LeaderContext context;
   private final Reconfigurator changes;
   private final ChunkCloser closer;
+  private final FileEdits edits;
   private final SessionMonitor sessions;
 
   ClientMutations(
-      LeaderContext context, Reconfigurator changes, ChunkCloser closer, SessionMonitor sessions) {
+      LeaderContext context,
+      Reconfigurator changes,
+      ChunkCloser closer,
+      FileEdits edits,
+      SessionMonitor sessions) {
     this.context = context;
     this.changes = changes;
     this.closer = closer;
+    this.edits = edits;
     this.sessions = sessions;
   }
 
@@ -125,6 +132,9 @@ final class ClientMutations {
   private void fileChanged(Operation operation, List<ChunkHandle> chunks) {
     changes.sync(chunks.getLast());
     closer.closeIfUnused(chunks.getLast());
+    if (operation instanceof Operation.CloseFile close) {
+      edits.fileChanged(close.file());
+    }
     if (operation instanceof SetAttributes set && set.replication().isPresent()) {
       chunks.forEach(context::chunkChanged);
     }

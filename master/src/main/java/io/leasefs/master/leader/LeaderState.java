@@ -12,6 +12,7 @@ import io.leasefs.master.heartbeat.HeartbeatStreams;
 import io.leasefs.master.lock.LockManager;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.ChunkOpener;
+import io.leasefs.master.reconfig.FileEdits;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.replication.Decommissioner;
 import io.leasefs.master.replication.ReplicationMonitor;
@@ -39,6 +40,7 @@ public final class LeaderState {
   private final HeartbeatService heartbeats;
   private final ReplicationMonitor replication;
   private final ChunkCloser closer;
+  private final FileEdits edits;
   private final Decommissioner decommissioner;
   private final OrphanCollector orphans;
   private final TrashCollector trash;
@@ -63,8 +65,9 @@ public final class LeaderState {
     placer = new ReplicaPlacer(context, environment.placement(), environment.random());
     opener = new ChunkOpener(context, changes);
     closer = new ChunkCloser(context, changes);
+    edits = new FileEdits(context, changes, closer);
     sessions = new SessionMonitor(context, changes, closer);
-    mutations = new ClientMutations(context, changes, closer, sessions);
+    mutations = new ClientMutations(context, changes, closer, edits, sessions);
     rollbackGuard = new RollbackGuard(context, onServingChanged);
     registrar = new ServerRegistrar(context, changes, sessions, rollbackGuard::detect);
     heartbeats = new HeartbeatService(context, streams, changes, rollbackGuard::detect);
@@ -137,6 +140,7 @@ public final class LeaderState {
   private void maintain() {
     context.after(MAINTENANCE_NANOS, this::maintain);
     closer.closeChunks();
+    edits.tick();
     trash.tick();
     decommissioner.handOverLeases();
     endedClients.tick(context.clock.nanos());
@@ -161,6 +165,10 @@ public final class LeaderState {
 
   public ReplicaPlacer placer() {
     return placer;
+  }
+
+  public FileEdits edits() {
+    return edits;
   }
 
   public ChunkOpener opener() {

@@ -113,7 +113,9 @@ public final class ChangeRequests {
       boolean sealed = entry.seal().isPresent();
       boolean superseded =
           entry.pending().isPresent() && (!asked.seal || entry.pending().get().seal());
-      if (superseded || (sealed && asked.reason != ChangeReason.REOPEN)) {
+      boolean reopens =
+          asked.reason == ChangeReason.REOPEN || asked.reason == ChangeReason.OVERWRITE;
+      if (superseded || sealed != reopens) {
         continue;
       }
       boolean revoke = asked.revoke && entry.lease().isPresent() && !entry.lease().get().revoked();

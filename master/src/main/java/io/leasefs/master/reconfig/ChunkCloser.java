@@ -42,7 +42,7 @@ public final class ChunkCloser {
     }
   }
 
-  private boolean hasNoWriter(ChunkEntry entry) {
+  boolean hasNoWriter(ChunkEntry entry) {
     return context
         .read(view -> view.file(entry.spec().file()))
         .filter(file -> file.openings().isEmpty())

@@ -94,7 +94,7 @@ final class RepairScheduler {
       return;
     }
     if (context.read(StateView::generation) > 0 && isAheadOfTheLog(entry)) {
-      changes.requests().want(chunk, ChangeReason.REOPEN, false, false, Set.of());
+      changes.requests().want(chunk, ChangeReason.OVERWRITE, false, false, Set.of());
       return;
     }
     Facts facts = facts(entry, now);

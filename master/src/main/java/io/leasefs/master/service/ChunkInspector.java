@@ -42,7 +42,7 @@ final class ChunkInspector {
     ChunkEntry entry = find(view, chunk);
     FileId file = entry.spec().file();
     return new ChunkStatus(
-        layouts.chunk(view, entry, unreachable),
+        layouts.chunk(view, entry, unreachable).withoutPlaceholder(),
         file,
         view.path(file),
         entry.lastVersion(),

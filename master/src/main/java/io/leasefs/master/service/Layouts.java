@@ -61,7 +61,7 @@ public final class Layouts {
     for (ChunkHandle handle : handles.subList(from, to)) {
       ChunkEntry chunk = view.chunk(handle).orElseThrow();
       chunks.add(chunk(view, chunk, offset, unreachable));
-      offset += chunk.seal().isPresent() ? chunk.seal().get().lengthBytes() : 0;
+      offset += chunk.loggedLength().orElse(0);
     }
     return new FileLayout(file, status, chunks, to == handles.size());
   }
@@ -83,6 +83,12 @@ public final class Layouts {
             ? entry.lease().get().token()
             : 0;
     return new ChunkLayout(
-        entry.spec(), entry.index(), fileOffset, entry.active(), locations, entry.seal(), token);
+        entry.spec(),
+        entry.index(),
+        fileOffset,
+        entry.active(),
+        locations,
+        entry.visibleSeal(),
+        token);
   }
 }

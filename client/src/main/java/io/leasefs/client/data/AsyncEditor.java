@@ -1,0 +1,354 @@
+package io.leasefs.client.data;
+
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.ClientSession;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.api.MasterApi.OpenFile;
+import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.AppendResult;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Writes at offsets in one file and truncates it (protocol, section 8). Each editor has its own
+ * client identity, so its sequence numbers and fencing token are independent of the process's other
+ * writers.
+ *
+ * <p>One call at a time, from any thread; never blocks.
+ */
+public final class AsyncEditor {
+  private static final RetryPolicy PAUSES = new RetryPolicy(2_000_000, 250_000_000, 0);
+
+  /**
+   * One atomic write.
+   *
+   * @param place its position in the chunk's order; empty if a concurrent truncate removed the
+   *     chunk
+   */
+  public record Part(int bytes, Optional<AppendResult> place) {}
+
+  private final ClientEdges edges;
+  private final MasterRouter router;
+  private final ClientSession session;
+  private final ChunkWrites streams;
+  private final FileId file;
+  private final long token;
+  private final long timeoutNanos;
+  private final AtomicLong sequences = new AtomicLong();
+  private volatile OpenFile opening;
+
+  private AsyncEditor(
+      ClientEdges edges, MasterRouter router, OpenFile opening, long token, long timeoutNanos) {
+    this.edges = edges;
+    this.router = router;
+    this.session = new ClientSession(edges, router);
+    this.streams = new ChunkWrites(edges.network());
+    this.file = opening.status().id();
+    this.opening = opening;
+    this.token = token;
+    this.timeoutNanos = timeoutNanos;
+    session.seen(opening.session());
+  }
+
+  /**
+   * Opens an existing file.
+   *
+   * @param router has a client id that nothing else uses; closing the editor closes it
+   * @param token the fencing token; 0 for none
+   */
+  public static CompletableFuture<AsyncEditor> open(
+      ClientEdges edges, MasterRouter router, FilePath path, long token, long timeoutNanos) {
+    return router
+        .change("open " + path, (master, id) -> master.openForWrite(id, path, token))
+        .thenApply(opening -> new AsyncEditor(edges, router, opening, token, timeoutNanos));
+  }
+
+  public FileId file() {
+    return file;
+  }
+
+  /** The path it was opened by. */
+  public FilePath path() {
+    return opening.status().path();
+  }
+
+  /**
+   * Writes as much of the data as one atomic write can hold: up to 1 MiB, within one chunk. The
+   * data must not be empty and must never change afterwards. Fails with INVALID_ARGUMENT if the
+   * offset is past the end. Only after OUTCOME_UNKNOWN or FENCED may a failed write be in the file.
+   */
+  public CompletableFuture<Part> write(long offset, ByteBuffer data) {
+    Write write = new Write(offset, data);
+    write.locate();
+    return write.result;
+  }
+
+  /** Shortens the file atomically. Fails with INVALID_ARGUMENT if it is shorter than the length. */
+  public CompletableFuture<Void> truncate(long length) {
+    AtomicInteger inDoubt = new AtomicInteger();
+    return router
+        .change(
+            "truncate " + path(),
+            (master, id) -> {
+              inDoubt.incrementAndGet();
+              return master
+                  .truncate(id, file, length)
+                  .whenComplete(
+                      (done, failure) -> {
+                        if (failure != null
+                            && Futures.failureOf(failure).code() == ErrorCode.UNKNOWN_SESSION) {
+                          inDoubt.decrementAndGet();
+                        }
+                      });
+            })
+        .exceptionallyCompose(
+            thrown -> {
+              LeaseFsException failure = Futures.failureOf(thrown);
+              if (failure.code() == ErrorCode.UNKNOWN_SESSION && inDoubt.get() == 0) {
+                return reopen().thenCompose(done -> truncate(length));
+              }
+              throw unknownUnlessFinal(failure);
+            });
+  }
+
+  private static LeaseFsException unknownUnlessFinal(LeaseFsException failure) {
+    return failure.code().reaction() == ErrorCode.Reaction.TELL
+        ? failure
+        : new LeaseFsException(
+            ErrorCode.OUTCOME_UNKNOWN,
+            String.valueOf(failure.getMessage()),
+            "the change may have been applied; check the file",
+            failure);
+  }
+
+  /** Opens the file again after the session has expired. */
+  private CompletableFuture<Void> reopen() {
+    return router
+        .ask("layout of " + path(), master -> master.layout(file, 0, 0))
+        .thenApply(layout -> layout.status().path())
+        .thenCompose(path -> router.ask("stat " + path, master -> master.stat(path)))
+        .thenCompose(
+            found -> {
+              requireSameFile(found);
+              return router.change(
+                  "open " + found.path(),
+                  (master, id) -> master.openForWrite(id, found.path(), token));
+            })
+        .thenAccept(
+            again -> {
+              requireSameFile(again.status());
+              opening = again;
+              session.seen(again.session());
+            });
+  }
+
+  private void requireSameFile(FileStatus found) {
+    if (!found.id().equals(file)) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, "the session expired and the file has been replaced");
+    }
+  }
+
+  /** Closes the file. The last writer waits until the master knows the final length. */
+  public CompletableFuture<Void> close() {
+    session.stop();
+    long deadline = now() + timeoutNanos;
+    return router
+        .change(
+            "close " + path(),
+            (master, id) ->
+                master.close(
+                    id, file, opening.openNumber(), Optional.empty(), Optional.empty(), true))
+        .thenCompose(status -> awaitSealed(status, deadline, 1))
+        .whenComplete(
+            (done, failure) -> {
+              router.close();
+              streams.close();
+            });
+  }
+
+  private CompletableFuture<Void> awaitSealed(FileStatus status, long deadline, int round) {
+    if (status.openWriters() > 0 || status.chunkCount() == 0 || now() >= deadline) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return router
+        .ask("layout of " + path(), master -> master.layout(file, status.chunkCount() - 1, 1))
+        .thenCompose(
+            layout ->
+                layout.chunks().stream()
+                        .allMatch(last -> last.withoutPlaceholder().seal().isPresent())
+                    ? CompletableFuture.completedFuture(null)
+                    : pause(round)
+                        .thenCompose(done -> awaitSealed(layout.status(), deadline, round + 1)));
+  }
+
+  private CompletableFuture<Void> pause(int round) {
+    CompletableFuture<Void> over = new CompletableFuture<>();
+    edges
+        .scheduler()
+        .after(PAUSES.pauseNanos(round, edges.random().nextLong()), () -> over.complete(null));
+    return over;
+  }
+
+  private long now() {
+    return edges.clock().nanos();
+  }
+
+  /**
+   * One write through all its attempts. The next starts only once the last is known not to apply.
+   */
+  private final class Write {
+    private final long offset;
+    private final ByteBuffer data;
+    private final long deadline = now() + timeoutNanos;
+    private final CompletableFuture<Part> result = new CompletableFuture<>();
+    private int rounds;
+
+    Write(long offset, ByteBuffer data) {
+      this.offset = offset;
+      this.data = data;
+    }
+
+    void locate() {
+      Futures.onDone(askMaster(), this::located, this::masterFailed);
+    }
+
+    private CompletableFuture<FileLayout> askMaster() {
+      return router.ask("write", master -> master.locateWrite(file, opening.openNumber(), offset));
+    }
+
+    private void located(FileLayout layout) {
+      ChunkLayout chunk = layout.chunks().isEmpty() ? null : layout.chunks().get(0);
+      long end =
+          chunk == null
+              ? 0
+              : chunk.fileOffset()
+                  + chunk.seal().map(ChunkSeal::lengthBytes).orElse(chunk.spec().capacityBytes());
+      if (offset > end) {
+        failPastEnd();
+      } else if (chunk == null
+          || (offset == end && chunk.withoutPlaceholder().seal().isPresent())) {
+        int last = layout.status().chunkCount() - 1;
+        Futures.onDone(
+            router.change(
+                "add a chunk", (master, id) -> master.addChunk(id, file, last, Optional.empty())),
+            added -> retry("the new chunk"),
+            this::masterFailed);
+      } else if (offset < end && chunk.primary().isPresent()) {
+        send(chunk, (int) Math.min(end - offset, Math.min(data.remaining(), Frame.MAX_PAYLOAD)));
+      } else {
+        retry("chunk " + chunk.handle() + " to have a primary and enough replicas");
+      }
+    }
+
+    private void send(ChunkLayout chunk, int bytes) {
+      ByteBuffer payload = data.slice(data.position(), bytes);
+      long sequence = sequences.incrementAndGet();
+      Frame frame =
+          new Frame(
+              file,
+              chunk.handle(),
+              chunk.configuration().version(),
+              token,
+              opening.session(),
+              sequence,
+              sequence,
+              0,
+              MutationKind.WRITE,
+              offset - chunk.fileOffset(),
+              false,
+              Checksums.of(payload, Frame.PIECE),
+              payload,
+              Optional.empty());
+      Futures.onDone(
+          new WriteAttempt(edges, router, streams, frame, deadline)
+              .start(chunk.primary().orElseThrow().address()),
+          outcome -> finished(frame, bytes, outcome),
+          this::fail);
+    }
+
+    private void finished(Frame frame, int bytes, WriteAttempt.Outcome outcome) {
+      if (outcome instanceof WriteAttempt.Applied applied) {
+        FrameAnswer.Applied at = applied.answer();
+        result.complete(
+            new Part(
+                bytes,
+                Optional.of(
+                    new AppendResult(
+                        offset,
+                        frame.chunk(),
+                        at.offset(),
+                        at.version(),
+                        at.serial(),
+                        frame.sequence()))));
+      } else if (outcome instanceof WriteAttempt.NotApplied notApplied) {
+        ErrorCode refusal = notApplied.refusal().orElse(null);
+        if (refusal == ErrorCode.INVALID_ARGUMENT) {
+          failPastEnd();
+        } else if (refusal == ErrorCode.NO_SPACE) {
+          fail(
+              new LeaseFsException(
+                  refusal,
+                  "a disk that holds chunk " + frame.chunk() + " is nearly full",
+                  "free some space"));
+        } else {
+          retry("the primary of chunk " + frame.chunk());
+        }
+      } else {
+        // The chunk existed when this write began. Unless the file is deleted or fenced by now, the
+        // write counts as applied just before the truncate that removed the chunk.
+        Futures.onDone(
+            askMaster(),
+            layout -> result.complete(new Part(bytes, Optional.empty())),
+            failure -> fail(unknownUnlessFinal(failure)));
+      }
+    }
+
+    private void masterFailed(LeaseFsException failure) {
+      switch (failure.code()) {
+        case UNKNOWN_SESSION ->
+            Futures.onDone(reopen(), done -> retry("a new session"), this::fail);
+        case BUSY, STALE_VERSION -> retry("the master: " + failure.getMessage());
+        default -> fail(failure);
+      }
+    }
+
+    private void retry(String awaited) {
+      if (now() >= deadline) {
+        fail(
+            new LeaseFsException(
+                ErrorCode.TIMED_OUT, "waited " + timeoutNanos / 1_000_000 + " ms for " + awaited));
+      } else {
+        Futures.onDone(pause(++rounds), done -> locate(), this::fail);
+      }
+    }
+
+    private void failPastEnd() {
+      fail(
+          new LeaseFsException(
+              ErrorCode.INVALID_ARGUMENT,
+              "offset " + offset + " is past the end of the file",
+              "files have no holes; write at or before the end"));
+    }
+
+    private void fail(LeaseFsException failure) {
+      result.completeExceptionally(failure.saying(path() + ": " + failure.getMessage()));
+    }
+  }
+}

@@ -1,0 +1,186 @@
+package io.leasefs.client.data;
+
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.concurrent.SerialExecutor;
+import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.Location;
+import io.leasefs.common.model.ServerAddress;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends one WRITE frame once and finds out whether it was applied. Without a definite answer it
+ * sends ABORT, which returns the stored result or prevents the write for good (protocol, section
+ * 5).
+ */
+final class WriteAttempt implements ChunkWrites.Listener {
+  /** What became of the frame. */
+  sealed interface Outcome {}
+
+  record Applied(FrameAnswer.Applied answer) implements Outcome {}
+
+  /** It is not in the chunk and never will be; {@code refusal} is the primary's reason, if any. */
+  record NotApplied(Optional<ErrorCode> refusal) implements Outcome {}
+
+  /** The chunk was removed before it answered. */
+  record ChunkRemoved() implements Outcome {}
+
+  private final ClientEdges edges;
+  private final MasterRouter router;
+  private final ChunkWrites streams;
+  private final Frame frame;
+  private final long deadline;
+  private final CompletableFuture<Outcome> result = new CompletableFuture<>();
+  private final SerialExecutor mailbox = SerialExecutor.direct();
+
+  // Confined to the mailbox.
+  private @Nullable ServerAddress awaited;
+  private Scheduler.Cancellable timer = () -> {};
+  private Optional<ErrorCode> refusal = Optional.empty();
+  private long version;
+  private int rounds;
+
+  WriteAttempt(
+      ClientEdges edges, MasterRouter router, ChunkWrites streams, Frame frame, long deadline) {
+    this.edges = edges;
+    this.router = router;
+    this.streams = streams;
+    this.frame = frame;
+    this.deadline = deadline;
+    this.version = frame.version();
+  }
+
+  /** After a failure, the write may or may not have been applied. */
+  CompletableFuture<Outcome> start(ServerAddress primary) {
+    mailbox.execute(() -> send(primary, frame));
+    return result.whenComplete((outcome, failure) -> streams.forget(frame.chunk(), this));
+  }
+
+  private void send(ServerAddress server, Frame next) {
+    awaited = server;
+    timer = edges.scheduler().after(WriteLimits.DEFAULT.silentNanos(), () -> broken(server, false));
+    try {
+      streams.send(server, next, this);
+    } catch (LeaseFsException refused) {
+      resolve();
+    }
+  }
+
+  @Override
+  public void answered(NamedAnswer named) {
+    if (named.session() == frame.session().value() && named.sequence() == frame.sequence()) {
+      mailbox.execute(() -> handle(named.answer()));
+    }
+  }
+
+  @Override
+  public void broken(ServerAddress server, boolean reset) {
+    mailbox.execute(
+        () -> {
+          if (server.equals(awaited)) {
+            resolve();
+          }
+        });
+  }
+
+  private void handle(FrameAnswer answer) {
+    if (answer instanceof FrameAnswer.Applied applied) {
+      result.complete(new Applied(applied));
+    } else if (answer instanceof FrameAnswer.NotApplied
+        || answer instanceof FrameAnswer.ChunkFull) {
+      result.complete(new NotApplied(refusal));
+    } else if (answer instanceof FrameAnswer.Refused refused) {
+      if (refused.code() == ErrorCode.FENCED || refused.code() == ErrorCode.OUTCOME_UNKNOWN) {
+        result.completeExceptionally(new LeaseFsException(refused.code(), refused.message()));
+      } else if (rounds == 0) {
+        refusal = Optional.of(refused.code());
+      }
+    }
+    if (awaited != null) {
+      resolve();
+    }
+  }
+
+  private void resolve() {
+    awaited = null;
+    timer.cancel();
+    if (result.isDone()) {
+      return;
+    }
+    if (edges.clock().nanos() >= deadline) {
+      giveUp("no replica of chunk " + frame.chunk() + " answered in time");
+      return;
+    }
+    long known = version;
+    long wait = RetryPolicy.DEFAULT.pauseNanos(++rounds, edges.random().nextLong());
+    Futures.onDone(
+        router.ask(
+            "layout of chunk " + frame.chunk(),
+            wait,
+            master -> master.chunkLayout(frame.chunk(), known, wait)),
+        layout -> {
+          // The master answers at once for a sealed chunk, so the pause is taken here.
+          long pause = layout.configuration().primary().isEmpty() ? wait / 4 : 0;
+          edges.scheduler().after(pause, () -> mailbox.execute(() -> abort(layout)));
+        },
+        failure -> {
+          if (failure.code() == ErrorCode.NOT_FOUND) {
+            result.complete(new ChunkRemoved());
+          } else {
+            giveUp(String.valueOf(failure.getMessage()));
+          }
+        });
+  }
+
+  private void abort(ChunkLayout chunk) {
+    version = chunk.configuration().version();
+    List<Location> servers =
+        chunk.configuration().primary().isEmpty() && chunk.seal().isPresent()
+            ? chunk.locations()
+            : chunk.primary().stream().toList();
+    if (servers.isEmpty() || result.isDone()) {
+      resolve();
+      return;
+    }
+    long sequence = frame.sequence();
+    send(
+        servers.get(rounds % servers.size()).address(),
+        new Frame(
+            frame.file(),
+            frame.chunk(),
+            version,
+            frame.token(),
+            frame.session(),
+            sequence,
+            sequence,
+            0,
+            MutationKind.ABORT,
+            sequence,
+            false,
+            Checksums.NONE,
+            ByteBuffer.allocate(0),
+            Optional.empty()));
+  }
+
+  private void giveUp(String reason) {
+    result.completeExceptionally(
+        new LeaseFsException(
+            ErrorCode.OUTCOME_UNKNOWN,
+            reason,
+            "the write may have been applied; read the range to find out"));
+  }
+}

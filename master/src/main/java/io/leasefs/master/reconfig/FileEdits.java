@@ -1,0 +1,227 @@
+package io.leasefs.master.reconfig;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.Truncation;
+import io.leasefs.master.term.LeaderContext;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reopens chunks for writes at an offset, seals them for truncation, and returns chunks with a
+ * fixed length to the sealed state (protocol, section 8). The log checks every step, so the state
+ * kept here affects progress only. Control loop only.
+ */
+public final class FileEdits {
+  /** How long one request waits at the master; the client then asks again. */
+  public static final long WAIT_NANOS = 1_000_000_000L;
+
+  /** A chunk with a fixed length is sealed after this long without a write. */
+  private static final long IDLE_NANOS = 3_000_000_000L;
+
+  private final Map<ChunkHandle, Long> lastWrite = new HashMap<>();
+  private final Map<FileId, Integer> truncations = new HashMap<>();
+  private final Set<ChunkHandle> watched = new HashSet<>();
+  private final LeaderContext context;
+  private final Reconfigurator changes;
+  private final ChunkCloser closer;
+
+  public FileEdits(LeaderContext context, Reconfigurator changes, ChunkCloser closer) {
+    this.context = context;
+    this.changes = changes;
+    this.closer = closer;
+  }
+
+  /** Calls back when the chunk at the offset is writable or cannot be, or at the deadline. */
+  public void prepareWrite(FileId file, long offset, long deadline, Runnable then) {
+    ChunkEntry chunk = context.read(view -> view.chunkAt(file, offset)).orElse(null);
+    if (chunk == null
+        || !context.serving()
+        || isTruncating(file)
+        || !requestWritable(
+            chunk, offset - context.read(view -> view.fileOffset(file, chunk.index())))) {
+      then.run();
+    } else {
+      afterChange(chunk, deadline, () -> prepareWrite(file, offset, deadline, then), then);
+    }
+  }
+
+  /**
+   * Starts the next step towards writing at this chunk offset; false if there is none to wait for.
+   */
+  private boolean requestWritable(ChunkEntry chunk, long offset) {
+    long capacity = chunk.spec().capacityBytes();
+    long end = chunk.loggedLength().orElse(capacity);
+    if (offset > end) {
+      return false;
+    }
+    if (offset == end && !chunk.isSealed()) {
+      // The chunk is full, or it must be reopened without a fixed length before it can grow.
+      seal(chunk);
+      return true;
+    }
+    lastWrite.put(chunk.handle(), context.clock.nanos());
+    if (!chunk.isSealed()) {
+      changes.requests().needPrimary(chunk.handle());
+      return chunk.active().primary().isEmpty() || chunk.pending().isPresent();
+    }
+    return offset < capacity && reopen(chunk);
+  }
+
+  private boolean reopen(ChunkEntry chunk) {
+    if (chunk.pending().isPresent()) {
+      return true;
+    }
+    if (context.isDeleted(chunk) || !changes.driver().canBeReopened(chunk)) {
+      return false;
+    }
+    changes.requests().want(chunk.handle(), ChangeReason.OVERWRITE, false, false, Set.of());
+    return true;
+  }
+
+  private void seal(ChunkEntry chunk) {
+    if (chunk.pending().isEmpty()) {
+      closer.sealUnused(chunk, ChangeReason.CLOSE);
+    }
+  }
+
+  /** Keeps writers from reopening or adding chunks until {@link #endTruncate}. */
+  public void beginTruncate(FileId file) {
+    truncations.merge(file, 1, Integer::sum);
+  }
+
+  public void endTruncate(FileId file) {
+    truncations.computeIfPresent(file, (_, count) -> count == 1 ? null : count - 1);
+  }
+
+  public boolean isTruncating(FileId file) {
+    return truncations.containsKey(file);
+  }
+
+  /** The chunks that a truncation to this length could shorten or remove. */
+  public List<ChunkHandle> chunksFrom(FileId file, long length) {
+    return context.read(
+        view -> {
+          List<ChunkHandle> all = view.file(file).map(FileEntry::chunks).orElse(List.of());
+          // Starting at the last byte kept includes empty chunks at the new end.
+          int first =
+              length == 0 ? 0 : view.chunkAt(file, length - 1).map(ChunkEntry::index).orElse(0);
+          return List.copyOf(all.subList(first, all.size()));
+        });
+  }
+
+  /**
+   * Seals the chunks that a truncation affects; calls back when that is done or at the deadline.
+   */
+  public void prepareTruncate(FileId file, long length, long deadline, Runnable then) {
+    ChunkEntry busy = null;
+    for (ChunkHandle handle : chunksFrom(file, length)) {
+      ChunkEntry chunk = context.chunk(handle);
+      if (chunk != null && context.serving() && !Truncation.isQuiescent(chunk)) {
+        seal(chunk);
+        busy = chunk;
+      }
+    }
+    if (busy == null) {
+      then.run();
+    } else {
+      afterChange(busy, deadline, () -> prepareTruncate(file, length, deadline, then), then);
+    }
+  }
+
+  /** Whether enough replicas are available to trim the chunk that holds the new end. */
+  public boolean canTrim(FileId file, long length) {
+    return context
+        .read(
+            view ->
+                view.chunkAt(file, length)
+                    .filter(
+                        chunk -> {
+                          long kept = length - view.fileOffset(file, chunk.index());
+                          return kept > 0 && kept < chunk.loggedLength().orElse(0);
+                        }))
+        .map(changes.driver()::canBeReopened)
+        .orElse(true);
+  }
+
+  /**
+   * Makes the file's open fixed-length chunks reject smaller tokens; false if that takes too long.
+   */
+  public CompletableFuture<Boolean> fence(FileId file, long token) {
+    CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+    for (ChunkHandle chunk : token == 0 ? List.<ChunkHandle>of() : fixedChunks(file)) {
+      CompletableFuture<Boolean> fenced = new CompletableFuture<>();
+      changes.requests().fence(chunk, token);
+      changes
+          .waiters()
+          .await(
+              chunk,
+              now -> changes.fences().isFenced(now, token),
+              context.clock.nanos() + 3 * WAIT_NANOS,
+              fenced::complete);
+      all = all.thenCombine(fenced, Boolean::logicalAnd);
+    }
+    return all;
+  }
+
+  /** Called after a file was truncated or closed. */
+  public void fileChanged(FileId file) {
+    fixedChunks(file).forEach(this::settle);
+  }
+
+  /** Called once a second. It also completes what an earlier leader or a failed client left. */
+  public void tick() {
+    long now = context.clock.nanos();
+    lastWrite.values().removeIf(time -> now - time >= IDLE_NANOS);
+    context.read(StateView::fixedChunks).forEach(this::settle);
+  }
+
+  private List<ChunkHandle> fixedChunks(FileId file) {
+    return context.read(
+        view ->
+            view.fixedChunks().stream()
+                .filter(chunk -> view.chunk(chunk).orElseThrow().spec().file().equals(file))
+                .toList());
+  }
+
+  private void settle(ChunkHandle handle) {
+    ChunkEntry chunk = context.chunk(handle);
+    if (chunk == null || chunk.fixedLength() == 0 || !context.serving()) {
+      return;
+    }
+    if (chunk.isSealed()) {
+      // Its replicas are too long; the next primary trims them.
+      var _ = reopen(chunk);
+    } else if (!lastWrite.containsKey(handle) || closer.hasNoWriter(chunk)) {
+      seal(chunk);
+    }
+    if (watched.add(handle)) {
+      afterChange(
+          chunk,
+          context.clock.nanos() + WAIT_NANOS,
+          () -> {
+            watched.remove(handle);
+            settle(handle);
+          },
+          () -> watched.remove(handle));
+    }
+  }
+
+  private void afterChange(ChunkEntry chunk, long deadline, Runnable changed, Runnable otherwise) {
+    changes
+        .waiters()
+        .await(
+            chunk.handle(),
+            now -> !now.equals(chunk),
+            deadline,
+            done -> (done ? changed : otherwise).run());
+  }
+}

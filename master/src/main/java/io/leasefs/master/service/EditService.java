@@ -1,0 +1,175 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.reconfig.FileEdits;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.ClientEntry;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.state.StateView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/** Serves the requests for writing at an offset and truncating. Thread-safe and non-blocking. */
+final class EditService {
+  private static final long SEAL_REPORT_NANOS = 100_000_000;
+
+  private final ControlLoop loop;
+  private final Layouts layouts;
+
+  EditService(ControlLoop loop, Layouts layouts) {
+    this.loop = loop;
+    this.layouts = layouts;
+  }
+
+  /** Tries to make the chunk at the offset writable. {@link #locate} reports the result. */
+  CompletableFuture<Void> prepareWrite(FileId file, long openNumber, long offset) {
+    return loop.later(
+        (leader, reply) -> {
+          if (mayWrite(leader, file, opening -> opening.openNumber() == openNumber)) {
+            leader.edits().prepareWrite(file, offset, deadline(leader), () -> reply.complete(null));
+          } else {
+            reply.complete(null);
+          }
+        });
+  }
+
+  /** Checks the token in the same view, so a fenced writer never learns of a newer version. */
+  FileLayout locate(StateView view, FileId id, long openNumber, long offset) {
+    FileEntry file =
+        view.file(id)
+            .filter(found -> found.place() != FileEntry.Place.DOOMED)
+            .orElseThrow(() -> deleted(id));
+    long token =
+        file.openings().stream()
+            .filter(opening -> opening.openNumber() == openNumber)
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    new LeaseFsException(
+                        ErrorCode.UNKNOWN_SESSION, "file " + id + " is not open in this session"))
+            .token();
+    if (token < file.fenceFloor()) {
+      throw new LeaseFsException(
+          ErrorCode.FENCED,
+          "token " + token + " is below the file's fencing token " + file.fenceFloor());
+    }
+    int index = view.chunkAt(id, offset).map(ChunkEntry::index).orElse(0);
+    return layouts.file(view, id, index, 1, loop.unreachable());
+  }
+
+  CompletableFuture<Void> truncate(RequestId id, FileId file, long length) {
+    return loop.later(
+        (leader, reply) -> {
+          Optional<SessionId> session =
+              leader.context().read(view -> view.client(id.client()).flatMap(ClientEntry::session));
+          boolean repeated = leader.context().read(view -> view.result(id)).isPresent();
+          leader.edits().beginTruncate(file);
+          Runnable log = () -> logTruncate(leader, id, file, length, reply);
+          if (!repeated
+              && mayWrite(
+                  leader, file, opening -> session.equals(Optional.of(opening.session())))) {
+            leader.edits().prepareTruncate(file, length, deadline(leader), log);
+          } else {
+            log.run();
+          }
+        });
+  }
+
+  private void logTruncate(
+      LeaderState leader, RequestId id, FileId file, long length, CompletableFuture<Void> reply) {
+    List<ChunkHandle> affected = new ArrayList<>();
+    var _ =
+        loop.mutate(
+                id,
+                (current, call) -> {
+                  if (!current.edits().canTrim(file, length)) {
+                    throw new LeaseFsException(
+                        ErrorCode.TOO_FEW_SERVERS,
+                        "too few replicas of the chunk at offset " + length + " are available");
+                  }
+                  affected.addAll(current.edits().chunksFrom(file, length));
+                  return new Operation.Truncate(
+                      call, file, length, current.context().clock.wallMillis());
+                },
+                (current, done) -> {
+                  if (current.context().serving()) {
+                    affected.forEach(current.orphans()::truncated);
+                    affected.forEach(current.changes()::sync);
+                    current.edits().fileChanged(file);
+                  }
+                  return done;
+                })
+            .whenComplete(
+                (_, failure) -> {
+                  leader.edits().endTruncate(file);
+                  if (failure == null) {
+                    reply.complete(null);
+                  } else {
+                    reply.completeExceptionally(retriable(failure));
+                  }
+                });
+  }
+
+  /** A failover outlasts the few retries that BUSY gets, and the request must keep its id. */
+  private static Throwable retriable(Throwable failure) {
+    return failure instanceof LeaseFsException known
+            && known.code().reaction() == ErrorCode.Reaction.BACK_OFF
+        ? new LeaseFsException(ErrorCode.TIMED_OUT, String.valueOf(known.getMessage()))
+        : failure;
+  }
+
+  /**
+   * The log ignores a client's seal in a truncated file, so this waits briefly for the replicas'.
+   */
+  CompletableFuture<Boolean> awaitLastSeal(FileId file) {
+    return loop.later(
+        (leader, reply) ->
+            leader
+                .context()
+                .read(view -> view.chunkAt(file, Long.MAX_VALUE))
+                .ifPresentOrElse(
+                    last ->
+                        leader
+                            .changes()
+                            .waiters()
+                            .await(
+                                last.handle(),
+                                now -> now.loggedLength().isPresent(),
+                                leader.context().clock.nanos() + SEAL_REPORT_NANOS,
+                                reply::complete),
+                    () -> reply.complete(true)));
+  }
+
+  /** A request that will be refused must not disturb the file's other writers. */
+  private static boolean mayWrite(LeaderState leader, FileId id, Predicate<FileEntry.Opening> own) {
+    return leader
+        .context()
+        .read(view -> view.file(id))
+        .filter(
+            file ->
+                file.openings().stream()
+                    .filter(own)
+                    .anyMatch(opening -> opening.token() >= file.fenceFloor()))
+        .isPresent();
+  }
+
+  private static long deadline(LeaderState leader) {
+    return leader.context().clock.nanos() + FileEdits.WAIT_NANOS;
+  }
+
+  private static LeaseFsException deleted(FileId file) {
+    return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + " has been deleted");
+  }
+}
