@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -65,6 +66,7 @@ final class LockRunCommand extends AcquiringCommand {
         new ProcessBuilder(command)
             .directory(streams().directory().toAbsolutePath().toFile())
             .inheritIO();
+    restoreCallerEnvironment(builder.environment());
     builder.environment().put("LEASEFS_FENCING_TOKEN", Long.toString(lock.token()));
     try {
       return builder.start();
@@ -74,6 +76,17 @@ final class LockRunCommand extends AcquiringCommand {
           "cannot run '" + command.getFirst() + "'",
           "check that it exists and is executable",
           e);
+    }
+  }
+
+  /** Undoes what the launcher script has set for this process. */
+  private static void restoreCallerEnvironment(Map<String, String> environment) {
+    environment.remove("LEASEFS_TERMINAL");
+    for (String variable : List.of("LC_ALL", "LANGUAGE")) {
+      String original = environment.remove("LEASEFS_CALLER_" + variable);
+      if (original != null) {
+        environment.compute(variable, (_, _) -> original.isEmpty() ? null : original);
+      }
     }
   }
 
