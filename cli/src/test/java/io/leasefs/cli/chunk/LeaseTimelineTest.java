@@ -171,4 +171,16 @@ class LeaseTimelineTest {
 
     assertThat(timeline().gapsMillis()).containsExactly(9_100L);
   }
+
+  @Test
+  void gapOfAPrimaryCutOffFromItsSecondariesBeginsWithTheFirstChange() {
+    Map<String, String> reason = Map.of("reason", "MEMBER_FAILED");
+    event(10_000, EventKind.LEASE_GRANTED, "cs1", 1);
+    event(20_000, EventKind.CHANGE_BEGUN, "cs1", Optional.of(CHUNK), 2, reason);
+    event(20_600, EventKind.CHANGE_BEGUN, "cs1", Optional.of(CHUNK), 3, reason);
+    event(20_790, EventKind.LEASE_REVOKED, "cs1", 1);
+    event(20_800, EventKind.LEASE_GRANTED, "cs2", 3);
+
+    assertThat(timeline().gapsMillis()).containsExactly(800L);
+  }
 }

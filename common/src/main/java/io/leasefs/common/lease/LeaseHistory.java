@@ -70,6 +70,7 @@ public final class LeaseHistory {
     Optional<Long> end = Optional.empty();
     Optional<Long> lost = Optional.empty();
     Optional<Long> heard = Optional.empty();
+    Optional<Long> changing = Optional.empty();
     Optional<Long> handOver = Optional.empty();
     Optional<Long> sealed = Optional.empty();
 
@@ -132,7 +133,11 @@ public final class LeaseHistory {
     switch (event.kind()) {
       case CHANGE_BEGUN -> changeBegun(last, event);
       case LEASE_RELEASED -> last.end(now, "RELEASED");
-      case LEASE_REVOKED -> last.end(now, "REVOKED");
+      case LEASE_REVOKED -> {
+        // Writes stopped when the change began, even if it was meant to keep the primary.
+        last.handOver = Optional.of(last.changing.orElse(now));
+        last.end(now, "REVOKED");
+      }
       case LEASE_EXPIRED -> {
         markLost(last, now);
         last.end(now, "EXPIRED");
@@ -152,6 +157,7 @@ public final class LeaseHistory {
   }
 
   private void changeBegun(Draft last, ClusterEvent event) {
+    last.changing = Optional.of(last.changing.orElse(event.wallMillis()));
     if ("true".equals(event.fields().get("primaryReachable"))) {
       silences.remove(last.holder); // it has recovered from any earlier silence
     } else if (event.fields().containsKey("silentNanos")) {
@@ -163,7 +169,7 @@ public final class LeaseHistory {
     }
     switch (event.fields().getOrDefault("reason", "")) {
       case "PRIMARY_LOST", "EARLY_SEAL" -> markLost(last, event.wallMillis());
-      case "HAND_OVER" -> last.handOver = Optional.of(last.handOver.orElse(event.wallMillis()));
+      case "HAND_OVER" -> last.handOver = last.handOver.or(() -> last.changing);
       default -> {}
     }
   }
@@ -235,8 +241,7 @@ public final class LeaseHistory {
   private static Optional<Long> interruption(Tenure tenure) {
     return Stream.of(
             tenure.lostMillis(),
-            tenure.handOverMillis(),
-            tenure.endMillis().filter(end -> tenure.how().equals("REVOKED")))
+            tenure.handOverMillis())
         .flatMap(Optional::stream)
         .min(Long::compare);
   }
