@@ -239,9 +239,7 @@ public final class LeaseHistory {
   }
 
   private static Optional<Long> interruption(Tenure tenure) {
-    return Stream.of(
-            tenure.lostMillis(),
-            tenure.handOverMillis())
+    return Stream.of(tenure.lostMillis(), tenure.handOverMillis())
         .flatMap(Optional::stream)
         .min(Long::compare);
   }

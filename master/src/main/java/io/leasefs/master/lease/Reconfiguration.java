@@ -490,8 +490,12 @@ public final class Reconfiguration {
     return proposal(commands, recover(chunk, seed, able, pending, servers, settings));
   }
 
-  private static long patience(Pending pending) {
-    return pending.reason() == ChangeReason.MEMBER_JOINS ? JOIN_PATIENCE_NANOS : PATIENCE_NANOS;
+  /** A planned change should not drop a replica that is merely slow. */
+  private long patience(Pending pending) {
+    boolean planned =
+        pending.reason() == ChangeReason.MEMBER_JOINS
+            || (pending.reason() == ChangeReason.HAND_OVER && !preferred.isEmpty());
+    return planned ? JOIN_PATIENCE_NANOS : PATIENCE_NANOS;
   }
 
   /** Members and learners that have promised this version and can take the seed's history. */

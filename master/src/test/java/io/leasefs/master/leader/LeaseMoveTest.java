@@ -124,4 +124,17 @@ class LeaseMoveTest {
     assertThat(outages()).hasSize(1);
     assertThat(outages().getFirst()).isBetween(waited - 20, waited);
   }
+
+  @Test
+  void transferWaitsForASlowSuccessor() {
+    World.FakeServer next = world.server(members().getLast().name());
+    next.answersSeals = false;
+    world.get(move(Optional.of(next.id)));
+    world.pass(300 * MILLIS);
+    next.answersSeals = true;
+    world.pass(2 * SECOND);
+
+    assertThat(holder()).isEqualTo(next.id);
+    assertThat(members()).hasSize(3);
+  }
 }
