@@ -12,6 +12,7 @@ import {
   dist,
   leasefs,
   run,
+  start,
   startCluster,
   startPrometheus,
   stopAll,
@@ -24,6 +25,8 @@ const SERVER_DOWN = 'ALERTS{alertname="LeaseFsServerDown", alertstate="firing"}'
 
 /** @type {import("./fixture.js").Cluster} */
 let cluster;
+/** @type {import("./fixture.js").Server} */
+let leader;
 /** @type {Awaited<ReturnType<typeof startPrometheus>>} */
 let query;
 /** @type {import("playwright-core").Browser | undefined} */
@@ -67,6 +70,13 @@ async function inspect(name) {
   }
 }
 
+async function findLeader() {
+  for (const master of cluster.masters) {
+    const health = await (await fetch(`http://${master.admin}/health`)).json();
+    if (health.state === "leading") return master;
+  }
+}
+
 async function uploadFiles() {
   const data = `${directory}/data`;
   mkdirSync(data);
@@ -83,6 +93,7 @@ async function openBrowser() {
   });
   const context = await browser.newContext({
     viewport: { width: 1360, height: 860 },
+    deviceScaleFactor: 1.5,
     reducedMotion: "reduce",
   });
   context.setDefaultTimeout(TIMEOUT_MILLIS);
@@ -98,11 +109,11 @@ async function openBrowser() {
 describe("a mini-cluster", () => {
   before(async () => {
     cluster = await startCluster();
-    origin = `http://${cluster.admin}`;
+    leader = await until("a leader", findLeader);
+    origin = `http://${leader.admin}`;
+    const servers = [...cluster.masters, ...cluster.chunkservers];
     query = await startPrometheus(
-      [cluster.admin, ...cluster.chunkservers.map((server) => server.admin)].map((address) =>
-        address.replace("127.0.0.1", "localhost"),
-      ),
+      servers.map(({ admin }) => admin.replace("127.0.0.1", "localhost")),
     );
     await Promise.all([uploadFiles(), openBrowser()]);
   });
@@ -114,7 +125,7 @@ describe("a mini-cluster", () => {
 
   it("answers gRPC health checks and reflection", async () => {
     for (const [address, service] of [
-      [cluster.master, "MasterService"],
+      [leader.address, "MasterService"],
       [cluster.chunkservers[0].address, "ChunkService"],
     ]) {
       assert.match(
@@ -167,7 +178,7 @@ describe("a mini-cluster", () => {
   });
 
   it("is scraped by host name, with no server down", async () => {
-    await until("five targets", async () => (await query("up == 1")).length === 5);
+    await until("seven targets", async () => (await query("up == 1")).length === 7);
     await until(
       "four servers",
       async () => (await query("leasefs_cluster_server_up == 1")).length === 4,
@@ -175,11 +186,22 @@ describe("a mini-cluster", () => {
     assert.deepEqual(await query(SERVER_DOWN), []);
   });
 
-  it("shows a killed primary's successor, and the gap that the writer measured", async (t) => {
+  it("shows masters, elections and rebalancing", async () => {
+    await Promise.all([
+      start(`${dist}/bin/leasefs`, ["elect", "scheduler", "host-a:8080"], /(token)/),
+      leasefs("rebalance", "--threshold", "30%"),
+    ]);
     await page.goto(origin);
+    await page.getByRole("row", { name: /scheduler .* host-a:8080/ }).waitFor();
+    await shown(/B moved/);
+    await shown(/No client is caching/);
+    assert.equal(await page.getByRole("cell", { name: "follower" }).count(), 2);
+  });
+
+  it("shows a killed primary's successor, and the gap that the writer measured", async (t) => {
     await press("Start sample writer");
     [killed] = await shown(/(\w+) is the primary/);
-    await page.locator(".renewal").nth(5).waitFor();
+    await page.locator(".renewal").nth(8).waitFor();
     await press("Kill primary");
     await shown(/The master can reassign its lease in/);
     const [successor] = await shown(/(\w+) took over the same chunk/);
@@ -237,6 +259,16 @@ describe("a mini-cluster", () => {
     const [successor] = await shown(/(\w+) continued in a new chunk/);
     assert.notEqual(successor, frozen);
     process.kill(Number(cluster.chunkservers.find(({ name }) => name === frozen)?.pid), "SIGCONT");
+  });
+
+  it("works on a follower, and outlives the leader", async () => {
+    await page.goto("about:blank");
+    origin = `http://${cluster.masters.find((master) => master !== leader)?.admin}`;
+    await page.goto(origin);
+    await shown(/continued in a new chunk/);
+    process.kill(leader.pid, "SIGKILL");
+    await shown(/^unreachable$/);
+    await page.locator("main:not(.outdated)").getByRole("cell", { name: "leader" }).waitFor();
   });
 
   it("fits a phone, and says when the master is gone", async () => {

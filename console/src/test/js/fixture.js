@@ -56,11 +56,19 @@ export function start(program, args, ready) {
   });
 }
 
-/** @typedef {{ master: string, admin: string, chunkservers: { name: string, address: string, admin: string, pid: number }[] }} Cluster */
+/** @typedef {{ name: string, address: string, admin: string, pid: number }} Server */
+/** @typedef {{ masters: Server[], chunkservers: Server[] }} Cluster */
 
 /** @returns {Promise<Cluster>} */
 export async function startCluster() {
-  const args = ["mini", "--json", "--chunk-size", "1MiB", "--data", `${directory}/cluster`];
+  const args = [
+    "mini",
+    "--json",
+    "--masters=3",
+    "--chunk-size=1MiB",
+    "--data",
+    `${directory}/cluster`,
+  ];
   return JSON.parse(await start(`${dist}/bin/leasefs`, args, /^(\{.*"ready".*\})$/m));
 }
 

@@ -15,6 +15,8 @@ public final class Console implements MasterPlugin {
 
     server.setHome(new StaticFiles());
     server.add("/console/overview", new JsonPage("GET", overview::get));
+    server.add("/console/masters", new JsonPage("GET", _ -> overview.masters()));
+    server.add("/console/cache", new JsonPage("GET", _ -> overview.cacheHolders()));
     server.add("/console/files", new JsonPage("GET", browser::get));
     server.add("/console/action", new JsonPage("POST", actions::run));
     recorder.start();

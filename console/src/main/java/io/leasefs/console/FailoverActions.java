@@ -11,6 +11,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.server.admin.AdminRequest;
 import io.leasefs.server.admin.MasterPlugin.Host;
+import io.leasefs.server.threads.ThreadPool;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -29,6 +30,7 @@ final class FailoverActions implements AutoCloseable {
 
   private final Host host;
   private final Leader leader;
+  private final ThreadPool thread = new ThreadPool("sample-writer", 1);
   private volatile Optional<SampleWriter> writer = Optional.empty();
 
   FailoverActions(Host host, Leader leader) {
@@ -63,12 +65,12 @@ final class FailoverActions implements AutoCloseable {
     }
     FilePath path = DIRECTORY.child(Long.toString(host.wallMillis().getAsLong(), 36) + ".log");
     LeaseFsConfig config =
-        LeaseFsConfig.of(List.of(leader.address()))
+        LeaseFsConfig.of(leader.allMasters())
             .withWritesOn(newChunk)
             .withTimeout(Duration.ofMinutes(1).plusNanos(2 * host.terms().ttlNanos()));
     SampleWriter started = new SampleWriter(path, host.wallMillis());
     writer = Optional.of(started);
-    Thread.ofPlatform().daemon().name("sample writer").start(() -> started.run(config));
+    thread.execute(() -> started.run(config));
     return path;
   }
 
@@ -121,5 +123,6 @@ final class FailoverActions implements AutoCloseable {
   @Override
   public void close() {
     writer.ifPresent(SampleWriter::stop);
+    thread.close();
   }
 }

@@ -60,6 +60,10 @@ record JsonPage(String method, Function<AdminRequest, Object> handler) implement
             SessionId.class,
             ClientId.class)
         .forEach(type -> builder.registerTypeAdapter(type, text));
-    return builder.create();
+    // JavaScript would round a larger number, such as a fencing token.
+    JsonSerializer<Long> exact =
+        (value, _, _) ->
+            value < (1L << 53) ? new JsonPrimitive(value) : new JsonPrimitive(value.toString());
+    return builder.registerTypeAdapter(long.class, exact).create();
   }
 }

@@ -4,6 +4,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -11,6 +12,7 @@ import io.leasefs.common.rpc.Channels;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.server.admin.MasterPlugin.Host;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -39,8 +41,10 @@ final class Leader implements AutoCloseable {
     return host.leading().getAsBoolean() ? host.files() : remote();
   }
 
-  ServerAddress address() {
-    return host.address();
+  List<ServerAddress> allMasters() {
+    return await(host.masters().list()).stream()
+        .flatMap(master -> master.address().stream())
+        .toList();
   }
 
   ChunkApi chunkServer(NodeStatus node) {
@@ -79,7 +83,14 @@ final class Leader implements AutoCloseable {
   }
 
   private RemoteMaster remote() {
-    return new RemoteMaster(channels(), address(), TIMEOUT_NANOS);
+    ServerAddress address =
+        await(host.masters().list()).stream()
+            .filter(master -> master.state() == MastersApi.MasterState.LEADER)
+            .flatMap(master -> master.address().stream())
+            .findFirst()
+            .orElseThrow(
+                () -> new LeaseFsException(ErrorCode.NOT_LEADER, "the masters have no leader"));
+    return new RemoteMaster(channels(), address, TIMEOUT_NANOS);
   }
 
   private synchronized Channels channels() {

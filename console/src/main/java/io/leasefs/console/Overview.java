@@ -5,10 +5,15 @@ import static io.leasefs.console.Leader.await;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.LockApi;
+import io.leasefs.common.api.MastersApi;
+import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.server.admin.AdminRequest;
 import io.leasefs.server.admin.MasterPlugin.Host;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -17,6 +22,9 @@ import java.util.TreeMap;
 /** Everything that the overview page shows, at a cost independent of the number of files. */
 final class Overview {
   private static final int MAX_SECONDS = 3600;
+
+  /** One more than the page shows, so that it can tell when a list goes on. */
+  private static final int MAX_ROWS = 101;
 
   record View(
       long now,
@@ -28,7 +36,9 @@ final class Overview {
       List<Lane> lanes,
       Map<ServerId, List<Long>> renewals,
       List<Recorder.EventLine> events,
-      Optional<SampleWriter.Progress> writer) {}
+      Optional<SampleWriter.Progress> writer,
+      List<LockApi.LockStatus> locks,
+      Rebalance.Report rebalance) {}
 
   private final Host host;
   private final Leader leader;
@@ -69,6 +79,21 @@ final class Overview {
         lanes,
         renewals,
         recorder.events(),
-        actions.progress());
+        actions.progress(),
+        await(leader.files().listLocks("", MAX_ROWS)),
+        await(admin.rebalance(Rebalance.Request.STATUS)));
+  }
+
+  /** Separate from {@link #get}, because it needs no leader. */
+  List<MastersApi.MasterStatus> masters() {
+    return await(host.masters().list());
+  }
+
+  /** Separate from {@link #get}, because it visits every cache lease. */
+  List<Caching.Holder> cacheHolders() {
+    return await(leader.admin().cacheHolders(FilePath.ROOT)).stream()
+        .sorted(Comparator.comparingInt(Caching.Holder::leases).reversed())
+        .limit(MAX_ROWS)
+        .toList();
   }
 }

@@ -178,7 +178,7 @@ public final class MasterMain {
     process.monitor(new EventMetrics(process.metrics(), events)::update);
     MasterPlugin.Host host =
         new MasterPlugin.Host(
-            endpoints.internal(),
+            group.api(Endpoints::internal),
             operators,
             master.clients(Endpoints::internal),
             () -> master.role().leading(),

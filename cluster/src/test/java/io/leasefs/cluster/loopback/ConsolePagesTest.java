@@ -43,6 +43,8 @@ class ConsolePagesTest {
     "GET, /console/overview?path=/missing, 200, master1",
     "GET, /console/overview?seconds=-1, 400, seconds must be a whole number",
     "GET, /console/overview?seconds=9999999999, 400, from 0 to 3600",
+    "GET, /console/masters, 200, LEADER",
+    "GET, /console/cache, 200, []",
     "GET, /console/files, 200, entries",
     "GET, /console/files?path=/missing, 404, /missing",
     "GET, /console/action?name=start, 405, needs POST",

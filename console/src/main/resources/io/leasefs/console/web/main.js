@@ -1,10 +1,11 @@
 /** Lays out the page and keeps it up to date. */
 /** @import { Overview } from "./types.js" */
 import { h, render } from "./preact.js";
+import { cacheCard, locksCard, mastersCard, rebalanceCard } from "./coordination.js";
 import { filesCard } from "./files.js";
 import { printable } from "./format.js";
 import { eventsCard, serversCard, tiles } from "./panels.js";
-import { changes, link, refresh, route, state, update } from "./store.js";
+import { changes, link, loadCacheHolders, refresh, route, state, update } from "./store.js";
 import { timelineCard } from "./timeline.js";
 import { alert, div, span } from "./widgets.js";
 
@@ -38,7 +39,15 @@ function overviewPage(overview) {
   return [
     tiles(overview),
     timelineCard(overview, overview.now + ahead),
-    div("columns", serversCard(overview.nodes), eventsCard(overview.events)),
+    div(
+      "columns",
+      serversCard(overview.nodes),
+      eventsCard(overview.events),
+      mastersCard(state.masters),
+      rebalanceCard(overview.rebalance),
+      locksCard(overview.locks),
+      cacheCard(),
+    ),
   ];
 }
 
@@ -48,7 +57,12 @@ function draw() {
   const problem =
     overviewError && alert(`This page is out of date: ${printable(overviewError)}. Retrying.`);
   const page = path ? filesCard(path) : overview && overviewPage(overview);
-  const main = h("main", { class: overviewError && "outdated" }, problem, page);
+  const main = h(
+    "main",
+    { class: overviewError && "outdated" },
+    problem,
+    page ?? mastersCard(state.masters),
+  );
   render([header(), main], /** @type {HTMLElement} */ (document.getElementById("app")));
 }
 
@@ -67,3 +81,4 @@ if (!matchMedia("(prefers-reduced-motion)").matches) {
 }
 draw();
 poll();
+loadCacheHolders();

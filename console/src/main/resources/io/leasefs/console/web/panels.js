@@ -35,6 +35,8 @@ function health({ status }) {
   if (status.damaged) return ["bad", "Damaged", count(status.damaged, "corrupt replica")];
   if (!status.reportsIn) return ["info", "Starting", "waiting for replica reports"];
   if (down) return ["warn", "Degraded", `${count(down, "chunkserver")} down`];
+  const masters = state.masters.filter((master) => !["LEADER", "FOLLOWER"].includes(master.state));
+  if (masters.length) return ["warn", "Degraded", `${count(masters.length, "master")} not voting`];
   if (status.underReplicated) return ["warn", "Degraded", "replicas are missing"];
   return ["good", "Healthy", `${count(status.nodesLive, "chunkserver")} live`];
 }

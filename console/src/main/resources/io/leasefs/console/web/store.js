@@ -1,5 +1,5 @@
 /** The page's state, and all requests to the master. */
-/** @import { FilePage, Overview } from "./types.js" */
+/** @import { CacheHolder, FilePage, Master, Overview } from "./types.js" */
 
 const TIMEOUT_MILLIS = 15_000;
 
@@ -8,6 +8,10 @@ export const state = {
   overview: undefined,
   /** @type {FilePage | undefined} */
   files: undefined,
+  /** @type {Master[]} */
+  masters: [],
+  /** @type {CacheHolder[]} */
+  cacheHolders: [],
   /** The value of performance.now() when the overview arrived. */
   receivedAt: 0,
   /** The most under-replicated chunks since there were none. */
@@ -15,6 +19,7 @@ export const state = {
   overviewError: "",
   filesError: "",
   actionError: "",
+  cacheError: "",
   /** The server that this page killed last. */
   killed: "",
   acting: false,
@@ -65,7 +70,8 @@ let latestRefresh = 0;
 export async function refresh() {
   const id = ++latestRefresh;
   const { files: path, cursor, leases } = route();
-  const [overview, listing] = await Promise.all([
+  const [masters, overview, listing] = await Promise.all([
+    request("masters", {}).catch(() => state.masters),
     request("overview", { seconds: state.seconds, path: leases }).then(received, (error) => ({
       overviewError: error.message,
     })),
@@ -76,7 +82,7 @@ export async function refresh() {
         )
       : {},
   ]);
-  if (id === latestRefresh) update({ ...overview, ...listing });
+  if (id === latestRefresh) update({ masters, ...overview, ...listing });
 }
 
 /** @param {"start" | "stop" | "kill" | "freeze"} name */
@@ -91,4 +97,12 @@ export async function act(name) {
     update({ actionError: /** @type {Error} */ (error).message });
   }
   update({ acting: false });
+}
+
+/** Not polled, because the master visits every cache lease to answer. */
+export async function loadCacheHolders() {
+  await request("cache", {}).then(
+    (cacheHolders) => update({ cacheHolders, cacheError: "" }),
+    (error) => update({ cacheError: error.message }),
+  );
 }

@@ -11,6 +11,8 @@ export interface Overview {
   renewals: Record<string, number[]>;
   events: { millis: number; kind: string; text: string }[];
   writer?: Writer;
+  locks: Lock[];
+  rebalance: Rebalance;
 }
 
 export interface Status {
@@ -105,4 +107,39 @@ export interface FilePage {
     replicas: Record<string, string>;
   }[];
   next?: string;
+}
+
+export interface Master {
+  id: string;
+  state: "LEADER" | "FOLLOWER" | "JOINING" | "UNREACHABLE";
+  address?: string;
+  term: number;
+  appliedIndex: number;
+  lagEntries: number;
+}
+
+export interface Rebalance {
+  state: string;
+  dryRun: boolean;
+  movedReplicas: number;
+  movedBytes: number;
+  remainingBytes: number;
+}
+
+export interface Lock {
+  name: string;
+  owner: string;
+  value: string;
+  token: number | string;
+  waiters: number;
+  ttlNanos: number;
+  remainingNanos: number;
+}
+
+export interface CacheHolder {
+  client: string;
+  name: string;
+  leases: number;
+  revoked: number;
+  inherited: boolean;
 }

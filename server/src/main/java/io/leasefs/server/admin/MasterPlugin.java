@@ -2,8 +2,8 @@ package io.leasefs.server.admin;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.lease.LeaseTerms;
-import io.leasefs.common.model.ServerAddress;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -15,11 +15,10 @@ public interface MasterPlugin {
   /**
    * The master that hosts the plugin.
    *
-   * @param address where clients inside the cluster's network reach it
    * @param wallMillis the clock that its events are stamped with
    */
   record Host(
-      ServerAddress address,
+      MastersApi masters,
       AdminApi admin,
       MasterApi files,
       BooleanSupplier leading,

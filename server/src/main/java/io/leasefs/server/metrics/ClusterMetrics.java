@@ -4,6 +4,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.Rebalance;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -26,7 +28,8 @@ public final class ClusterMetrics {
   private static final Logger logger = LoggerFactory.getLogger(ClusterMetrics.class);
   private static final long TIMEOUT_SECONDS = 2;
 
-  private record Snapshot(ClusterStatus status, List<NodeStatus> nodes) {}
+  private record Snapshot(
+      ClusterStatus status, List<NodeStatus> nodes, Rebalance.Report rebalance) {}
 
   private record Family(MultiGauge gauge, Function<Snapshot, Stream<MultiGauge.Row<?>>> rows) {}
 
@@ -49,6 +52,9 @@ public final class ClusterMetrics {
     total("replicas.quarantined", "replicas in quarantine", ClusterStatus::quarantined);
     total("leases", "chunk leases", ClusterStatus::leasesHeld);
     total("term", "Raft term of the leader", ClusterStatus::term);
+    rebalance("running", "1 during a rebalancing run", run -> run.state().isActive() ? 1 : 0);
+    rebalance("moved.bytes", "bytes moved by the latest run", Rebalance.Report::movedBytes);
+    rebalance("remaining.bytes", "estimated bytes left to move", Rebalance.Report::remainingBytes);
     perServer("up", "1 while the server has a session", node -> node.leaseLeftNanos() > 0 ? 1 : 0);
     perServer(
         "drained",
@@ -59,7 +65,7 @@ public final class ClusterMetrics {
     perServer(
         "heartbeat.age.seconds", "time since the last heartbeat", node -> node.silentNanos() / 1e9);
     family(
-        "servers",
+        "cluster.servers",
         "chunkservers by state",
         now ->
             Stream.of(NodeState.values())
@@ -80,12 +86,13 @@ public final class ClusterMetrics {
 
   private Optional<Snapshot> snapshot() {
     try {
-      return Optional.of(
-          admin
-              .status()
-              .thenCombine(admin.nodes(), Snapshot::new)
-              .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-              .join());
+      var status = admin.status();
+      var nodes = admin.nodes();
+      var rebalance = admin.rebalance(Rebalance.Request.STATUS);
+      CompletableFuture.allOf(status, nodes, rebalance)
+          .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .join();
+      return Optional.of(new Snapshot(status.join(), nodes.join(), rebalance.join()));
     } catch (CompletionException e) {
       logger.debug("no cluster metrics: this master is not serving", e);
       return Optional.empty();
@@ -94,14 +101,25 @@ public final class ClusterMetrics {
 
   private void total(String name, String description, Function<ClusterStatus, Number> value) {
     family(
-        name,
+        "cluster." + name,
         description,
         now -> Stream.of(MultiGauge.Row.of(Tags.empty(), value.apply(now.status))));
   }
 
+  private void rebalance(
+      String name, String description, Function<Rebalance.Report, Number> value) {
+    family(
+        "rebalance." + name,
+        description,
+        now ->
+            Stream.of(
+                MultiGauge.Row.of(
+                    Tags.empty(), now.rebalance.dryRun() ? 0 : value.apply(now.rebalance))));
+  }
+
   private void perServer(String name, String description, Function<NodeStatus, Number> value) {
     family(
-        "server." + name,
+        "cluster.server." + name,
         description,
         now ->
             now.nodes.stream()
@@ -114,7 +132,7 @@ public final class ClusterMetrics {
   private void family(
       String name, String description, Function<Snapshot, Stream<MultiGauge.Row<?>>> rows) {
     MultiGauge gauge =
-        MultiGauge.builder("leasefs.cluster." + name).description(description).register(registry);
+        MultiGauge.builder("leasefs." + name).description(description).register(registry);
     families.add(new Family(gauge, rows));
   }
 }
