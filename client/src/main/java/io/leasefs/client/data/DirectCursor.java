@@ -53,9 +53,13 @@ public final class DirectCursor implements AutoCloseable {
    */
   public int read(long at, long limit, ByteBuffer target) {
     if (at != position) {
+      boolean shortSeek = transfer != null && Math.abs(at - position) < Frame.PIECE;
       close();
       runStart = at;
       position = at;
+      if (shortSeek) {
+        return 0; // More are likely, and the caller's buffer serves them without a request each.
+      }
     }
     Transfer current = transfer;
     if (current == null || current.reader().buffered() < target.remaining()) {

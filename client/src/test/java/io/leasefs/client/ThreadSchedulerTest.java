@@ -1,0 +1,27 @@
+package io.leasefs.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class ThreadSchedulerTest {
+  @Test
+  void runsDueTasksSkipsCancelledOnesAndRunsTheRestAtClose() throws InterruptedException {
+    LinkedBlockingQueue<String> ran = new LinkedBlockingQueue<>();
+    try (ThreadScheduler scheduler = new ThreadScheduler()) {
+      scheduler.after(Long.MAX_VALUE, () -> ran.add("at close"));
+      scheduler.after(
+          0,
+          () -> {
+            scheduler.after(1_000_000, () -> ran.add("cancelled")).cancel();
+            scheduler.after(5_000_000, () -> ran.add("due"));
+          });
+      assertThat(ran.take()).isEqualTo("due");
+    }
+    assertThat(ran.take()).isEqualTo("at close");
+    assertThat(ran).isEmpty();
+  }
+}
