@@ -44,6 +44,8 @@ public final class CommandCatalogue {
             "transfer.Get",
             "transfer.Sync",
             "content.Append",
+            "content.Write",
+            "content.Truncate",
             "content.Record",
             "transfer.Cp",
             "namespace.Mv",

@@ -121,6 +121,7 @@ final class Checks implements Watch {
         leases.endedInLog();
         ends.sessions().forEach(sessions::expired);
       }
+      case Operation.Truncate _ -> now.of(StateView::fixedChunks).forEach(reads::cut);
       case Operation.EndLeases ends -> leases.endedInLog();
       case Operation.ExpireRevocation ends -> leases.endedInLog();
       default -> {}

@@ -107,6 +107,7 @@ final class SimulatedClient {
 
   private final ClientSession session;
   private @Nullable SmallFileWorkload smallFiles;
+  private @Nullable EditWorkload edits;
   private @Nullable RawWriter rawWriter;
   private @Nullable RawReader rawReader;
 
@@ -274,6 +275,16 @@ final class SimulatedClient {
             WRITE_TIMEOUT_NANOS);
     SmallFileClient files = new SmallFileClient(edges, router, session, openFiles, limits);
     smallFiles = new SmallFileWorkload(life, swarm, book, router, openFiles, files, this, random);
+  }
+
+  /** Also overwrites and truncates a shared file from now on. */
+  void edit(EditWorkload.Shared shared, Random random) {
+    edits = new EditWorkload(life, swarm, shared, source, openFiles, this, random);
+    edits.begin(new SmallFileClient(edges, router, session, openFiles, WriteLimits.DEFAULT));
+  }
+
+  void auditEdits(Runnable done) {
+    requireNonNull(edits).audit(done);
   }
 
   private void begin(Work work) {
@@ -451,6 +462,9 @@ final class SimulatedClient {
   void finish() {
     finishing = true;
     works.forEach(this::finish);
+    if (edits != null) {
+      edits.finish();
+    }
     if (spares != null) {
       spares.finish();
     }
@@ -538,6 +552,7 @@ final class SimulatedClient {
         && works.stream().allMatch(work -> work.closed)
         && (spares == null || spares.isDone())
         && (smallFiles == null || smallFiles.isDone())
+        && (edits == null || edits.isDone())
         && (rawWriter == null || rawWriter.isDone());
   }
 
@@ -556,6 +571,9 @@ final class SimulatedClient {
     }
     if (smallFiles != null && !smallFiles.isDone()) {
       text.append("small files; ");
+    }
+    if (edits != null && !edits.isDone()) {
+      text.append("edits; ");
     }
     if (rawWriter != null && !rawWriter.isDone()) {
       text.append(rawWriter);

@@ -75,6 +75,11 @@ public final class Simulation {
   /** Clients also write small files in every seed that is a multiple of this. */
   private static final int SMALL_FILES_ONE_IN = 4;
 
+  /** Clients also overwrite and truncate a file in every seed that is a multiple of this. */
+  private static final int EDITS_ONE_IN = 7;
+
+  private static final long EDITS = 0x6564697473000000L;
+
   /** Two clients cache metadata in every seed that is a multiple of this. */
   private static final int CACHE_ONE_IN = 8;
 
@@ -116,6 +121,7 @@ public final class Simulation {
   /** A source of chance of its own, for those. */
   private final Random raw;
 
+  private final EditWorkload.@Nullable Shared edited;
   private int writers;
   private boolean finishing;
 
@@ -164,6 +170,8 @@ public final class Simulation {
     }
     this.deleting = new Chance(seed ^ DELETIONS);
     this.spares = deleting.nextBoolean() ? new ArrayList<>() : null;
+    this.edited =
+        seed % EDITS_ONE_IN == 0 ? new EditWorkload.Shared(new Chance(seed ^ EDITS)) : null;
     this.raw = new Chance(seed ^ RAW);
     if (raw.nextInt(RAW_ONE_IN) == 0 || (!swarm.clocksInBound() && raw.nextBoolean())) {
       for (int i = raw.nextInt(2); i >= 0; i--) {
@@ -467,6 +475,9 @@ public final class Simulation {
       files.add(FilePath.parse("/own-" + host.name()));
     }
     client.work(files);
+    if (edited != null) {
+      client.edit(edited, new Chance(new Chance(seed ^ EDITS ^ writers).nextLong()));
+    }
     int position = world.clientHosts().indexOf(host);
     if (seed % CACHE_ONE_IN == 0 && position < 2) {
       new CacheWorkload(
@@ -543,6 +554,16 @@ public final class Simulation {
         loop.violated("I19", file + " cannot be read");
       }
     }
+    if (edited != null) {
+      boolean[] read = {false};
+      reader.auditEdits(() -> read[0] = true);
+      if (!pass(30 * SECOND, () -> read[0]) && !loop.isOver()) {
+        if (isLost()) {
+          return;
+        }
+        loop.violated("I19", "the edited file cannot be read");
+      }
+    }
     for (RawFile file : rawFiles.values()) {
       audit(reader, file);
     }
@@ -592,6 +613,15 @@ public final class Simulation {
 
   /** I8: what clients saw of each file can have happened one operation at a time. */
   private void linearizable() {
+    if (edited != null) {
+      Optional<Boolean> verdict = edited.history.isLinearizable((int) LINEARIZABILITY_STEPS);
+      histories++;
+      if (verdict.isEmpty()) {
+        undecided++;
+      } else if (!verdict.get()) {
+        loop.violated("I22", "no order explains the edited file:" + edited.history);
+      }
+    }
     for (FileHistory history : book.histories()) {
       Linearizability.Verdict verdict = Linearizability.check(history, LINEARIZABILITY_STEPS);
       histories++;
@@ -612,6 +642,9 @@ public final class Simulation {
       return garbage;
     }
     for (ChunkEntry entry : entries) {
+      if (entry.fixedLength() > 0) {
+        return "chunk " + entry.handle() + " is not sealed at its fixed length: " + entry;
+      }
       if (entry.pending().isPresent()) {
         return "chunk " + entry.handle() + " is still being changed: " + entry.pending().get();
       }

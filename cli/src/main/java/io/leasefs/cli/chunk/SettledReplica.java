@@ -5,11 +5,12 @@ import io.leasefs.cli.command.Waiting;
 import io.leasefs.common.api.ChunkApi.ReplicaStatus;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Location;
 
 /**
  * Looks at one replica. A member learns with one of the next heartbeats that what it holds is
- * committed, so a copy that is shorter than its seal is looked at again before it is called bad.
+ * committed, so a copy that is behind its seal is looked at again before it is called bad.
  */
 final class SettledReplica {
   private static final long LIMIT_NANOS = 5_000_000_000L;
@@ -27,7 +28,9 @@ final class SettledReplica {
                   found[0] =
                       command.await(
                           command.client().chunkServer(location.address()).inspect(handle, true));
-                  return found[0].report().lengthBytes() >= wanted;
+                  return found[0].report().lengthBytes() >= wanted
+                      && found[0].report().committedSerial()
+                          >= chunk.seal().map(ChunkSeal::serial).orElse(0L);
                 });
     return found[0];
   }

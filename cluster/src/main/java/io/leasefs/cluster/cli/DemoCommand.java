@@ -23,6 +23,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     description = "Inject a failure and verify that no data is lost.",
     subcommands = {
+      ConcurrentDemoCommand.class,
       DemoCommand.Failover.class,
       DemoCommand.Pause.class,
       DemoCommand.Partition.class,

@@ -75,6 +75,7 @@ public final class ClientService implements MasterApi {
   private final CacheLookups cacheLookups;
   private final boolean staleOk;
   private final SmallFileService smallFiles;
+  private final EditService edits;
 
   /**
    * @param side which of a server's two addresses the clients of this listener are told
@@ -94,6 +95,7 @@ public final class ClientService implements MasterApi {
     this.wallMillis = wallMillis;
     this.layouts = new Layouts(side);
     this.cacheLookups = new CacheLookups(loop, layouts);
+    this.edits = new EditService(loop, layouts);
     this.smallFiles = new SmallFileService(loop, settings, layouts);
   }
 
@@ -184,16 +186,18 @@ public final class ClientService implements MasterApi {
       LeaderState leader, Opened opened, FilePath path, long token) {
     CompletableFuture<Boolean> prepared = new CompletableFuture<>();
     leader.opener().prepareLast(opened.chunk(), opened.born(), token, prepared::complete);
-    return prepared.thenApply(
-        fenced -> {
-          if (!leader.context().serving()) {
-            throw notServing();
-          }
-          if (!fenced) {
-            throw notYetFenced(path, token);
-          }
-          return state.read(view -> opened(leader, view, opened, token));
-        });
+    return prepared
+        .thenCombine(leader.edits().fence(opened.file(), token), Boolean::logicalAnd)
+        .thenApply(
+            fenced -> {
+              if (!leader.context().serving()) {
+                throw notServing();
+              }
+              if (!fenced) {
+                throw notYetFenced(path, token);
+              }
+              return state.read(view -> opened(leader, view, opened, token));
+            });
   }
 
   private static LeaseFsException notYetFenced(FilePath path, long token) {
@@ -258,26 +262,56 @@ public final class ClientService implements MasterApi {
         known.isPresent()
             ? CompletableFuture.completedFuture(known.get())
             : lookUp(view -> view.file(file).orElseThrow(() -> gone(file)));
+    if (seal.isPresent() && state.read(view -> view.wasTruncated(file))) {
+      entry = entry.thenCombine(edits.awaitLastSeal(file), (found, _) -> found);
+    }
     return entry.thenCompose(
         found ->
             loop.mutate(
                 id,
-                (leader, call) ->
-                    new AddChunk(
-                        call,
-                        file,
-                        afterIndex,
-                        seal,
-                        leader.placer().places(found.replication(), found.chunkBytes()),
-                        wallMillis.getAsLong()),
+                (leader, call) -> {
+                  if (leader.edits().isTruncating(file)) {
+                    throw new LeaseFsException(ErrorCode.BUSY, "the file is being truncated");
+                  }
+                  return new AddChunk(
+                      call,
+                      file,
+                      afterIndex,
+                      seal,
+                      leader.placer().places(found.replication(), found.chunkBytes()),
+                      wallMillis.getAsLong());
+                },
                 (leader, value) -> state.read(view -> added(leader, view, file, (Added) value))));
   }
 
   private AddedChunk added(LeaderState leader, StateView view, FileId file, Added added) {
-    ChunkEntry chunk = view.chunk(added.chunk()).orElseThrow(() -> gone(file));
+    ChunkEntry chunk =
+        view.chunk(added.chunk())
+            .orElseThrow(
+                () ->
+                    view.wasTruncated(file)
+                        ? new LeaseFsException(
+                            ErrorCode.STALE_VERSION, "the file has been truncated")
+                        : gone(file));
     return new AddedChunk(
         layouts.chunk(view, chunk, loop.unreachable()),
         added.born() ? firstGrant(leader.context(), chunk) : Optional.empty());
+  }
+
+  @Override
+  public CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
+    return offset < 0
+        ? invalid("negative offset: " + offset)
+        : edits
+            .prepareWrite(file, openNumber, offset)
+            .thenCompose(_ -> lookUp(view -> edits.locate(view, file, openNumber, offset)));
+  }
+
+  @Override
+  public CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
+    return lengthBytes < 0
+        ? invalid("negative length: " + lengthBytes)
+        : edits.truncate(id, file, lengthBytes);
   }
 
   @Override
