@@ -75,6 +75,9 @@ public final class Simulation {
   /** Clients also write small files in every seed that is a multiple of this. */
   private static final int SMALL_FILES_ONE_IN = 4;
 
+  /** Clients also compete for a lock in every seed that is a multiple of this. */
+  private static final int LOCKS_ONE_IN = 7;
+
   /** Clients also overwrite and truncate a file in every seed that is a multiple of this. */
   private static final int EDITS_ONE_IN = 7;
 
@@ -108,6 +111,7 @@ public final class Simulation {
   private final Random deleting;
 
   private final Random rehearsing;
+  private final LockWorkload locks;
   private final Rehearsal rehearsal;
   private final boolean fences;
   private final boolean keepsReaders;
@@ -153,6 +157,7 @@ public final class Simulation {
     this.masters = SimulatedGroup.size(seed);
     this.world = new SimulatedWorld(loop, swarm, masters);
     this.book = new RecordBook(loop);
+    this.locks = new LockWorkload(loop, world, swarm.clocksInBound(), new Chance(~seed));
     this.rehearsing = new Chance(seed ^ REHEARSALS);
     this.rehearsal = new Rehearsal(loop, world.checks(), swarm, rehearsing);
     this.fencing = new Chance(seed ^ FENCES);
@@ -291,6 +296,7 @@ public final class Simulation {
       }
     }
     long healed = loop.now();
+    locks.finish();
     clients.values().forEach(client -> client.easeOff(healed));
     awaitWritable(healed);
     if (!hopeless) {
@@ -475,6 +481,9 @@ public final class Simulation {
       files.add(FilePath.parse("/own-" + host.name()));
     }
     client.work(files);
+    if (seed % LOCKS_ONE_IN == 0) {
+      locks.start(life);
+    }
     if (edited != null) {
       client.edit(edited, new Chance(new Chance(seed ^ EDITS ^ writers).nextLong()));
     }
@@ -542,6 +551,9 @@ public final class Simulation {
   // ---- at rest -----------------------------------------------------------------------------
 
   private void rest() {
+    if (!pass(30 * SECOND, locks::isDone) && !loop.isOver()) {
+      loop.violated("I19", "the lock is still held or awaited");
+    }
     clients.values().forEach(SimulatedClient::leave);
     SimulatedClient reader = clients.values().iterator().next();
     for (FilePath file : book.files()) {
