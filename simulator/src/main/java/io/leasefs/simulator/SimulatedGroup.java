@@ -307,7 +307,10 @@ final class SimulatedGroup {
     return newest == null ? Optional.empty() : Optional.of(newest.state);
   }
 
-  /** At the end of a run: each master applies all that is agreed on. */
+  /** Whether a running master has applied every committed entry. */
+boolean isApplied() { return members().stream().anyMatch(member -> member.applied == entries.size()); }
+
+/** At the end of a run: each master applies all that is agreed on. */
   void catchUp() {
     for (Member member : members()) {
       while (member.applied < entries.size()) {
