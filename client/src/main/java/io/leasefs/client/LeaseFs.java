@@ -15,6 +15,7 @@ import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.client.meta.RoutedAdmin;
 import io.leasefs.client.retry.RetryPolicy;
@@ -54,6 +55,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client of a LeaseFS cluster. It is thread-safe, and one instance is enough for a process.
@@ -78,6 +80,7 @@ public final class LeaseFs implements AutoCloseable {
   private final OpenFiles openFiles;
   private final SmallFileClient smallFiles;
   private final ChunkReads chunkReads;
+  private final @Nullable MetadataCache metadata;
   private final LockClient locks;
   private final LocationCache locations = new LocationCache(CACHED_FILES);
   private final BufferPool pool = new BufferPool(Frame.MAX_PAYLOAD, KEPT_BUFFERS);
@@ -106,6 +109,11 @@ public final class LeaseFs implements AutoCloseable {
     this.openFiles = new OpenFiles(edges, router, session, limits);
     this.smallFiles = new SmallFileClient(edges, router, session, openFiles, limits);
     this.locks = new LockClient(edges, router);
+    this.metadata =
+        config
+            .cache()
+            .map(cache -> new MetadataCache(edges, router, cache.name(), cache.maxEntries()))
+            .orElse(null);
     this.chunkReads = new ChunkReads(edges, router);
   }
 
@@ -427,7 +435,7 @@ public final class LeaseFs implements AutoCloseable {
    */
   public AtomicPut put(String path, CreateOptions options, boolean replace, long token) {
     FilePath target = FilePath.parse(path);
-    Optional<FileStatus> existing = ifFound(() -> loggedStatus(path));
+    Optional<FileStatus> existing = ifFound(() -> uncachedStatus(path));
     if (existing.isPresent() && existing.get().folder()) {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     }
@@ -488,7 +496,20 @@ public final class LeaseFs implements AutoCloseable {
         chunkReads,
         RetryPolicy.DEFAULT,
         cachedNanos,
-        config.timeoutNanos());
+        config.timeoutNanos(),
+        metadata(mode));
+  }
+
+  /** Strict reads must not depend on clocks, and leases do. */
+  private @Nullable MetadataCache metadata(ReadMode mode) {
+    return mode == ReadMode.STRICT ? null : metadata;
+  }
+
+  /** Returns the use of the metadata cache; all zero without {@link LeaseFsConfig#withCache}. */
+  public CacheStatistics cacheStatistics() {
+    return metadata == null
+        ? new CacheStatistics(0, 0, 0)
+        : new CacheStatistics(metadata.hits(), metadata.misses(), metadata.size());
   }
 
   // names ------------------------------------------------------------------------------------
@@ -525,6 +546,19 @@ public final class LeaseFs implements AutoCloseable {
 
   /** The master's view, without the bytes of an open last chunk. */
   private FileStatus loggedStatus(String path) {
+    MetadataCache cache = metadata(config.readMode());
+    if (cache == null) {
+      return uncachedStatus(path);
+    }
+    FileStatus cached = cache.cachedStatus(path);
+    if (cached != null) {
+      return cached;
+    }
+    beforeRequest();
+    return Waits.join(cache.stat(FilePath.parse(path)));
+  }
+
+  private FileStatus uncachedStatus(String path) {
     beforeRequest();
     FilePath parsed = FilePath.parse(path);
     return Waits.join(router.ask("stat " + path, master -> master.stat(parsed)));
@@ -808,6 +842,9 @@ public final class LeaseFs implements AutoCloseable {
       return;
     }
     Futures.ignore(locks.close());
+    if (metadata != null) {
+      metadata.close().join();
+    }
     session.stop();
     router.close();
     openFiles.end();

@@ -22,6 +22,7 @@ import java.util.Optional;
  * @param shortLived whether the session ends when the last open file is closed
  * @param writesOn whether appends continue in a new chunk when the primary fails, instead of
  *     waiting for its lease to expire
+ * @param cache the settings of the metadata cache; empty for none
  */
 public record LeaseFsConfig(
     List<ServerAddress> masters,
@@ -31,7 +32,8 @@ public record LeaseFsConfig(
     int readAheadParts,
     ReadMode readMode,
     boolean shortLived,
-    boolean writesOn) {
+    boolean writesOn,
+    Optional<CacheOptions> cache) {
   public LeaseFsConfig {
     masters = List.copyOf(masters);
     check(!masters.isEmpty(), "no master address");
@@ -42,6 +44,28 @@ public record LeaseFsConfig(
     check(
         readAheadParts >= 0 && readAheadParts <= 64,
         "read-ahead must be 0 to 64 parts: " + readAheadParts);
+  }
+
+  /** Settings without a metadata cache. */
+  public LeaseFsConfig(
+      List<ServerAddress> masters,
+      Optional<String> clusterId,
+      Duration timeout,
+      long writeWindowBytes,
+      int readAheadParts,
+      ReadMode readMode,
+      boolean shortLived,
+      boolean writesOn) {
+    this(
+        masters,
+        clusterId,
+        timeout,
+        writeWindowBytes,
+        readAheadParts,
+        readMode,
+        shortLived,
+        writesOn,
+        Optional.empty());
   }
 
   /** The timeout, capped at ten years so that deadline arithmetic cannot overflow. */
@@ -88,7 +112,8 @@ public record LeaseFsConfig(
         readAheadParts,
         readMode,
         shortLived,
-        writesOn);
+        writesOn,
+        cache);
   }
 
   /** Returns a copy with this timeout. */
@@ -101,36 +126,88 @@ public record LeaseFsConfig(
         readAheadParts,
         readMode,
         shortLived,
-        writesOn);
+        writesOn,
+        cache);
   }
 
   /** Returns a copy with this write window. */
   public LeaseFsConfig withWriteWindowBytes(long bytes) {
     return new LeaseFsConfig(
-        masters, clusterId, timeout, bytes, readAheadParts, readMode, shortLived, writesOn);
+        masters, clusterId, timeout, bytes, readAheadParts, readMode, shortLived, writesOn, cache);
   }
 
   /** Returns a copy that prefetches this many 1 MiB parts. */
   public LeaseFsConfig withReadAheadParts(int parts) {
     return new LeaseFsConfig(
-        masters, clusterId, timeout, writeWindowBytes, parts, readMode, shortLived, writesOn);
+        masters,
+        clusterId,
+        timeout,
+        writeWindowBytes,
+        parts,
+        readMode,
+        shortLived,
+        writesOn,
+        cache);
   }
 
   /** Returns a copy with this read consistency. */
   public LeaseFsConfig withReadMode(ReadMode mode) {
     return new LeaseFsConfig(
-        masters, clusterId, timeout, writeWindowBytes, readAheadParts, mode, shortLived, writesOn);
+        masters,
+        clusterId,
+        timeout,
+        writeWindowBytes,
+        readAheadParts,
+        mode,
+        shortLived,
+        writesOn,
+        cache);
   }
 
   /** Returns a copy with this value of {@link #writesOn()}. */
   public LeaseFsConfig withWritesOn(boolean goOn) {
     return new LeaseFsConfig(
-        masters, clusterId, timeout, writeWindowBytes, readAheadParts, readMode, shortLived, goOn);
+        masters,
+        clusterId,
+        timeout,
+        writeWindowBytes,
+        readAheadParts,
+        readMode,
+        shortLived,
+        goOn,
+        cache);
   }
 
   /** Returns a copy with this value of {@link #shortLived()}. */
   public LeaseFsConfig withShortLived(boolean isShort) {
     return new LeaseFsConfig(
-        masters, clusterId, timeout, writeWindowBytes, readAheadParts, readMode, isShort, writesOn);
+        masters,
+        clusterId,
+        timeout,
+        writeWindowBytes,
+        readAheadParts,
+        readMode,
+        isShort,
+        writesOn,
+        cache);
+  }
+
+  /**
+   * Returns a copy whose client answers repeated {@code stat}, {@code find}, {@code exists} and
+   * {@code open} calls from a cache. Leases keep the answers current: a change to a cached path
+   * waits until this client has dropped it, or about 3 s if it does not respond. Strict reads
+   * bypass the cache.
+   */
+  public LeaseFsConfig withCache(CacheOptions options) {
+    return new LeaseFsConfig(
+        masters,
+        clusterId,
+        timeout,
+        writeWindowBytes,
+        readAheadParts,
+        readMode,
+        shortLived,
+        writesOn,
+        Optional.of(options));
   }
 }

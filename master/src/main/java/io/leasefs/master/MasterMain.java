@@ -11,6 +11,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.MasterGroupServer;
 import io.leasefs.common.rpc.MasterServer;
 import io.leasefs.common.rpc.Servers;
+import io.leasefs.master.cache.CacheMetrics;
 import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.lock.LockMetrics;
 import io.leasefs.master.log.OperationLog.Role;
@@ -166,6 +167,7 @@ public final class MasterMain {
         process.startAdmin(
             Advertised.hosts(config, MasterConfig.LISTEN), () -> health(master, cluster.get()));
     LockMetrics.register(process.metrics(), state);
+    CacheMetrics.register(process.metrics(), master::cacheStats);
     Gauge.builder("leasefs.master.leading", () -> master.role().leading() ? 1 : 0)
         .register(process.metrics());
     Gauge.builder("leasefs.master.log.applied", state, ReplicatedState::lastApplied)

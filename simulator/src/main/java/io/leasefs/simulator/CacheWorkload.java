@@ -40,11 +40,11 @@ final class CacheWorkload {
   private boolean changing;
   private int lookups;
 
-  CacheWorkload(SimulatedWorld world, Life life, Swarm swarm, int maxEntries, Random random) {
+  CacheWorkload(SimulatedWorld world, Life life, Swarm swarm, int maxEntries, Random seeds) {
     this.life = life;
     this.swarm = swarm;
     this.rules = world.cacheRules();
-    this.random = random;
+    this.random = new Chance(seeds.nextLong()); // consecutive seeds give overlapping streams
     // The checks read this clock from a master's task, which must not be stopped there.
     Clock clock =
         new Clock() {

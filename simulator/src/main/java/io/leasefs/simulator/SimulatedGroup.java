@@ -308,9 +308,11 @@ final class SimulatedGroup {
   }
 
   /** Whether a running master has applied every committed entry. */
-boolean isApplied() { return members().stream().anyMatch(member -> member.applied == entries.size()); }
+  boolean isApplied() {
+    return members().stream().anyMatch(member -> member.applied == entries.size());
+  }
 
-/** At the end of a run: each master applies all that is agreed on. */
+  /** At the end of a run: each master applies all that is agreed on. */
   void catchUp() {
     for (Member member : members()) {
       while (member.applied < entries.size()) {

@@ -989,9 +989,9 @@ final class SimulatedWorld {
    * one before, which becomes active only now.
    */
   boolean mayLosePower(ChunkNode node) {
-if (swarm.cutsInTurn() && group != null && !group.isApplied()) {
-return false; // the visible state may lack chunks that depend on this server
-}
+    if (swarm.cutsInTurn() && group != null && !group.isApplied()) {
+      return false; // the visible state may lack chunks that depend on this server
+    }
     return !swarm.cutsInTurn()
         || copiesOf(node).keySet().stream()
             .filter(

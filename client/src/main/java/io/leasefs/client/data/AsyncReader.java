@@ -4,6 +4,7 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -15,6 +16,7 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads of one file, over all its chunks: the client without its blocking face. Any thread; never
@@ -34,7 +36,20 @@ public final class AsyncReader {
       ChunkReads reads,
       RetryPolicy policy,
       long cachedNanos,
-      long timeoutNanos) {}
+      long timeoutNanos,
+      @Nullable MetadataCache metadata) {
+    /** A source without cache leases. */
+    public Source(
+        ClientEdges edges,
+        MasterRouter router,
+        LocationCache cache,
+        ChunkReads reads,
+        RetryPolicy policy,
+        long cachedNanos,
+        long timeoutNanos) {
+      this(edges, router, cache, reads, policy, cachedNanos, timeoutNanos, null);
+    }
+  }
 
   /** Creates a reader of a file whose id is already known. */
   public AsyncReader(FileId file, FilePath path, Source source, ReadMode mode) {
@@ -47,17 +62,21 @@ public final class AsyncReader {
   /** Opens a file for reading; fails with NOT_FOUND or IS_A_DIRECTORY. */
   public static CompletableFuture<AsyncReader> open(FilePath path, Source source, ReadMode mode) {
     long askedAt = source.edges().clock().nanos();
-    return source
-        .router()
-        .ask("open " + path, master -> master.layout(path, 0, LocationCache.PAGE))
-        .thenApply(
-            layout -> {
-              if (layout.status().folder()) {
-                throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
-              }
-              source.cache().put(layout, 0, askedAt);
-              return new AsyncReader(layout.file(), path, source, mode);
-            });
+    MetadataCache metadata = source.metadata();
+    CompletableFuture<FileLayout> firstPage =
+        metadata != null
+            ? metadata.layout(path)
+            : source
+                .router()
+                .ask("open " + path, master -> master.layout(path, 0, LocationCache.PAGE));
+    return firstPage.thenApply(
+        layout -> {
+          if (layout.status().folder()) {
+            throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
+          }
+          source.cache().put(layout, 0, askedAt);
+          return new AsyncReader(layout.file(), path, source, mode);
+        });
   }
 
   public FileId file() {
@@ -227,6 +246,13 @@ public final class AsyncReader {
 
     private void fetch(int page, Runnable then, CompletableFuture<?> answer) {
       long askedAt = now();
+      MetadataCache metadata = source.metadata();
+      FileLayout leased = metadata != null && page == 0 ? metadata.cachedLayout(path, file) : null;
+      if (leased != null) {
+        source.cache().put(leased, 0, askedAt);
+        then.run();
+        return;
+      }
       Futures.onDone(
           source
               .router()
@@ -241,6 +267,9 @@ public final class AsyncReader {
     /** A fresh layout, a pause, once more; until it is final or too late. */
     private void failed(LeaseFsException failure, Runnable then, CompletableFuture<?> answer) {
       failures++;
+      if (source.metadata() != null) {
+        source.metadata().forget(path);
+      }
       boolean isFinal =
           switch (failure.code().reaction()) {
             case TELL -> failure.code() != ErrorCode.NOT_FOUND;

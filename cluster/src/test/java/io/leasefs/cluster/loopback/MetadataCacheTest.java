@@ -1,0 +1,97 @@
+package io.leasefs.cluster.loopback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.cli.command.Waiting;
+import io.leasefs.client.CacheOptions;
+import io.leasefs.client.CacheStatistics;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.common.model.FilePath;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** The metadata cache through the public API, over gRPC. */
+class MetadataCacheTest {
+  private static InProcessCluster cluster;
+  private static LeaseFs writer;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = InProcessCluster.start(2);
+    writer = cluster.client();
+  }
+
+  @AfterAll
+  static void stop() {
+    writer.close();
+    cluster.close();
+  }
+
+  @Test
+  void everyChangeIsVisibleAtOnce() throws IOException {
+    try (LeaseFs reader = caching(100)) {
+      assertThat(reader.exists("/a/f")).isFalse();
+      assertThat(reader.exists("/a/f")).isFalse();
+      assertThat(reader.cacheStatistics()).isEqualTo(new CacheStatistics(1, 1, 1));
+      writer.mkdir("/a");
+      try (var out = writer.newOutputStream("/a/f")) {
+        out.write('x');
+      }
+      assertCaches(reader, "/a/f", "x");
+      try (var out = writer.newAppendStream("/a/f")) {
+        out.write('y');
+        out.flush();
+        assertThat(reader.stat("/a/f").lengthBytes()).isEqualTo(2);
+      }
+      assertCaches(reader, "/a/f", "xy");
+      writer.rename("/a", "/b", false);
+      assertThat(reader.exists("/a/f")).isFalse();
+      assertCaches(reader, "/b/f", "xy");
+      assertThatThrownBy(() -> reader.open("/b")).hasMessageContaining("is a directory");
+      assertThat(cluster.shell().run("why", "/b").mustBe(0).out())
+          .contains("web-1 holds 2 cache leases");
+      reader.delete("/b/f");
+      assertThat(reader.find("/b/f")).isEmpty();
+      assertThat(reader.stat("/b")).isEqualTo(writer.stat("/b"));
+    }
+    assertThat(LeaseFs.join(writer.admin().cacheHolders(FilePath.ROOT))).isEmpty();
+  }
+
+  @Test
+  void theCacheIsBounded() {
+    try (LeaseFs reader = caching(5)) {
+      for (int i = 0; i < 50; i++) {
+        assertThat(reader.exists("/missing" + i)).isFalse();
+      }
+      assertThat(reader.cacheStatistics().entries()).isLessThanOrEqualTo(10);
+    }
+  }
+
+  /** Checks the content at once, then reads until the file is answered from the cache. */
+  private static void assertCaches(LeaseFs reader, String path, String content) {
+    new Waiting("a cached read", 20_000_000_000L)
+        .until(
+            () -> {
+              long misses = reader.cacheStatistics().misses();
+              try (var in = reader.newInputStream(path)) {
+                assertThat(in).hasContent(content);
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+              assertThat(reader.stat(path).lengthBytes()).isEqualTo(content.length());
+              return reader.cacheStatistics().misses() == misses;
+            });
+  }
+
+  private static LeaseFs caching(int entries) {
+    return LeaseFs.connect(
+        LeaseFsConfig.of(List.of(cluster.masterAddress()))
+            .withCache(new CacheOptions("web-1", entries)));
+  }
+}
