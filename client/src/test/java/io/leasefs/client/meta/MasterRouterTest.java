@@ -254,4 +254,28 @@ class MasterRouterTest {
         .extracting(failure -> ((LeaseFsException) failure).code())
         .isEqualTo(ErrorCode.UNREACHABLE);
   }
+
+  @Test
+  void aNewLeaderIsFoundSoonAfterALongElection() {
+    for (int i = 0; i < 20; i++) {
+      first.failures.add(failure(ErrorCode.UNREACHABLE));
+      second.failures.add(failure(ErrorCode.NOT_LEADER));
+    }
+    first.failures.add(failure(ErrorCode.TOO_FEW_SERVERS)); // its chunkservers are still connecting
+    CompletableFuture<FileStatus> answer = stat();
+    time.runUntil(answer::isDone, 4 * SECOND);
+    assertThat(answer).isCompleted();
+  }
+
+  @Test
+  void anUnreachableHintDoesNotHideAListedMaster() {
+    Answering hidden = new Answering("private");
+    hidden.failures.add(failure(ErrorCode.UNREACHABLE));
+    network.masters.put("private:9000", hidden);
+    first.failures.add(new LeaseFsException(ErrorCode.NOT_LEADER, "follower", "private:9000"));
+    CompletableFuture<FileStatus> answer = stat();
+    time.runUntil(answer::isDone, SECOND);
+    assertThat(answer).isCompleted();
+    assertThat(asked).containsExactly("m1", "private", "m2");
+  }
 }

@@ -7,14 +7,21 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.RecordAppender;
+import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.Registration;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.Channels;
 import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.testkit.FreePorts;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.RaftLinks;
@@ -27,8 +34,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -38,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three master processes on real Ratis. Every test leaves the cluster healthy. */
+/** Three master processes on real Ratis. Every test leaves all of them running and connected. */
 @Tag("slow")
 @Timeout(300)
 class ThreeMastersTest {
@@ -75,7 +84,11 @@ class ThreeMastersTest {
     cluster.masters().forEach(links::reconnect);
     cluster.masters().forEach(ServerChild::thaw);
     cluster.restartAll();
-    cluster.awaitHealthy(LIMIT);
+    for (ServerChild master : cluster.masters()) {
+      while (run(master, "masters", "ls").mustBe(0).out().contains("unreachable")) {
+        LockSupport.parkNanos(100_000_000);
+      }
+    }
   }
 
   @Test
@@ -171,25 +184,88 @@ class ThreeMastersTest {
     }
   }
 
-  /** A lookup and a session renewal, sent to one master without retries. */
+  /** Lookups and the renewals of a client and a chunkserver, sent to one master without retries. */
   private static final class Probe {
     private final RemoteMaster master;
     private final FilePath path;
+    private final ServerId server;
     private final ClientId id = new ClientId(1, System.nanoTime());
     private final SessionId session;
+    private final Registration.Response registered;
+    private final AtomicLong sequence = new AtomicLong();
 
     Probe(ServerChild leader, String name) throws Exception {
       master = new RemoteMaster(channels, leader.address(), LIMIT.toNanos());
       path = new FilePath(name);
+      server = new ServerId(name.substring(1));
       client.mkdir(name);
       client.touch(name + ".open", CreateOptions.DEFAULT, 0);
       RequestId request = new RequestId(id, 1, 1, master.greet(id).get().newestForgetting());
       session = master.openForWrite(request, new FilePath(name + ".open"), 0).get().session();
+      registered =
+          master
+              .register(
+                  new Registration.Request(
+                      "",
+                      server,
+                      Endpoints.of(FreePorts.next()),
+                      "rack",
+                      1,
+                      System.nanoTime(),
+                      Lineage.UNKNOWN,
+                      "boot",
+                      List.of(),
+                      0,
+                      0))
+              .get();
       send().forEach(CompletableFuture::join);
     }
 
     List<CompletableFuture<?>> send() {
-      return List.of(master.stat(path), master.renew(id, session));
+      return List.of(master.stat(path), master.status(), master.renew(id, session), heartbeat());
+    }
+
+    private CompletableFuture<?> heartbeat() {
+      CompletableFuture<Heartbeat.Response> answer = new CompletableFuture<>();
+      ClusterApi.HeartbeatStream stream =
+          master.heartbeat(
+              answer::complete, why -> answer.completeExceptionally(new IOException(why)));
+      // An unconfirmed heartbeat gets no answer, so it is repeated like a chunkserver's.
+      Thread.startVirtualThread(
+          () -> {
+            while (!answer.isDone()) {
+              stream.send(
+                  new Heartbeat.Request(
+                      registered.clusterId(),
+                      server,
+                      1,
+                      sequence.incrementAndGet(),
+                      registered.term(),
+                      registered.session(),
+                      0,
+                      Optional.empty(),
+                      List.of(),
+                      List.of(),
+                      List.of(),
+                      List.of(),
+                      List.of(),
+                      true,
+                      List.of(),
+                      List.of(),
+                      List.of(),
+                      0,
+                      0,
+                      0));
+              LockSupport.parkNanos(200_000_000);
+            }
+            stream.close();
+          });
+      return answer.thenAccept(
+          response -> {
+            if (response.status() == Heartbeat.Status.NOT_LEADER) {
+              throw new LeaseFsException(ErrorCode.NOT_LEADER, "not renewed");
+            }
+          });
     }
   }
 

@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /** The admin API of one listener. Thread-safe; replies are computed on the control loop. */
@@ -57,12 +58,12 @@ public final class AdminService implements AdminApi {
   @Override
   public CompletableFuture<ClusterStatus> status() {
     long upMillis = (nanos.getAsLong() - startedNanos) / 1_000_000;
-    return loop.ask(leader -> ClusterSummary.status(leader, upMillis, lastReassignment.find()));
+    return query(leader -> ClusterSummary.status(leader, upMillis, lastReassignment.find()));
   }
 
   @Override
   public CompletableFuture<List<NodeStatus>> nodes() {
-    return loop.ask(leader -> ClusterSummary.nodes(leader.context(), layouts));
+    return query(leader -> ClusterSummary.nodes(leader.context(), layouts));
   }
 
   @Override
@@ -126,7 +127,7 @@ public final class AdminService implements AdminApi {
 
   private CompletableFuture<List<LeaseStatus>> listLeases(
       Optional<ServerId> server, ChunkHandle after, int limit) {
-    return loop.ask(
+    return query(
         leader ->
             leader.context().read(StateView::leases).stream()
                 .filter(chunk -> chunk.compareTo(after) > 0)
@@ -147,7 +148,7 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<ChunkStatus> chunk(ChunkHandle chunk) {
-    return loop.ask(
+    return query(
         leader ->
             leader
                 .context()
@@ -158,17 +159,17 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<List<Wait>> why(ChunkHandle chunk) {
-    return loop.ask(leader -> ChunkInspector.why(leader, chunk));
+    return query(leader -> ChunkInspector.why(leader, chunk));
   }
 
   @Override
   public CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
-    return loop.ask(leader -> leader.caches().holders(path));
+    return query(leader -> leader.caches().holders(path));
   }
 
   @Override
   public CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
-    return loop.ask(leader -> leader.replication().rebalancer().handle(request));
+    return query(leader -> leader.replication().rebalancer().handle(request));
   }
 
   @Override
@@ -178,7 +179,7 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<List<QuarantinedCopy>> quarantined(Optional<CopyName> after, int limit) {
-    return loop.ask(
+    return query(
         leader -> {
           leader.replication().refresh();
           return leader.orphans().quarantined(after, pageSize(limit));
@@ -187,7 +188,7 @@ public final class AdminService implements AdminApi {
 
   @Override
   public CompletableFuture<Void> deleteQuarantined(CopyName copy, ReplicaId replica) {
-    return loop.ask(
+    return query(
             leader -> {
               if (!leader.orphans().deleteQuarantined(copy, replica)) {
                 throw new LeaseFsException(
@@ -223,6 +224,11 @@ public final class AdminService implements AdminApi {
     return loop.later(
         (leader, reply) ->
             new FileSystemCheck(leader, path, after, pageSize(limit), reply).start());
+  }
+
+  /** Answers only after a quorum has confirmed that this master still leads. */
+  private <T> CompletableFuture<T> query(Function<LeaderState, T> query) {
+    return loop.alone() ? loop.ask(query) : loop.barrier().thenCompose(_ -> loop.ask(query));
   }
 
   private static int pageSize(int limit) {
