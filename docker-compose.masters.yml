@@ -65,12 +65,13 @@ services:
     ports: ["127.0.0.1:9806:9802", "127.0.0.1:9807:9801"]
     volumes: ["master3:/data"]
 
-  cs1: &chunkserver
+  cs1: &client
     environment:
       LEASEFS_MASTER: *masters
-  cs2: *chunkserver
-  cs3: *chunkserver
-  cs4: *chunkserver
+  cs2: *client
+  cs3: *client
+  cs4: *client
+  cli: *chunkserver
 
 volumes:
   master2:

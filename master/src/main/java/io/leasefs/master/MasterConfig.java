@@ -10,7 +10,6 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.server.start.ServerKeys;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -48,8 +47,8 @@ record MasterConfig(
       ConfigKey.address(
               "listen.raft", "where to bind the Raft port, if not at the address in peers")
           .optional();
-  static final ConfigKey<Path> RESTORE =
-      ConfigKey.path("restore", "backup file to load into an empty data directory").optional();
+  static final ConfigKey<String> RESTORE =
+      ConfigKey.text("restore", "backup file to load into an empty data directory").optional();
 
   /** All keys, in the order in which they are shown. */
   static List<ConfigKey<?>> keys() {

@@ -86,7 +86,7 @@ public final class MasterMain {
         DataFolder.open(data, "master", mine.self().name(), config.find(ServerKeys.CLUSTER_ID));
     process.onStop("folder", folder);
     Path logFolder = data.resolve("log");
-    Optional<Path> backup = config.find(MasterConfig.RESTORE);
+    Optional<Path> backup = config.find(MasterConfig.RESTORE).map(Path::of);
     if (backup.isPresent()) {
       Backups.restore(backup.get(), mine.self(), logFolder);
     }
