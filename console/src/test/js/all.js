@@ -57,7 +57,6 @@ async function inspect(name) {
     await page.emulateMedia({ colorScheme });
     await page.screenshot({
       path: `target/screenshots/${name}-${colorScheme}.png`,
-      fullPage: true,
     });
     const { violations } = await new AxeBuilder({ page })
       .setLegacyMode()
@@ -92,7 +91,7 @@ async function openBrowser() {
     args: ["--disable-gpu", "--disable-quic"],
   });
   const context = await browser.newContext({
-    viewport: { width: 1360, height: 860 },
+    viewport: { width: 1360, height: 880 },
     deviceScaleFactor: 1.5,
     reducedMotion: "reduce",
   });
