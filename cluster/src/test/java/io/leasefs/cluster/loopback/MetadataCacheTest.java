@@ -11,6 +11,7 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -50,9 +51,15 @@ class MetadataCacheTest {
         assertThat(reader.stat("/a/f").lengthBytes()).isEqualTo(2);
       }
       assertCaches(reader, "/a/f", "xy");
+      try (var channel = writer.newByteChannel("/a/f")) {
+        channel.position(1).write(ByteBuffer.wrap(new byte[] {'z', 'z'}));
+      }
+      assertCaches(reader, "/a/f", "xzz");
+      writer.truncate("/a/f", 2);
+      assertCaches(reader, "/a/f", "xz");
       writer.rename("/a", "/b", false);
       assertThat(reader.exists("/a/f")).isFalse();
-      assertCaches(reader, "/b/f", "xy");
+      assertCaches(reader, "/b/f", "xz");
       assertThatThrownBy(() -> reader.open("/b")).hasMessageContaining("is a directory");
       assertThat(cluster.shell().run("why", "/b").mustBe(0).out())
           .contains("web-1 holds 2 cache leases");
