@@ -5,6 +5,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaCall;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -17,6 +18,8 @@ import io.leasefs.common.edge.Scheduler;
 import java.io.File;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.SeekableByteChannel;
 import java.security.SecureRandom;
 import java.time.temporal.TemporalAccessor;
 import java.util.Random;
@@ -94,8 +97,13 @@ class ArchitectureTest {
           .and()
           .haveNameNotMatching(MAIN)
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("java.nio.file..", "java.nio.channels..")
+          // The client implements SeekableByteChannel; neither of these types can open a file.
+          .dependOnClassesThat(
+              JavaClass.Predicates.resideInAnyPackage("java.nio.file..", "java.nio.channels..")
+                  .and(
+                      JavaClass.Predicates.belongToAnyOf(
+                              SeekableByteChannel.class, ClosedChannelException.class)
+                          .negate()))
           .orShould()
           .dependOnClassesThat()
           .belongToAnyOf(File.class, FileInputStream.class, FileOutputStream.class);

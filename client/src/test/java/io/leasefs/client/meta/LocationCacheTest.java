@@ -64,6 +64,13 @@ class LocationCacheTest {
   }
 
   @Test
+  void aPageFromBeforeATruncationIsFetchedAgain() {
+    cache.put(layout(List.of(sealed(0), sealed(1)), false), 0, 100);
+    cache.put(layout(List.of(), true), LocationCache.PAGE, 200);
+    assertThat(cache.find(Layouts.FILE, Long.MAX_VALUE - 1, 200).missingPage()).isZero();
+  }
+
+  @Test
   void anUnknownFileMissesItsFirstPage() {
     assertThat(cache.find(Layouts.FILE, 0, 0).missingPage()).isEqualTo(0);
   }

@@ -73,11 +73,14 @@ class RandomWritesTest {
                   }
                 },
                 CompletableFuture.delayedExecutor(random.nextInt(20), TimeUnit.MILLISECONDS));
-        write(remote, local, 2, MIB);
-        for (int step = 0; step < STEPS_PER_FAULT; step++) {
-          step(remote, local, "seed " + seed + ", round " + round + ", step " + step);
+        try {
+          write(remote, local, 2, MIB);
+          for (int step = 0; step < STEPS_PER_FAULT; step++) {
+            step(remote, local, "seed " + seed + ", round " + round + ", step " + step);
+          }
+        } finally {
+          fault.join();
         }
-        fault.join();
         if (!killsMaster) {
           cluster.restart(victim);
         }
