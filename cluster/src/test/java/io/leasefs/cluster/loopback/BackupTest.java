@@ -68,7 +68,7 @@ class BackupTest {
         while (shell.run("masters", "raise-generation", "--yes").exit() != 0) {
           Thread.sleep(100);
         }
-        shell.run("wait", "healthy").mustBe(0);
+        shell.run("wait", "--for", "healthy").mustBe(0);
         assertThat(shell.run("cat", "/before").mustBe(0).outBytes()).isEqualTo(content);
         shell.run("stat", "/after").mustBe(3);
         shell.pipe(content, "put", "-", "/new").mustBe(0);
