@@ -10,11 +10,13 @@ import io.leasefs.client.Election;
 import io.leasefs.client.FencedLock;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsChannel;
 import io.leasefs.client.LockOptions;
 import io.leasefs.client.RecordAppender;
 import io.leasefs.common.api.LockApi.LockStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -257,6 +259,8 @@ class LocksTest {
     shell.pipe(late, "put", "-f", "-", "/small").mustBe(8);
     shell.pipe(late, "append", "--token", old, "-", "/small").mustBe(8);
     shell.pipe(late, "record", "-", "/small").mustBe(8);
+    shell.pipe(late, "write", "--offset", "0", "--token", old, "-", "/small").mustBe(8);
+    shell.run("truncate", "-s", "0", "/small").mustBe(8);
     assertFenced(
         () -> {
           try (BulkWriter bulk = alice.bulkWriter()) {
@@ -273,5 +277,32 @@ class LocksTest {
     assertFenced(() -> alice.rename("/other", "/small", true));
     shell.pipe("er".getBytes(UTF_8), "record", "--token=" + token, "-", "/small").mustBe(0);
     assertThat(shell.run("cat", "/small").out()).isEqualTo("newer");
+  }
+
+  @Test
+  void openChannelOfAFormerHolderCanNeitherOverwriteNorTruncate() throws IOException {
+    alice.touch("/edited", CreateOptions.DEFAULT, 0);
+    try (LeaseFsChannel old = alice.newByteChannel("/edited", nextToken())) {
+      old.write(UTF_8.encode("kept"));
+      bob.append("/edited", nextToken());
+      assertThatThrownBy(() -> old.position(0).write(UTF_8.encode("late")))
+          .hasMessageContaining("token");
+      assertThatThrownBy(() -> old.truncate(1)).hasMessageContaining("token");
+    }
+    assertThat(cluster.shell().run("cat", "/edited").out()).isEqualTo("kept");
+  }
+
+  @Test
+  @Tag("slow")
+  void interruptedCommandsResign() {
+    Shell shell = cluster.shell();
+    alice.locks().acquire("shell").close();
+    assertThat(shell.run("elect", "shell", "me", "--deadline", "3s").mustBe(6).out())
+        .startsWith("leader me  token ");
+    shell
+        .run("lock", "run", "shell", "--wait", "0", "--deadline", "1s", "--", "sleep", "600")
+        .mustBe(6);
+    assertThat(shell.run("elect", "shell", "--observe", "--deadline", "2s").mustBe(6).out())
+        .isEqualTo("no leader\n");
   }
 }
