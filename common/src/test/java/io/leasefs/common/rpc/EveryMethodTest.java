@@ -9,6 +9,7 @@ import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ServerAddress;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Proxy;
 import java.lang.reflect.Type;
@@ -81,6 +82,7 @@ class EveryMethodTest {
     return Stream.of(
             MasterApi.class, LockApi.class, AdminApi.class, ClusterApi.class, ChunkApi.class)
         .flatMap(api -> Arrays.stream(api.getDeclaredMethods()))
+        .filter(method -> Modifier.isPublic(method.getModifiers()))
         .filter(method -> method.getReturnType() == CompletableFuture.class)
         .filter(method -> !List.of(method.getParameterTypes()).contains(ChunkApi.Sink.class))
         .sorted(Comparator.comparing(Method::toGenericString));
