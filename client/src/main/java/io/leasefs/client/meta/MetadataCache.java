@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers lookups under cache leases; see {@link Caching}. The first lookup opens a session, which
- * lasts until the cache is idle or the leader changes. The master bounds the number of entries by
- * revoking the oldest. Thread-safe and non-blocking.
+ * Answers lookups under cache leases; see {@link io.leasefs.common.api.Caching}. The first lookup
+ * opens a session, which lasts until the cache is idle or the leader changes. The master bounds the
+ * number of entries by revoking the oldest. Thread-safe and non-blocking.
  */
 public final class MetadataCache {
   private static final Logger log = LoggerFactory.getLogger(MetadataCache.class);
