@@ -9,6 +9,7 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.server.start.ServerKeys;
 import java.time.Duration;
 import java.util.HashSet;
@@ -47,6 +48,11 @@ record MasterConfig(
       ConfigKey.address(
               "listen.raft", "where to bind the Raft port, if not at the address in peers")
           .optional();
+  static final ConfigKey<Duration> ELECTION_TIMEOUT =
+      ConfigKey.duration(
+              "election.timeout",
+              "how long the leader may be silent before an election, 200ms to 10s")
+          .withDefault(RatisSettings.DEFAULT_ELECTION_TIMEOUT.toMillis() + "ms");
   static final ConfigKey<String> RESTORE =
       ConfigKey.text("restore", "backup file to load into an empty data directory").optional();
 
@@ -68,6 +74,7 @@ record MasterConfig(
         QUARANTINE_EXPIRY,
         PEERS,
         LISTEN_RAFT,
+        ELECTION_TIMEOUT,
         RESTORE,
         ServerKeys.ALLOW_FAULTS,
         ServerKeys.FAULT_DRIFT,
@@ -82,6 +89,13 @@ record MasterConfig(
           ErrorCode.INVALID_ARGUMENT,
           "--chunk-size " + chunkBytes + " is not between 1 MiB and 1 GiB",
           "64MiB suits most");
+    }
+    long electionMillis = config.get(ELECTION_TIMEOUT).toMillis();
+    if (electionMillis < 200 || electionMillis > 10_000) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "--election-timeout " + electionMillis + "ms is not between 200ms and 10s",
+          "1s suits a busy machine");
     }
     if (config.find(RESTORE).isPresent() && config.find(PEERS).isPresent()) {
       throw new LeaseFsException(

@@ -230,7 +230,8 @@ public final class MasterMain {
     }
     RatisSettings group =
         new RatisSettings(
-            mine.self(), folder, mine.peers().get(), RatisSettings.DEFAULT_CHECKPOINT_EVERY);
+                mine.self(), folder, mine.peers().get(), RatisSettings.DEFAULT_CHECKPOINT_EVERY)
+            .withElectionTimeout(config.get(MasterConfig.ELECTION_TIMEOUT));
     return config.find(MasterConfig.LISTEN_RAFT).map(group::listeningAt).orElse(group);
   }
 

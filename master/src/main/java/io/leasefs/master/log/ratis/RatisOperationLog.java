@@ -167,7 +167,7 @@ public final class RatisOperationLog implements OperationLog {
 
   // ---------------------------------------------------------------- settings
 
-  private static RaftProperties properties(RatisSettings settings) {
+  static RaftProperties properties(RatisSettings settings) {
     RaftProperties to = new RaftProperties();
     ServerAddress here = settings.listen();
     GrpcConfigKeys.Server.setHost(to, here.host());
@@ -189,12 +189,20 @@ public final class RatisOperationLog implements OperationLog {
     RaftServerConfigKeys.RetryCache.setExpiryTime(to, seconds(1));
     // A long pause of this process must not stop it for good: it loses its term, if anything.
     RaftServerConfigKeys.setCloseThreshold(to, TimeDuration.valueOf(365, TimeUnit.DAYS));
+    long election = settings.electionTimeout().toMillis();
+    RaftServerConfigKeys.Rpc.setTimeoutMin(to, millis(election));
+    // Also how long a leader stays without hearing from a quorum.
+    RaftServerConfigKeys.Rpc.setTimeoutMax(to, millis(2 * election));
     if (settings.isAlone()) {
       RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(to, millis(10));
       RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(to, millis(20));
     } else {
-      // By default a leader that lost its quorum stays out of elections for 10 s.
-      RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(to, seconds(1));
+      // Masters that have just started are slow to connect and to vote.
+      RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(to, millis(2 * election));
+      RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(to, millis(4 * election));
+      // How long a leader that lost its quorum stays out of elections, and also the JVM pause
+      // after which a leader steps down.
+      RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(to, millis(4 * election));
     }
     // The default backs off to 5 s, during which a restarted follower hears nothing.
     to.set(
@@ -202,8 +210,6 @@ public final class RatisOperationLog implements OperationLog {
         "10ms,3, 150ms," + Integer.MAX_VALUE / 2);
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(to, SizeInBytes.valueOf("1MB"));
     RaftServerConfigKeys.setStagingTimeout(to, seconds(30));
-    RaftServerConfigKeys.Rpc.setTimeoutMin(to, millis(300));
-    RaftServerConfigKeys.Rpc.setTimeoutMax(to, millis(600));
     return to;
   }
 

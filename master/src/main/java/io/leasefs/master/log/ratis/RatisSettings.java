@@ -5,6 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -18,13 +19,20 @@ import java.util.TreeMap;
  *     port 0 is fine, for nobody else needs to find it
  * @param checkpointEvery ordinals between two checkpoints of a small state
  * @param listen where the Raft port is bound
+ * @param electionTimeout the shortest silence of the leader after which an election starts
  */
 public record RatisSettings(
     ServerId self,
     Path folder,
     SortedMap<ServerId, ServerAddress> peers,
     long checkpointEvery,
-    ServerAddress listen) {
+    ServerAddress listen,
+    Duration electionTimeout) {
+  /**
+   * Ratis needs up to four times this to notice a dead leader, and failover should take under 2 s.
+   */
+  public static final Duration DEFAULT_ELECTION_TIMEOUT = Duration.ofMillis(400);
+
   /** The default of {@code checkpointEvery}. */
   public static final long DEFAULT_CHECKPOINT_EVERY = 100_000;
 
@@ -45,7 +53,13 @@ public record RatisSettings(
   /** Listens at its own address in {@code peers}. */
   public RatisSettings(
       ServerId self, Path folder, SortedMap<ServerId, ServerAddress> peers, long checkpointEvery) {
-    this(self, folder, peers, checkpointEvery, peers.getOrDefault(self, ANY_PORT));
+    this(
+        self,
+        folder,
+        peers,
+        checkpointEvery,
+        peers.getOrDefault(self, ANY_PORT),
+        DEFAULT_ELECTION_TIMEOUT);
   }
 
   /** A group of one, on a free port of the loopback. */
@@ -56,7 +70,11 @@ public record RatisSettings(
   }
 
   public RatisSettings listeningAt(ServerAddress address) {
-    return new RatisSettings(self, folder, peers, checkpointEvery, address);
+    return new RatisSettings(self, folder, peers, checkpointEvery, address, electionTimeout);
+  }
+
+  public RatisSettings withElectionTimeout(Duration timeout) {
+    return new RatisSettings(self, folder, peers, checkpointEvery, listen, timeout);
   }
 
   boolean isAlone() {
