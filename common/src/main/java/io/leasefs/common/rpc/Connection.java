@@ -12,6 +12,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.proto.v1.BatchServiceGrpc;
+import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -26,6 +28,9 @@ import org.slf4j.LoggerFactory;
 final class Connection extends Channel {
   /** Headers that say which server a call is meant for; see {@link ServerIdentity}. */
   static final CallOptions.Key<Metadata> CALLEE = CallOptions.Key.create("callee");
+
+  /** The right server may lack these, because it is older or has them disabled. */
+  private static final Set<String> OPTIONAL_SERVICES = Set.of(BatchServiceGrpc.SERVICE_NAME, DirectReadServiceGrpc.SERVICE_NAME);
 
   private static final Logger log = LoggerFactory.getLogger(Connection.class);
 
@@ -141,6 +146,11 @@ final class Connection extends Channel {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
+      if (status.getCode() == Status.Code.UNIMPLEMENTED && OPTIONAL_SERVICES.contains(service)) {
+        callEnded(on, false);
+        super.onClose(status, trailers);
+        return;
+      }
       boolean misdirected = trailers.containsKey(ServerIdentity.MISDIRECTED);
       callEnded(on, misdirected || StatusMapper.suggestsWrongServer(status, trailers));
       if (misdirected && (namesCallee || servicesSeen.contains(service))) {

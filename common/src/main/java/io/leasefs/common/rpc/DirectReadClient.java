@@ -133,6 +133,10 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
     }
   }
 
+  private synchronized boolean wasReclaimed(Loan loan) {
+    return !active.contains(loan);
+  }
+
   private void discard(Loan loan) {
     loan.connection.close();
     buffers.give(loan.connection.buffer());
@@ -194,7 +198,9 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
       } catch (DirectReadConnection.RangeException | SocketTimeoutException e) {
         throw e;
       } catch (IOException | ClosedSelectorException e) {
-        negotiation.withdraw(RETRY_NANOS);
+        if (!wasReclaimed(this)) {
+          negotiation.withdraw(RETRY_NANOS);
+        }
         throw new IOException("lost the connection to " + offer.address(), e);
       }
     }

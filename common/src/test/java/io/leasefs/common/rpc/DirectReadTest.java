@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.stub.ClientCalls;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.DirectReads.ChunkRange;
 import io.leasefs.common.api.DirectReads.RangeReader;
@@ -12,7 +14,10 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.proto.v1.DirectReadOffer;
+import io.leasefs.proto.v1.DirectReadOfferRequest;
+import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -160,6 +165,16 @@ class DirectReadTest {
     RangeReader resumed = leaked;
     assertThatThrownBy(() -> resumed.read(ByteBuffer.allocate(1), 0))
         .isInstanceOf(IOException.class);
+    assertThat(client.isOffered(address)).as("other readers keep the offer").isTrue();
+  }
+
+  @Test
+  void serverWithoutDirectReadsIsNotTakenForTheWrongServer() {
+    ServerAddress plain = servers.listen(ANY, new ChunkServerEndpoint(new FakeChunks()));
+    var call = new RemoteChunkServer(channels, plain, PATIENT, new ServerId("cs1"), "").calls()
+        .call(DirectReadServiceGrpc.getOfferMethod(), CallOptions.DEFAULT);
+    assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(call, DirectReadOfferRequest.getDefaultInstance()))
+        .hasMessageStartingWith("UNIMPLEMENTED");
   }
 
   @Test
