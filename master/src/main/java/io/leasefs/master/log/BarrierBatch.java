@@ -37,10 +37,17 @@ public final class BarrierBatch {
     return mine;
   }
 
+  private CompletableFuture<Committed> begin() {
+    try {
+      return append.get();
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
   private void send(CompletableFuture<Committed> waiting) {
     var _ =
-        append
-            .get()
+        begin()
             .whenComplete(
                 (committed, failure) -> {
                   CompletableFuture<Committed> following;

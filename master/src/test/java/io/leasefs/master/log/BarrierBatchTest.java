@@ -57,6 +57,13 @@ class BarrierBatchTest {
   }
 
   @Test
+  void aBarrierThatCannotBeginDoesNotBlockLaterOnes() {
+    BarrierBatch throwing = new BarrierBatch(() -> { throw new IllegalStateException("no link"); });
+    assertThat(throwing.barrier()).isCompletedExceptionally();
+    assertThat(throwing.barrier()).isCompletedExceptionally();
+  }
+
+  @Test
   void aFailureIsToldAndTheNextIsStillSent() {
     CompletableFuture<Committed> first = barriers.barrier();
     CompletableFuture<Committed> second = barriers.barrier();
