@@ -39,7 +39,9 @@ record JsonPage(String method, Function<AdminRequest, Object> handler) implement
           switch (e.code()) {
             case NOT_FOUND -> 404;
             case PERMISSION -> 403;
-            case BUSY, NOT_LEADER, TIMED_OUT, UNREACHABLE -> 503;
+            case BUSY, NOT_LEADER, STARTING, OUTCOME_UNKNOWN, LOG_SHORT, TIMED_OUT, UNREACHABLE ->
+                503;
+            case INTERNAL, CORRUPT -> 500;
             default -> 400;
           };
       return AdminAnswer.text(

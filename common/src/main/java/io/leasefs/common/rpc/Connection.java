@@ -30,7 +30,8 @@ final class Connection extends Channel {
   static final CallOptions.Key<Metadata> CALLEE = CallOptions.Key.create("callee");
 
   /** The right server may lack these, because it is older or has them disabled. */
-  private static final Set<String> OPTIONAL_SERVICES = Set.of(BatchServiceGrpc.SERVICE_NAME, DirectReadServiceGrpc.SERVICE_NAME);
+  private static final Set<String> OPTIONAL_SERVICES =
+      Set.of(BatchServiceGrpc.SERVICE_NAME, DirectReadServiceGrpc.SERVICE_NAME);
 
   private static final Logger log = LoggerFactory.getLogger(Connection.class);
 

@@ -171,9 +171,12 @@ class DirectReadTest {
   @Test
   void serverWithoutDirectReadsIsNotTakenForTheWrongServer() {
     ServerAddress plain = servers.listen(ANY, new ChunkServerEndpoint(new FakeChunks()));
-    var call = new RemoteChunkServer(channels, plain, PATIENT, new ServerId("cs1"), "").calls()
-        .call(DirectReadServiceGrpc.getOfferMethod(), CallOptions.DEFAULT);
-    assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(call, DirectReadOfferRequest.getDefaultInstance()))
+    var call =
+        new RemoteChunkServer(channels, plain, PATIENT, new ServerId("cs1"), "")
+            .calls()
+            .call(DirectReadServiceGrpc.getOfferMethod(), CallOptions.DEFAULT);
+    assertThatThrownBy(
+            () -> ClientCalls.blockingUnaryCall(call, DirectReadOfferRequest.getDefaultInstance()))
         .hasMessageStartingWith("UNIMPLEMENTED");
   }
 

@@ -58,7 +58,11 @@ class BarrierBatchTest {
 
   @Test
   void aBarrierThatCannotBeginDoesNotBlockLaterOnes() {
-    BarrierBatch throwing = new BarrierBatch(() -> { throw new IllegalStateException("no link"); });
+    BarrierBatch throwing =
+        new BarrierBatch(
+            () -> {
+              throw new IllegalStateException("no link");
+            });
     assertThat(throwing.barrier()).isCompletedExceptionally();
     assertThat(throwing.barrier()).isCompletedExceptionally();
   }
