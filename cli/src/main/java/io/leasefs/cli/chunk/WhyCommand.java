@@ -37,7 +37,7 @@ final class WhyCommand extends BaseCommand {
         chunk.startsWith("/")
             ? await(client().admin().cacheHolders(FilePath.parse(chunk)))
             : List.of();
-    List<ChunkHandle> handles = chunks(holders.stream().anyMatch(WhyCommand::blocks));
+    List<ChunkHandle> handles = chunks(holders);
     Listing listing = out().listing("", "", "").withoutHeader();
     holders.stream().filter(WhyCommand::blocks).forEach(holder -> add(listing, holder));
     for (ChunkHandle handle : handles) {
@@ -79,12 +79,14 @@ final class WhyCommand extends BaseCommand {
     return ExitCode.DONE;
   }
 
-  /** A directory has no chunks, and a missing path may be waiting to be created. */
-  private List<ChunkHandle> chunks(boolean blocked) {
+  /** A directory or a missing path is an error unless there are cache holders to name. */
+  private List<ChunkHandle> chunks(List<Caching.Holder> holders) {
     try {
       return ChunkNames.all(client(), chunk);
     } catch (LeaseFsException e) {
-      if (e.code() == ErrorCode.IS_A_DIRECTORY || (blocked && e.code() == ErrorCode.NOT_FOUND)) {
+      boolean blocked = holders.stream().anyMatch(WhyCommand::blocks);
+      boolean named = out().isJson() ? blocked : !holders.isEmpty();
+      if ((named && e.code() == ErrorCode.IS_A_DIRECTORY) || (blocked && e.code() == ErrorCode.NOT_FOUND)) {
         return List.of();
       }
       throw e;

@@ -68,6 +68,7 @@ class MetadataCacheTest {
       assertThat(reader.stat("/b")).isEqualTo(writer.stat("/b"));
     }
     assertThat(LeaseFs.join(writer.admin().cacheHolders(FilePath.ROOT))).isEmpty();
+    cluster.shell().run("why", "/b").mustBe(4);
   }
 
   @Test
