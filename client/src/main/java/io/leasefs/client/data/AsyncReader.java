@@ -27,6 +27,7 @@ public final class AsyncReader {
   private final FilePath path;
   private final Source source;
   private final ReadMode mode;
+  private final long openedAt;
 
   /** What all readers of a process share. */
   public record Source(
@@ -53,6 +54,11 @@ public final class AsyncReader {
 
   /** Creates a reader of a file whose id is already known. */
   public AsyncReader(FileId file, FilePath path, Source source, ReadMode mode) {
+    this(file, path, source, mode, source.edges().clock().nanos());
+  }
+
+  private AsyncReader(FileId file, FilePath path, Source source, ReadMode mode, long openedAt) {
+    this.openedAt = openedAt;
     this.file = file;
     this.path = path;
     this.source = source;
@@ -75,7 +81,7 @@ public final class AsyncReader {
             throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
           }
           source.cache().put(layout, 0, askedAt);
-          return new AsyncReader(layout.file(), path, source, mode);
+          return new AsyncReader(layout.file(), path, source, mode, askedAt);
         });
   }
 
@@ -110,7 +116,7 @@ public final class AsyncReader {
 
   /** Returns a cursor for blocking direct reads of this file. */
   public DirectCursor directCursor(long maxReadAheadBytes) {
-    return new DirectCursor(file, source, maxReadAheadBytes);
+    return new DirectCursor(file, source, this::oldestUsable, maxReadAheadBytes);
   }
 
   /** Where the sealed chunks end that are known now: up to there reading ahead is safe. */
@@ -128,6 +134,11 @@ public final class AsyncReader {
     return result;
   }
 
+  /** Layouts that other readers fetched before this one was opened may predate a truncation. */
+  private long oldestUsable() {
+    return Math.max(openedAt, now() - source.cachedNanos());
+  }
+
   private long now() {
     return source.edges().clock().nanos();
   }
@@ -140,7 +151,7 @@ public final class AsyncReader {
     private final CompletableFuture<Integer> result = new CompletableFuture<>();
     private final long from;
     private final ReadCancellation cancellation;
-    private long notBefore = startedAt - source.cachedNanos();
+    private long notBefore = oldestUsable();
     private int failures;
     private long progressAt = startedAt;
 

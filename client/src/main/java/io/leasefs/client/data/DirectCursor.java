@@ -11,6 +11,7 @@ import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class DirectCursor implements AutoCloseable {
   private final FileId file;
   private final AsyncReader.Source source;
+  private final LongSupplier oldestUsable;
   private final DirectReads direct;
   private final ReplicaSelector selector;
   private final long maxReadAheadBytes;
@@ -32,7 +34,8 @@ public final class DirectCursor implements AutoCloseable {
   private record Transfer(
       ChunkLayout chunk, ServerAddress server, long end, DirectReads.RangeReader reader) {}
 
-  DirectCursor(FileId file, AsyncReader.Source source, long maxReadAheadBytes) {
+  DirectCursor(FileId file, AsyncReader.Source source, LongSupplier oldestUsable, long maxReadAheadBytes) {
+    this.oldestUsable = oldestUsable;
     this.file = file;
     this.source = source;
     this.direct = source.edges().network().directReads();
@@ -117,7 +120,7 @@ public final class DirectCursor implements AutoCloseable {
   }
 
   private @Nullable ChunkLayout sealedChunk(long at) {
-    long notBefore = source.edges().clock().nanos() - source.cachedNanos();
+    long notBefore = oldestUsable.getAsLong();
     ChunkLayout chunk = source.cache().find(file, at, notBefore).chunk().orElse(null);
     return chunk == null
             || chunk.withoutPlaceholder().seal().isEmpty()

@@ -36,13 +36,17 @@ public final class LocationCache {
   }
 
   /**
-   * Keeps a page.
+   * Keeps a page, unless one that was requested later has arrived first.
    *
    * @param fromIndex the first chunk asked for, a multiple of {@link #PAGE}
    * @param askedAt when the request left, on this process's clock
    */
   public synchronized void put(FileLayout layout, int fromIndex, long askedAt) {
     TreeMap<Integer, Page> pages = files.computeIfAbsent(layout.file(), f -> new TreeMap<>());
+    Page known = pages.get(fromIndex);
+    if (known != null && known.askedAt() > askedAt) {
+      return;
+    }
     Page page = new Page(layout, askedAt);
     // Pages from before and after a truncation must not be combined.
     Page previous = pages.get(fromIndex - PAGE);

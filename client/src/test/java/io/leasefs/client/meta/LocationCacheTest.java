@@ -71,6 +71,13 @@ class LocationCacheTest {
   }
 
   @Test
+  void aLateReplyDoesNotUndoATruncation() {
+    cache.put(layout(List.of(sealed(0)), true), 0, 200);
+    cache.put(layout(List.of(sealed(0), sealed(1)), true), 0, 100);
+    assertThat(cache.find(Layouts.FILE, MIB, 0).isEnd()).isTrue();
+  }
+
+  @Test
   void anUnknownFileMissesItsFirstPage() {
     assertThat(cache.find(Layouts.FILE, 0, 0).missingPage()).isEqualTo(0);
   }
