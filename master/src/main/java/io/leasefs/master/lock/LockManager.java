@@ -157,7 +157,16 @@ public final class LockManager {
 
   public void revoke(String name, long token, CompletableFuture<Void> reply) {
     LockLimits.checkName(name);
+    read(locks -> locks.holder(name))
+        .map(holder -> holder.id().session())
+        .ifPresent(session -> { var _ = reply.thenRun(() -> forgetIfEnded(session)); });
     log(new LockChange.Revoke(name, token), reply);
+  }
+
+  private void forgetIfEnded(SessionId session) {
+    if (read(locks -> locks.session(session)).isEmpty()) {
+      expiry.remove(session);
+    }
   }
 
   public void get(

@@ -209,6 +209,9 @@ public final class LockTable {
     SessionState state = stateOf(holder);
     if (state.session.detached()) {
       release(holder.id(), changed);
+      if (state.claimedNames.isEmpty()) {
+        sessions.remove(holder.id().session()); // Its client has gone and will not close it.
+      }
     } else {
       state.revoked.add(holder.id().number());
     }

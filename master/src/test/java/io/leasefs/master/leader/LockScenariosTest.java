@@ -167,6 +167,16 @@ class LockScenariosTest {
   }
 
   @Test
+  void releasingADetachedLockFreesItsSession() {
+    ClaimId holder = new ClaimId(world.get(master.openLockSession("test", 10 * SECOND, true)), 1);
+    world.get(master.revokeLock("x", world.get(acquire(holder))));
+    assertThat(world.state.locks().sessionCount()).isZero();
+    world.log.appended.clear();
+    world.pass(11 * SECOND);
+    assertThat(world.log.appended).isEmpty();
+  }
+
+  @Test
   void revokedLockStaysWithItsHolderUntilItIsReleased() {
     ClaimId holder = contender(10);
     long token = world.get(acquire(holder));
