@@ -47,7 +47,7 @@ final class BatchClient {
   private int burstCalls;
 
   private record Pending<R>(
-      MethodDescriptor<?, R> method, ClientCall.Listener<R> listener, long sentAt) {
+      MethodDescriptor<?, R> method, ClientCall.Listener<R> listener, long deadline) {
     void succeed(ByteString response) throws InvalidProtocolBufferException {
       listener.onMessage(BatchServer.parse(method.getResponseMarshaller(), response));
       listener.onClose(Status.OK, new Metadata());
@@ -58,9 +58,9 @@ final class BatchClient {
     this.calls = calls;
   }
 
-  /** Starts a call with the default timeout; false if it must be made as an ordinary call. */
+  /** Starts a call; false if it must be made as an ordinary call. */
   <Q, R> boolean tryCall(
-      MethodDescriptor<Q, R> method, Q request, ClientCall.Listener<R> listener) {
+      MethodDescriptor<Q, R> method, Q request, long timeoutNanos, ClientCall.Listener<R> listener) {
     if (!BatchServer.carries(method)
         || !(request instanceof MessageLite message)
         || message.getSerializedSize() > MAX_REQUEST_BYTES) {
@@ -70,7 +70,7 @@ final class BatchClient {
     CallStream opened;
     synchronized (this) {
       if (current != null) {
-        return current.add(new Pending<>(method, listener, now), message);
+        return current.add(new Pending<>(method, listener, now + timeoutNanos), message);
       }
       if (now - burstStart > TICK_NANOS) {
         burstStart = now;
@@ -216,15 +216,15 @@ final class BatchClient {
     private List<Pending<?>> removeExpired() {
       List<Pending<?>> expired = new ArrayList<>();
       long now = System.nanoTime();
-      for (var oldest = pending.entrySet().iterator(); oldest.hasNext(); ) {
-        Map.Entry<Long, Pending<?>> entry = oldest.next();
-        if (now - entry.getValue().sentAt() < calls.timeoutNanos()) {
-          break;
+      for (var each = pending.entrySet().iterator(); each.hasNext(); ) {
+        Map.Entry<Long, Pending<?>> entry = each.next();
+        if (now - entry.getValue().deadline() < 0) {
+          continue;
         }
         expired.add(entry.getValue());
         Objects.requireNonNull(sender)
             .add(CallProto.newBuilder().setId(entry.getKey()).setCancel(true).build());
-        oldest.remove();
+        each.remove();
       }
       return expired;
     }

@@ -16,15 +16,17 @@ import io.leasefs.proto.v1.BatchServiceGrpc;
 import io.leasefs.proto.v1.CallBatch;
 import io.leasefs.proto.v1.CallProto;
 import io.leasefs.proto.v1.ChunkServiceGrpc;
+import io.leasefs.proto.v1.LockServiceGrpc;
 import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.ReplyBatch;
 import io.leasefs.proto.v1.ReplyProto;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,19 +69,21 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
   static boolean carries(MethodDescriptor<?, ?> method) {
     return method.getType() == MethodDescriptor.MethodType.UNARY
         && (MasterServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+            || LockServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
             || SYNC.equals(method.getFullMethodName()));
   }
 
-  /** Returns a batch service for the methods of {@code service} that it {@link #carries}. */
-  static ServerServiceDefinition of(
-      ServerServiceDefinition service, List<ServerStreamTracer.Factory> tracers) {
-    Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
-    for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-      if (carries(method.getMethodDescriptor())) {
-        methods.put(RemoteCalls.name(method.getMethodDescriptor()), method);
-      }
+  /** Returns a batch service for the methods that it {@link #carries}, if there are any. */
+  static Optional<ServerServiceDefinition> of(
+      List<ServerServiceDefinition> services, List<ServerStreamTracer.Factory> tracers) {
+    Map<String, ServerMethodDefinition<?, ?>> methods = services.stream()
+        .flatMap(service -> service.getMethods().stream())
+        .filter(method -> carries(method.getMethodDescriptor()))
+        .collect(Collectors.toMap(method -> RemoteCalls.name(method.getMethodDescriptor()), method -> method));
+    if (methods.isEmpty()) {
+      return Optional.empty();
     }
-    return ServerServiceDefinition.builder(BatchServiceGrpc.getServiceDescriptor())
+    return Optional.of(ServerServiceDefinition.builder(BatchServiceGrpc.getServiceDescriptor())
         .addMethod(
             BatchServiceGrpc.getCallsMethod(),
             (call, headers) ->
@@ -89,7 +93,7 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
                             new BatchServer(
                                 methods, tracers, call.getAttributes(), headers, stream))
                     .startCall(call, headers))
-        .build();
+        .build());
   }
 
   /** Parses a message of a generated method without going through an input stream. */

@@ -70,7 +70,7 @@ final class RemoteCalls {
     CompletableFuture<T> result = new CompletableFuture<>();
     UnaryAnswer<R, T> answer =
         new UnaryAnswer<>(result, toModel, address, name(method), deadlineNanos);
-    if (extraNanos <= 0 && batches.tryCall(method, request, answer)) {
+    if (batches.tryCall(method, request, deadlineNanos, answer)) {
       return result;
     }
     ClientCall<Q, R> call =

@@ -111,11 +111,9 @@ public final class Servers implements AutoCloseable {
     tracers.forEach(builder::addStreamTracerFactory);
     for (ServerServiceDefinition definition : definitions) {
       builder.addService(definition);
-      if (definition.getServiceDescriptor().getMethods().stream().anyMatch(BatchServer::carries)) {
-        builder.addService(BatchServer.of(definition, tracers));
-      }
       offered.add(definition.getServiceDescriptor().getName());
     }
+    BatchServer.of(definitions, tracers).ifPresent(builder::addService);
     extensions.forEach(extension -> extension.configure(builder, definitions));
     builder.fallbackHandlerRegistry(ServerIdentity.refuseOtherServices(offered));
     if (identity != null) {

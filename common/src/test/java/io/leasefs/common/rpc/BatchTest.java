@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.LockApi.ClaimId;
+import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -13,6 +15,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.SessionId;
 import java.lang.reflect.Proxy;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,6 +33,7 @@ class BatchTest {
   private final Channels channels = new Channels("test-client", 1);
   private final LinkedBlockingQueue<CompletableFuture<?>> held = new LinkedBlockingQueue<>();
   private final AtomicInteger batched = new AtomicInteger();
+  private final CompletableFuture<Long> token = new CompletableFuture<>();
 
   @AfterEach
   void stop() {
@@ -42,12 +46,19 @@ class BatchTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {MasterApi.class, AdminApi.class, ClusterApi.class},
-            (proxy, method, arguments) -> stat((FilePath) arguments[0]));
+            (proxy, method, arguments) -> arguments[0] instanceof FilePath path ? stat(path) : acquire());
     ServerAddress at =
         servers.listen(
             new ServerAddress("127.0.0.1", 0),
             new MasterServer((MasterApi) api, (AdminApi) api, (ClusterApi) api));
     return new RemoteMaster(channels, at, TimeUnit.SECONDS.toNanos(timeoutSeconds));
+  }
+
+  /** Only a batched request gets the token. */
+  private CompletableFuture<Long> acquire() {
+    return io.grpc.Context.current().getDeadline() == null
+        ? token
+        : CompletableFuture.completedFuture(0L);
   }
 
   private CompletableFuture<FileStatus> stat(FilePath path) {
@@ -118,6 +129,25 @@ class BatchTest {
     assertFails(hold(connect(1)), ErrorCode.TIMED_OUT);
     assertThatThrownBy(held.take()::get)
         .isInstanceOf(java.util.concurrent.CancellationException.class);
+  }
+
+  @Test
+  void lockWaiterUsesTheStreamWithItsOwnDeadline() throws Exception {
+    RemoteMaster master = connect(1);
+    LockRequest request = new LockRequest(new ClaimId(new SessionId(1), 1), "x", "", true);
+    CompletableFuture<Long> waiter;
+    do {
+      for (int i = 0; i < 16; i++) {
+        var unused = master.stat(FilePath.ROOT);
+      }
+      waiter = master.acquireLock(request, TimeUnit.SECONDS.toNanos(100));
+      while (!waiter.isDone() && token.getNumberOfDependents() == 0) {
+        Thread.sleep(1);
+      }
+    } while (waiter.isDone());
+    assertFails(hold(master), ErrorCode.TIMED_OUT);
+    token.complete(7L);
+    assertThat(waiter.get()).isEqualTo(7);
   }
 
   @Test
