@@ -86,7 +86,8 @@ final class WhyCommand extends BaseCommand {
     } catch (LeaseFsException e) {
       boolean blocked = holders.stream().anyMatch(WhyCommand::blocks);
       boolean named = out().isJson() ? blocked : !holders.isEmpty();
-      if ((named && e.code() == ErrorCode.IS_A_DIRECTORY) || (blocked && e.code() == ErrorCode.NOT_FOUND)) {
+      if ((named && e.code() == ErrorCode.IS_A_DIRECTORY)
+          || (blocked && e.code() == ErrorCode.NOT_FOUND)) {
         return List.of();
       }
       throw e;

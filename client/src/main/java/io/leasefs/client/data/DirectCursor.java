@@ -34,7 +34,8 @@ public final class DirectCursor implements AutoCloseable {
   private record Transfer(
       ChunkLayout chunk, ServerAddress server, long end, DirectReads.RangeReader reader) {}
 
-  DirectCursor(FileId file, AsyncReader.Source source, LongSupplier oldestUsable, long maxReadAheadBytes) {
+  DirectCursor(
+      FileId file, AsyncReader.Source source, LongSupplier oldestUsable, long maxReadAheadBytes) {
     this.oldestUsable = oldestUsable;
     this.file = file;
     this.source = source;

@@ -41,7 +41,9 @@ class AsyncReaderTest {
       int to = Math.min(length, from + limit);
       Optional<ChunkSeal> seal = Optional.of(new ChunkSeal(2, 1, 0));
       List<ChunkLayout> chunks =
-          IntStream.range(from, to).mapToObj(i -> Layouts.chunk(i, i, 1 << 20, 1, 0, List.of(1), seal)).toList();
+          IntStream.range(from, to)
+              .mapToObj(i -> Layouts.chunk(i, i, 1 << 20, 1, 0, List.of(1), seal))
+              .toList();
       return CompletableFuture.completedFuture(
           new FileLayout(file, Layouts.status(length, 0, length), chunks, to == length));
     }
@@ -55,9 +57,17 @@ class AsyncReaderTest {
     network.masters.put(Layouts.address(9).toString(), master);
     ClientEdges edges = new ClientEdges(time, time, () -> 0, network);
     MasterRouter router =
-        new MasterRouter(List.of(Layouts.address(9)), new ClientId(1, 1), edges, RetryPolicy.DEFAULT, SECOND);
+        new MasterRouter(
+            List.of(Layouts.address(9)), new ClientId(1, 1), edges, RetryPolicy.DEFAULT, SECOND);
     AsyncReader.Source source =
-        new AsyncReader.Source(edges, router, new LocationCache(1), new ChunkReads(edges, router), RetryPolicy.DEFAULT, 10 * SECOND, SECOND);
+        new AsyncReader.Source(
+            edges,
+            router,
+            new LocationCache(1),
+            new ChunkReads(edges, router),
+            RetryPolicy.DEFAULT,
+            10 * SECOND,
+            SECOND);
     AsyncReader before = AsyncReader.open(Layouts.PATH, source, ReadMode.DEFAULT).join();
     assertThat(before.length()).isCompletedWithValue((long) master.length);
 

@@ -60,7 +60,10 @@ final class BatchClient {
 
   /** Starts a call; false if it must be made as an ordinary call. */
   <Q, R> boolean tryCall(
-      MethodDescriptor<Q, R> method, Q request, long timeoutNanos, ClientCall.Listener<R> listener) {
+      MethodDescriptor<Q, R> method,
+      Q request,
+      long timeoutNanos,
+      ClientCall.Listener<R> listener) {
     if (!BatchServer.carries(method)
         || !(request instanceof MessageLite message)
         || message.getSerializedSize() > MAX_REQUEST_BYTES) {

@@ -76,24 +76,28 @@ final class BatchServer implements ServerStream.Inbound<CallBatch> {
   /** Returns a batch service for the methods that it {@link #carries}, if there are any. */
   static Optional<ServerServiceDefinition> of(
       List<ServerServiceDefinition> services, List<ServerStreamTracer.Factory> tracers) {
-    Map<String, ServerMethodDefinition<?, ?>> methods = services.stream()
-        .flatMap(service -> service.getMethods().stream())
-        .filter(method -> carries(method.getMethodDescriptor()))
-        .collect(Collectors.toMap(method -> RemoteCalls.name(method.getMethodDescriptor()), method -> method));
+    Map<String, ServerMethodDefinition<?, ?>> methods =
+        services.stream()
+            .flatMap(service -> service.getMethods().stream())
+            .filter(method -> carries(method.getMethodDescriptor()))
+            .collect(
+                Collectors.toMap(
+                    method -> RemoteCalls.name(method.getMethodDescriptor()), method -> method));
     if (methods.isEmpty()) {
       return Optional.empty();
     }
-    return Optional.of(ServerServiceDefinition.builder(BatchServiceGrpc.getServiceDescriptor())
-        .addMethod(
-            BatchServiceGrpc.getCallsMethod(),
-            (call, headers) ->
-                new ServerStream.Handler<CallBatch, ReplyBatch>(
-                        "Calls",
-                        stream ->
-                            new BatchServer(
-                                methods, tracers, call.getAttributes(), headers, stream))
-                    .startCall(call, headers))
-        .build());
+    return Optional.of(
+        ServerServiceDefinition.builder(BatchServiceGrpc.getServiceDescriptor())
+            .addMethod(
+                BatchServiceGrpc.getCallsMethod(),
+                (call, headers) ->
+                    new ServerStream.Handler<CallBatch, ReplyBatch>(
+                            "Calls",
+                            stream ->
+                                new BatchServer(
+                                    methods, tracers, call.getAttributes(), headers, stream))
+                        .startCall(call, headers))
+            .build());
   }
 
   /** Parses a message of a generated method without going through an input stream. */

@@ -46,7 +46,8 @@ class BatchTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {MasterApi.class, AdminApi.class, ClusterApi.class},
-            (proxy, method, arguments) -> arguments[0] instanceof FilePath path ? stat(path) : acquire());
+            (proxy, method, arguments) ->
+                arguments[0] instanceof FilePath path ? stat(path) : acquire());
     ServerAddress at =
         servers.listen(
             new ServerAddress("127.0.0.1", 0),

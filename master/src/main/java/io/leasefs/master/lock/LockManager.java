@@ -159,7 +159,10 @@ public final class LockManager {
     LockLimits.checkName(name);
     read(locks -> locks.holder(name))
         .map(holder -> holder.id().session())
-        .ifPresent(session -> { var _ = reply.thenRun(() -> forgetIfEnded(session)); });
+        .ifPresent(
+            session -> {
+              var _ = reply.thenRun(() -> forgetIfEnded(session));
+            });
     log(new LockChange.Revoke(name, token), reply);
   }
 
