@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import java.util.concurrent.CompletableFuture;
 import io.leasefs.common.edge.Scheduler;
 import java.util.TreeMap;
 import java.util.concurrent.ForkJoinPool;
@@ -14,6 +15,9 @@ import org.slf4j.LoggerFactory;
 /** The client's timer: one daemon thread, started on first use. */
 final class ThreadScheduler implements Scheduler, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ThreadScheduler.class);
+
+  /** After close, every task runs this soon, so that its request finds the client closed. */
+  private static final long CLOSED_DELAY_MILLIS = 10;
 
   private final ScheduledThreadPoolExecutor executor;
 
@@ -58,8 +62,12 @@ final class ThreadScheduler implements Scheduler, AutoCloseable {
         return () -> cancel(due);
       }
     }
-    run(task);
-    return () -> {};
+    // Not inline: a timer that sets itself again until its request ends would recurse.
+    CompletableFuture<Void> late =
+        CompletableFuture.runAsync(
+            () -> run(task),
+            CompletableFuture.delayedExecutor(CLOSED_DELAY_MILLIS, TimeUnit.MILLISECONDS));
+    return () -> late.cancel(false);
   }
 
   /** Leaves the wake-up in place, so that the next request's timeout need not wake the thread. */

@@ -24,4 +24,13 @@ class ThreadSchedulerTest {
     assertThat(ran.take()).isEqualTo("at close");
     assertThat(ran).isEmpty();
   }
+
+  @Test
+  void aTaskScheduledAfterCloseRunsOutsideTheCallersStack() throws InterruptedException {
+    LinkedBlockingQueue<Thread> ran = new LinkedBlockingQueue<>();
+    ThreadScheduler scheduler = new ThreadScheduler();
+    scheduler.close();
+    scheduler.after(Long.MAX_VALUE, () -> ran.add(Thread.currentThread()));
+    assertThat(ran.take()).isNotSameAs(Thread.currentThread());
+  }
 }
