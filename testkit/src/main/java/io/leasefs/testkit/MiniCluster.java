@@ -418,10 +418,12 @@ public final class MiniCluster implements AutoCloseable {
       return;
     }
     stopped = true;
+    // Data that is about to be deleted needs no clean shutdown.
+    long seconds = remove ? 0 : STOP_SECONDS;
     chunkServers.forEach(ServerChild::askToStop);
-    chunkServers.forEach(c -> c.stop(STOP_SECONDS));
+    chunkServers.forEach(c -> c.stop(seconds));
     masters.forEach(ServerChild::askToStop);
-    masters.forEach(master -> master.stop(STOP_SECONDS));
+    masters.forEach(master -> master.stop(seconds));
     if (remove) {
       try {
         TemporaryFolders.remove(config.folder());
