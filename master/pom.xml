@@ -5,6 +5,10 @@
   <parent><groupId>io.leasefs</groupId><artifactId>leasefs</artifactId><version>0.1.0-SNAPSHOT</version></parent>
   <artifactId>leasefs-master</artifactId>
 
+  <properties>
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId></dependency>
     <dependency><groupId>it.unimi.dsi</groupId><artifactId>fastutil-core</artifactId></dependency>

@@ -1,8 +1,8 @@
 package io.leasefs.client;
 
-import java.util.concurrent.CompletableFuture;
 import io.leasefs.common.edge.Scheduler;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.Future;

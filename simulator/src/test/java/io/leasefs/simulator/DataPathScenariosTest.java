@@ -60,6 +60,10 @@ class DataPathScenariosTest {
       assertThat(writer.all).allMatch(Appended::isAcknowledged);
       ChunkEntry after = script.chunk(chunk.handle());
       assertThat(after.active().version()).isGreaterThan(chunk.active().version());
+      script.until(
+          30 * SECOND,
+          "a server that restarted too late for the new version has joined",
+          () -> script.chunk(chunk.handle()).active().members().size() == 3);
       for (ChunkNode node : script.world.chunkNodes()) {
         assertThat(script.report(node, chunk.handle()).lengthBytes())
             .isGreaterThanOrEqualTo(acknowledged);

@@ -230,7 +230,9 @@ class LocalFilesTest {
   void lastRecordWithoutANewlineIsWarnedAbout() throws Exception {
     bash("printf 'a\\nb' >lines");
     assertThat(ok("record --create --per-line lines /lines").err()).contains("no newline");
-    assertThat(ok("lease timeline /lines --since 1d").err()).contains("history begins at");
+    assertThat(ok("lease timeline /lines --since 1d").err())
+        .as("the history is complete")
+        .isEmpty();
   }
 
   @Test

@@ -61,6 +61,7 @@ class MiniEndTest {
   }
 
   @Test
+  @Tag("slow")
   void serverThatWasKilledIsBroughtBackAndSoIsTheMaster() throws Exception {
     Process mini = startMini();
     for (String server : List.of("cs1", "master")) {
