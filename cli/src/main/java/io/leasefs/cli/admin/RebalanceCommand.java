@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
 
         Examples:
           leasefs rebalance --dry-run
-          leasefs rebalance --threshold 10%% --rate 200MiB
+          leasefs rebalance --threshold 10 --rate 200MiB
           leasefs rebalance --status
         """)
 final class RebalanceCommand extends BaseCommand {
