@@ -1,5 +1,8 @@
 package io.leasefs.simulator;
 
+import java.io.Reader;
+import java.nio.file.Files;
+import java.util.Properties;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -45,6 +48,11 @@ class PlantedBugsTest {
     }
   }
 
+  /** The seed that last found each bug. It is tried first; an outdated one only costs time. */
+  private static final Path HINTS = Path.of("src/test/planted/seeds.properties");
+
+  private final Properties hints = new Properties();
+
   @TempDir Path folder;
 
   @Test
@@ -56,6 +64,9 @@ class PlantedBugsTest {
             .toList();
     assertThat(bugs).as("files NAME.bug whose whole name matches planted.name").isNotEmpty();
     bugs.forEach(PlantedBug::check); // else the last one might end hours of search
+    try (Reader in = Files.newBufferedReader(HINTS)) {
+      hints.load(in);
+    }
     List<Future<Found>> searches = new ArrayList<>();
     List<Found> all = new ArrayList<>();
     List<Found> missed = new ArrayList<>();
@@ -74,9 +85,13 @@ class PlantedBugsTest {
     } finally {
       ((Logger) LoggerFactory.getLogger("io.leasefs")).setLevel(null);
     }
-    System.out.println("planted bug, section, seeds needed, invariant");
+    System.out.println("planted bug, section, seed, invariant");
     all.forEach(System.out::println);
     assertThat(missed).isEmpty();
+    if (Boolean.getBoolean("planted.update")) {
+      all.forEach(found -> hints.setProperty(found.bug().name(), Long.toString(found.seed())));
+      Files.write(HINTS, hints.entrySet().stream().map(Object::toString).sorted().toList());
+    }
     if (System.getProperty("planted.name") == null
         && System.getProperty("planted.folder") == null) {
       assertThat(bugs).hasSizeGreaterThanOrEqualTo(AT_LEAST);
@@ -87,11 +102,14 @@ class PlantedBugsTest {
     long begun = System.nanoTime();
     LongFunction<Optional<String>> world = bug.plant(folder);
     int most = Integer.getInteger("planted.seeds", MOST_SEEDS);
-    Optional<String> violation = Optional.empty();
-    long seed = 0;
-    while (violation.isEmpty() && seed < most) {
-      seed++;
-      violation = world.apply(seed);
+    long seed = Math.min(most, Long.parseLong(hints.getProperty(bug.name(), "1")));
+    long hinted = seed;
+    Optional<String> violation = world.apply(seed);
+    for (long next = 1; violation.isEmpty() && next <= most; next++) {
+      if (next != hinted) {
+        seed = next;
+        violation = world.apply(seed);
+      }
     }
     Found found = new Found(bug, seed, violation, (System.nanoTime() - begun) / 1_000_000);
     System.out.println(
