@@ -91,6 +91,7 @@ public final class Cli {
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setAbbreviatedOptionsAllowed(false)
         .setExpandAtFiles(false)
+        .setAllowSubcommandsAsOptionParameters(true)
         .registerConverter(Path.class, this::optionPath)
         .setUsageHelpAutoWidth(false)
         .setParameterExceptionHandler(this::badUsage)

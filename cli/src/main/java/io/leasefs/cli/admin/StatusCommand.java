@@ -203,7 +203,7 @@ final class StatusCommand extends BaseCommand {
           System.lineSeparator()
               + health
               + ": see 'leasefs fsck' for files, 'leasefs node ls' for servers,"
-              + " 'leasefs why PATH' for one file";
+              + " 'leasefs masters ls' for masters, 'leasefs why PATH' for one file";
       default -> "";
     };
   }

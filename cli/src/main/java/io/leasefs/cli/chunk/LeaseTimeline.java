@@ -120,7 +120,7 @@ final class LeaseTimeline {
   String draw(int width) {
     if (tenures.isEmpty()) {
       return (chunks.size() == 1 ? "chunk " + chunks.get(0) : chunks.size() + " chunks")
-          + ": no lease is recorded in this period";
+          + ": the leading master recorded no lease in this period";
     }
     boolean several = tenures.stream().map(Tenure::chunk).distinct().count() > 1;
     int labels =

@@ -248,4 +248,11 @@ class CommandTreeTest {
   void groupWithoutCommandSaysWhichThereAre() {
     assertThat(shell.run("lease").mustBe(2).err()).contains("ls").contains("timeline");
   }
+
+  @Test
+  void anOptionValueMayBeTheNameOfACommand() {
+    var parsed = tree().parseArgs("--context", "mini", "mini", "stop");
+    assertThat(parsed.matchedOptionValue("--context", "")).isEqualTo("mini");
+    assertThat(parsed.subcommand().subcommand().commandSpec().name()).isEqualTo("stop");
+  }
 }
