@@ -79,7 +79,8 @@ final class TargetRole {
       replica.becomeCertain();
       replica.disk.whenQuiet(whenStarted);
     } else {
-      // A replica that ends with a seal is certain after a power cut, so reopening it must be durable.
+      // A replica that ends with a seal is certain after a power cut, so reopening it must be
+      // durable.
       replica.append(mutation, log.seal() != null, false, null);
     }
   }

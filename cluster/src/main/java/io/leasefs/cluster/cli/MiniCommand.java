@@ -172,7 +172,7 @@ public final class MiniCommand extends BaseCommand {
                 tookNanos / 1_000_000),
             String.format(
                 "cluster ready: %s (%s), %d chunkservers, in %s%n"
-                    + "the current context is '%s': try 'leasefs status' in another terminal%n"
+                    + "context '%s' is in use: try 'leasefs status' in another terminal%n"
                     + "console: %s%n"
                     + "master metrics: http://%s/metrics%n"
                     + "stop it with Ctrl-C or 'leasefs mini stop'",
