@@ -53,9 +53,16 @@ class RatisGroupTest {
         peers.put(new ServerId(name), new ServerAddress("127.0.0.1", free.getLocalPort()));
       }
     }
-    List.of(openLater("a"), openLater("b"), openLater("c")).forEach(CompletableFuture::join);
-    mkdir(1);
+    int made = 0;
+    openAll();
+    mkdir(++made);
     awaitThreeVoters();
+    closeAll();
+    // A new term starts a new segment. Once the first is purged, the log alone cannot fill a peer.
+    openAll();
+    while (logs.stream().anyMatch(log -> log.division().getRaftLog().getStartIndex() <= 0)) {
+      mkdir(++made);
+    }
     closeAll();
     FileUtils.deleteFully(directory.resolve("c"));
 
@@ -68,20 +75,23 @@ class RatisGroupTest {
     open("b");
     ReplicatedState late = wiped.get();
     awaitThreeVoters();
+    long last = mkdir(++made);
+    while (late.lastApplied() < last || first.lastApplied() < last) {
+      Thread.sleep(20);
+    }
     assertThat(logs)
         .anyMatch(
             log ->
                 log.division().getId().toString().equals("c")
                     && log.division().getRaftLog().getSnapshotIndex() > 0);
-    int made = 1;
-    long last = mkdir(++made);
-    while (late.lastApplied() < last || first.lastApplied() < last) {
-      Thread.sleep(20);
-    }
     assertThat(late.<Long>read(StateView::folderCount)).isEqualTo(made);
     assertThat(late.<Object>read(StateView::sessions)).isEqualTo(first.read(StateView::sessions));
     late.invariant();
     assertThat(fatal).isEmpty();
+  }
+
+  private void openAll() {
+    List.of(openLater("a"), openLater("b"), openLater("c")).forEach(CompletableFuture::join);
   }
 
   private void awaitThreeVoters() throws InterruptedException {
