@@ -498,12 +498,12 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<FileStatus> stat(FilePath path) {
-    return lookUp(view -> view.stat(path));
+    return lookUpUnderLease(view -> view.stat(path));
   }
 
   @Override
   public CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
-    return lookUp(view -> view.list(path, after, Math.max(1, Math.min(limit, 10_000))));
+    return lookUpUnderLease(view -> view.list(path, after, Math.max(1, Math.min(limit, 10_000))));
   }
 
   @Override
@@ -640,11 +640,20 @@ public final class ClientService implements MasterApi {
 
   // ------------------------------------------------------------------ small parts
 
+  /** Not for layouts: strict reads and writes must not depend on clocks. */
+  private <T> CompletableFuture<T> lookUpUnderLease(Function<StateView, T> reads) {
+    return lookUp(reads, loop.alone() || loop.useLeaderLease());
+  }
+
   private <T> CompletableFuture<T> lookUp(Function<StateView, T> reads) {
+    return lookUp(reads, loop.alone());
+  }
+
+  private <T> CompletableFuture<T> lookUp(Function<StateView, T> reads, boolean current) {
     if (!staleOk && !(loop.role().leading() && loop.role().ready())) {
       return CompletableFuture.failedFuture(notServing());
     }
-    if (!staleOk && !loop.alone()) {
+    if (!staleOk && !current) {
       return loop.barrier().thenApply(_ -> state.read(reads));
     }
     try {
