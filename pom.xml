@@ -20,6 +20,7 @@
     <module>simulator</module>
     <module>console</module>
     <module>testkit</module>
+    <module>hadoop</module>
     <module>cluster</module>
   </modules>
 
