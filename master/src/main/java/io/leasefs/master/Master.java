@@ -4,7 +4,9 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
 import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
@@ -18,6 +20,7 @@ import io.leasefs.master.placement.SpreadPlacement;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.AdminService;
 import io.leasefs.master.service.ClientService;
+import io.leasefs.master.service.IdentityService;
 import io.leasefs.master.service.Layouts;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
@@ -114,6 +117,11 @@ public final class Master {
   /** What operators of one listener ask. */
   public AdminApi operators(Function<Endpoints, ServerAddress> side) {
     return new AdminService(loop, new Layouts(side), events, scheduler, clock::nanos);
+  }
+
+  /** Requests about identities. The members of {@code group} cannot be revoked. */
+  public IdentityApi identities(MastersApi group) {
+    return new IdentityService(loop, state, group);
   }
 
   /** What chunkservers ask. */

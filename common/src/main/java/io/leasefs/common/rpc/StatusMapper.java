@@ -156,6 +156,12 @@ final class StatusMapper {
     return info != null && code(info.getReason()) == ErrorCode.NOT_LEADER;
   }
 
+  /** The name of the error code in a call's result, or else that of its gRPC status. */
+  static String resultName(Status status, Metadata trailers) {
+    ErrorInfo info = status.isOk() ? null : errorInfo(status, trailers);
+    return info == null ? status.getCode().name() : info.getReason();
+  }
+
   static Throwable unwrap(Throwable failure) {
     Throwable cause = failure;
     while ((cause instanceof CompletionException || cause instanceof ExecutionException)

@@ -78,6 +78,7 @@ final class WriteSet {
           Operation.EndCacheSessions _,
           Operation.OpenLockSession _,
           Operation.ChangeLocks _,
+          Operation.SetRevoked _,
           Operation.Barrier _ -> {}
     }
   }

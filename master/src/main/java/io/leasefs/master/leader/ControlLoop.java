@@ -8,6 +8,8 @@ import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
@@ -88,6 +90,15 @@ public final class ControlLoop {
       RequestId id,
       BiFunction<LeaderState, ClientCall, Operation> operation,
       BiFunction<LeaderState, OperationResult.Value, T> toReply) {
+    return mutate(id, Caller.current(), operation, toReply);
+  }
+
+  /** The same for use in a callback, where {@link Caller} is no longer set. */
+  public <T> CompletableFuture<T> mutate(
+      RequestId id,
+      Optional<Identity> caller,
+      BiFunction<LeaderState, ClientCall, Operation> operation,
+      BiFunction<LeaderState, OperationResult.Value, T> toReply) {
     return later(
         (state, reply) -> {
           CompletableFuture<OperationResult> logged = new CompletableFuture<>();
@@ -102,7 +113,7 @@ public final class ControlLoop {
                           reply);
                     }
                   });
-          state.mutations().mutate(id, call -> operation.apply(state, call), logged);
+          state.mutations().mutate(id, caller, call -> operation.apply(state, call), logged);
         });
   }
 

@@ -17,6 +17,7 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
 import java.util.List;
 import java.util.Optional;
 
@@ -44,8 +45,13 @@ public sealed interface Operation {
    *
    * @param ttlNanos time to live of a session that this call makes
    * @param term in which it was checked against cache leases; 0 in older entries
+   * @param caller empty without TLS
    */
-  record ClientCall(RequestId id, long ttlNanos, long term) {
+  record ClientCall(RequestId id, long ttlNanos, long term, Optional<Identity> caller) {
+    public ClientCall(RequestId id, long ttlNanos, long term) {
+      this(id, ttlNanos, term, Optional.empty());
+    }
+
     public ClientCall(RequestId id, long ttlNanos) {
       this(id, ttlNanos, 0);
     }
@@ -391,7 +397,8 @@ public sealed interface Operation {
   // ---------------------------------------------------------------- cache sessions
 
   /** Records a client that may hold cache leases. The session id is the ordinal. */
-  record OpenCacheSession(long term, ClientId client, String name, long ttlNanos)
+  record OpenCacheSession(
+      long term, ClientId client, String name, long ttlNanos, Optional<Identity> creator)
       implements Operation {}
 
   /** Removes cache sessions that were closed or have expired. Unknown ones are skipped. */
@@ -404,7 +411,12 @@ public sealed interface Operation {
   // ---------------------------------------------------------------- locks
 
   /** Opens a lock session whose id is the ordinal. */
-  record OpenLockSession(String owner, long ttlNanos, boolean detached) implements Operation {}
+  record OpenLockSession(String owner, long ttlNanos, boolean detached, Optional<Identity> creator)
+      implements Operation {
+    public OpenLockSession(String owner, long ttlNanos, boolean detached) {
+      this(owner, ttlNanos, detached, Optional.empty());
+    }
+  }
 
   /** Applies the changes in order, then grants each free lock with the ordinal as its token. */
   record ChangeLocks(long term, List<LockChange> changes, long wallMillis) implements Operation {
@@ -412,6 +424,11 @@ public sealed interface Operation {
       changes = List.copyOf(changes);
     }
   }
+
+  // ---------------------------------------------------------------- identities
+
+  /** Revokes a name, or undoes that. */
+  record SetRevoked(String name, boolean revoked, long wallMillis) implements Operation {}
 
   // ---------------------------------------------------------------- order only
 

@@ -12,8 +12,10 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.IdentityCodec;
 import io.leasefs.common.rpc.ProtoCodec;
 import io.leasefs.common.rpc.SmallFilesCodec;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.LeaseId;
@@ -58,7 +60,8 @@ public final class OperationCodec {
       case Operation.RemoveServer o -> to.setRemoveServer(toProto(o)).build();
       case Operation.EndSessions o -> to.setEndSessions(toProto(o)).build();
       case Operation.ForgetClients o -> to.setForgetClients(toProto(o)).build();
-      case Operation.OpenCacheSession o -> to.setOpenCacheSession(toProto(o)).build();
+      case Operation.OpenCacheSession o ->
+          createdBy(to, o.creator()).setOpenCacheSession(toProto(o)).build();
       case Operation.EndCacheSessions o -> to.setEndCacheSessions(toProto(o)).build();
       case Operation.CreateFile o -> to.setCreateFile(toProto(o)).build();
       case Operation.OpenForWrite o -> to.setOpenForWrite(toProto(o)).build();
@@ -86,8 +89,9 @@ public final class OperationCodec {
       case Operation.JoinReplica o -> to.setJoinReplica(toProto(o)).build();
       case Operation.RemoveReplica o -> to.setRemoveReplica(toProto(o)).build();
       case Operation.OpenLockSession o ->
-          to.setOpenLockSession(LockOperationCodec.toProto(o)).build();
+          createdBy(to, o.creator()).setOpenLockSession(LockOperationCodec.toProto(o)).build();
       case Operation.ChangeLocks o -> to.setChangeLocks(LockOperationCodec.toProto(o)).build();
+      case Operation.SetRevoked o -> to.setSetRevoked(toProto(o)).build();
       case Operation.Barrier o ->
           to.setBarrier(OperationProto.Barrier.getDefaultInstance()).build();
     };
@@ -102,7 +106,8 @@ public final class OperationCodec {
       case REMOVE_SERVER -> toModel(from.getRemoveServer());
       case END_SESSIONS -> toModel(from.getEndSessions());
       case FORGET_CLIENTS -> toModel(from.getForgetClients());
-      case OPEN_CACHE_SESSION -> toModel(from.getOpenCacheSession());
+      case OPEN_CACHE_SESSION ->
+          toModel(from.getOpenCacheSession(), IdentityCodec.toModel(from.getSessionCreator()));
       case END_CACHE_SESSIONS -> toModel(from.getEndCacheSessions());
       case CREATE_FILE -> toModel(from.getCreateFile());
       case OPEN_FOR_WRITE -> toModel(from.getOpenForWrite());
@@ -129,8 +134,11 @@ public final class OperationCodec {
       case ORDER_REPLICA -> toModel(from.getOrderReplica());
       case JOIN_REPLICA -> toModel(from.getJoinReplica());
       case REMOVE_REPLICA -> toModel(from.getRemoveReplica());
-      case OPEN_LOCK_SESSION -> LockOperationCodec.toModel(from.getOpenLockSession());
+      case OPEN_LOCK_SESSION ->
+          LockOperationCodec.toModel(
+              from.getOpenLockSession(), IdentityCodec.toModel(from.getSessionCreator()));
       case CHANGE_LOCKS -> LockOperationCodec.toModel(from.getChangeLocks());
+      case SET_REVOKED -> toModel(from.getSetRevoked());
       case BARRIER -> new Operation.Barrier();
       case OPERATION_NOT_SET ->
           throw new IllegalArgumentException("of a kind that this version does not know");
@@ -228,6 +236,24 @@ public final class OperationCodec {
     return new Operation.ForgetClients(from.getTerm(), from.getEndedThrough());
   }
 
+  private static OperationProto.SetRevoked toProto(Operation.SetRevoked o) {
+    return OperationProto.SetRevoked.newBuilder()
+        .setName(o.name())
+        .setRevoked(o.revoked())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.SetRevoked from) {
+    return new Operation.SetRevoked(from.getName(), from.getRevoked(), from.getWallMillis());
+  }
+
+  private static OperationProto.Builder createdBy(
+      OperationProto.Builder to, Optional<Identity> creator) {
+    creator.ifPresent(identity -> to.setSessionCreator(IdentityCodec.toProto(identity)));
+    return to;
+  }
+
   private static OperationProto.OpenCacheSession toProto(Operation.OpenCacheSession o) {
     return OperationProto.OpenCacheSession.newBuilder()
         .setTerm(o.term())
@@ -237,9 +263,14 @@ public final class OperationCodec {
         .build();
   }
 
-  private static Operation toModel(OperationProto.OpenCacheSession from) {
+  private static Operation toModel(
+      OperationProto.OpenCacheSession from, Optional<Identity> creator) {
     return new Operation.OpenCacheSession(
-        from.getTerm(), ProtoCodec.toModel(from.getClient()), from.getName(), from.getTtlNanos());
+        from.getTerm(),
+        ProtoCodec.toModel(from.getClient()),
+        from.getName(),
+        from.getTtlNanos(),
+        creator);
   }
 
   private static OperationProto.EndCacheSessions toProto(Operation.EndCacheSessions o) {
@@ -704,8 +735,9 @@ public final class OperationCodec {
   // ---------------------------------------------------------------- parts
 
   private static OperationProto.ClientCall toProto(ClientCall call) {
-    return OperationProto.ClientCall.newBuilder()
-        .setId(ProtoCodec.toProto(call.id()))
+    OperationProto.ClientCall.Builder to = OperationProto.ClientCall.newBuilder();
+    call.caller().ifPresent(caller -> to.setCaller(IdentityCodec.toProto(caller)));
+    return to.setId(ProtoCodec.toProto(call.id()))
         .setTtlNanos(call.ttlNanos())
         .setTerm(call.term())
         .build();
@@ -718,7 +750,8 @@ public final class OperationCodec {
     return new ClientCall(
         new RequestId(id.client(), id.sequence(), id.floor(), newestForgetting),
         from.getTtlNanos(),
-        from.getTerm());
+        from.getTerm(),
+        IdentityCodec.toModel(from.getCaller()));
   }
 
   private static OperationProto.Placement toProto(Placement place) {

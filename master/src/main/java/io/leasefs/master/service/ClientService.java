@@ -23,6 +23,8 @@ import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
@@ -76,6 +78,7 @@ public final class ClientService implements MasterApi {
   private final boolean staleOk;
   private final SmallFileService smallFiles;
   private final EditService edits;
+  private final Ownership ownership;
 
   /**
    * @param side which of a server's two addresses the clients of this listener are told
@@ -92,6 +95,7 @@ public final class ClientService implements MasterApi {
     this.loop = loop;
     this.settings = settings;
     this.state = state;
+    this.ownership = new Ownership(state);
     this.wallMillis = wallMillis;
     this.layouts = new Layouts(side);
     this.cacheLookups = new CacheLookups(loop, layouts);
@@ -256,6 +260,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<AddedChunk> addChunk(
       RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
+    Optional<Identity> caller = Caller.current();
     // Stale attributes are harmless, but "not found" must come from current state.
     Optional<FileEntry> known = state.read(view -> view.file(file));
     CompletableFuture<FileEntry> entry =
@@ -269,6 +274,7 @@ public final class ClientService implements MasterApi {
         found ->
             loop.mutate(
                 id,
+                caller,
                 (leader, call) -> {
                   if (leader.edits().isTruncating(file)) {
                     throw new LeaseFsException(ErrorCode.BUSY, "the file is being truncated");
@@ -300,6 +306,7 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
+    ownership.checkOpening(file, openNumber);
     return offset < 0
         ? invalid("negative offset: " + offset)
         : edits
@@ -439,6 +446,7 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Long> renew(ClientId client, SessionId session) {
+    ownership.checkSession(session);
     return loop.urgently(
         (leader, answer) -> {
           boolean heard = leader.context().leases.heard(session, leader.context().clock.nanos());
@@ -468,19 +476,22 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Caching.Session> openCacheSession(
       ClientId client, String name, int maxLeases) {
+    Optional<Identity> caller = Caller.current();
     return loop.later(
-        (leader, reply) -> leader.caches().openSession(client, name, maxLeases, reply));
+        (leader, reply) -> leader.caches().openSession(client, name, maxLeases, caller, reply));
   }
 
   @Override
   public CompletableFuture<Caching.Renewal> renewCacheSession(
       Caching.Session session, long acknowledged) {
+    ownership.checkSession(session.id());
     return loop.urgently(
         (leader, reply) -> leader.caches().renewSession(session, acknowledged, reply));
   }
 
   @Override
   public CompletableFuture<Void> closeCacheSession(Caching.Session session) {
+    ownership.checkSession(session.id());
     return loop.urgently(
         (leader, reply) -> {
           leader.caches().closeSession(session);
@@ -491,6 +502,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Caching.Lookup> cacheLookup(
       Caching.Session session, FilePath path, int maxChunks) {
+    ownership.checkSession(session.id());
     return cacheLookups.lookUp(session, path, maxChunks);
   }
 
@@ -598,32 +610,38 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<SessionId> openLockSession(
       String owner, long ttlNanos, boolean detached) {
+    Optional<Identity> caller = Caller.current();
     return loop.later(
-        (leader, reply) -> leader.locks().openSession(owner, ttlNanos, detached, reply));
+        (leader, reply) -> leader.locks().openSession(owner, ttlNanos, detached, caller, reply));
   }
 
   @Override
   public CompletableFuture<List<Long>> renewLockSession(SessionId session) {
+    ownership.checkSession(session);
     return loop.urgently((leader, reply) -> leader.locks().renew(session, reply));
   }
 
   @Override
   public CompletableFuture<Void> closeLockSession(SessionId session) {
+    ownership.checkSession(session);
     return loop.later((leader, reply) -> leader.locks().closeSession(session, reply));
   }
 
   @Override
   public CompletableFuture<Long> acquireLock(LockRequest request, long waitNanos) {
+    ownership.checkSession(request.claim().session());
     return loop.later((leader, reply) -> leader.locks().acquire(request, waitNanos, reply));
   }
 
   @Override
   public CompletableFuture<Void> releaseLock(String name, ClaimId claim) {
+    ownership.checkSession(claim.session());
     return loop.later((leader, reply) -> leader.locks().release(name, claim, reply));
   }
 
   @Override
   public CompletableFuture<Void> revokeLock(String name, long token) {
+    ownership.checkLock(name, token);
     return loop.later((leader, reply) -> leader.locks().revoke(name, token, reply));
   }
 

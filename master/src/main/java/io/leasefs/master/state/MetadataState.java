@@ -58,8 +58,9 @@ public final class MetadataState implements StateView {
   private final FileChanges fileChanges;
   private final SmallFileChanges smallFiles;
   private final FileReads files;
-  private final LockTable locks = new LockTable();
-  private final CacheSessionTable cacheSessions = new CacheSessionTable();
+  private final IdentityTable identities = new IdentityTable();
+  private final LockTable locks = new LockTable(identities);
+  private final CacheSessionTable cacheSessions = new CacheSessionTable(identities);
   private String clusterId = "";
   private int generation;
   private long forgotten;
@@ -83,7 +84,8 @@ public final class MetadataState implements StateView {
     namespace.writers().setFirstLockToken(locks::firstToken);
     files = new FileReads(namespace, chunks);
     chunkChanges = new ChunkChanges(namespace, chunks, sessions);
-    sessionChanges = new SessionChanges(sessions, history, namespace, chunks, chunkChanges);
+    sessionChanges =
+        new SessionChanges(sessions, history, identities, namespace, chunks, chunkChanges);
     fileChanges = new FileChanges(namespace, chunks, chunkChanges, sessionChanges);
     smallFiles =
         new SmallFileChanges(
@@ -157,6 +159,7 @@ public final class MetadataState implements StateView {
       case Operation.EndCacheSessions o -> applied(cacheSessions.end(o));
       case Operation.OpenLockSession o -> applied(locks.open(o, at));
       case Operation.ChangeLocks o -> applied(locks.apply(o, at, term));
+      case Operation.SetRevoked o -> applied(identities.apply(o, at));
       case Barrier o -> applied(Done.DONE);
     };
   }
@@ -202,6 +205,7 @@ public final class MetadataState implements StateView {
     SessionChanges.checkTerm(operation.term(), entryTerm);
     forgotten = Math.max(forgotten, operation.endedThrough());
     history.forget(forgotten);
+    identities.removeClients(client -> history.client(client) == null);
     return Done.DONE;
   }
 
@@ -223,6 +227,7 @@ public final class MetadataState implements StateView {
     captureTreeAndChunks(snapshot);
     locks.capture(snapshot);
     snapshot.add(cacheSessions::write);
+    snapshot.add(identities::write);
     return snapshot;
   }
 
@@ -260,6 +265,7 @@ public final class MetadataState implements StateView {
       state.locks.read(source);
     }
     state.cacheSessions.read(source);
+    state.identities.read(source);
     return state;
   }
 
@@ -269,6 +275,7 @@ public final class MetadataState implements StateView {
     history.invariant(sessions);
     chunks.invariant();
     locks.invariant();
+    identities.invariant(this);
     long[] held = new long[1];
     namespace.invariant(
         file -> {
@@ -359,6 +366,11 @@ public final class MetadataState implements StateView {
   @Override
   public LockTable locks() {
     return locks;
+  }
+
+  @Override
+  public IdentityTable identities() {
+    return identities;
   }
 
   @Override

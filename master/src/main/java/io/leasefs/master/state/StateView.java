@@ -49,6 +49,9 @@ public interface StateView {
   /** The locks. The table itself must not be kept beyond the read. */
   LockTable locks();
 
+  /** Owners of sessions, and revoked names. */
+  IdentityTable identities();
+
   /** The clients that may hold cache leases. */
   List<CacheSessionEntry> cacheSessions();
 

@@ -20,6 +20,8 @@ import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.LeaseId;
@@ -109,7 +111,14 @@ public final class RandomOperations {
           switch (random.nextInt(8)) {
             case 0 -> new Operation.FoundCluster("cluster", wall);
             case 1 -> new Operation.RaiseGeneration(state.generation() + random.nextInt(2));
-            case 6 -> new Operation.OpenCacheSession(3, new ClientId(wall, 1), "reader", wall);
+            case 6 ->
+                new Operation.OpenCacheSession(
+                    3,
+                    new ClientId(wall, 1),
+                    "reader",
+                    wall,
+                    Optional.of(new Identity("etl", Role.USER, List.of("data"))));
+            case 5 -> new Operation.SetRevoked("job" + wall % 3, wall % 2 == 0, wall);
             case 7 ->
                 new Operation.EndCacheSessions(
                     state.cacheSessions().stream()
