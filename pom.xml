@@ -48,6 +48,9 @@
     <grpc.codegen.version>1.83.1</grpc.codegen.version>
     <!-- The one that this gRPC brings; named only for its native epoll. -->
     <netty.version>4.2.17.Final</netty.version>
+    <!-- The one in the BOM of this Netty. -->
+    <tcnative.version>2.0.81.Final</tcnative.version>
+    <bouncycastle.version>1.84</bouncycastle.version>
     <protobuf.version>4.36.2</protobuf.version>
     <guava.version>33.8.0-jre</guava.version>
     <ratis.version>3.3.0</ratis.version>
@@ -103,6 +106,8 @@
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version></dependency>
+      <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>

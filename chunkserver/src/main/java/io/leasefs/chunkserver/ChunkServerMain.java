@@ -158,6 +158,7 @@ public final class ChunkServerMain {
   private static void start(ServerProcess process) throws IOException {
     Config config = process.config();
     ServerId name = new ServerId(config.get(NAME));
+    process.checkTls(name, List.of(config.get(LISTEN)));
     Optional<Faults> faults =
         config.get(ServerKeys.ALLOW_FAULTS)
             ? Optional.of(new Faults(process.own().map(ToProcess::new)))
@@ -215,9 +216,9 @@ public final class ChunkServerMain {
             EventLog.DEFAULT_CAPACITY,
             new EventLines(eventFile));
 
-    Channels heartbeatChannels = new Channels("heartbeat", 1);
+    Channels heartbeatChannels = new Channels("heartbeat", 1).secure(process.tls().orElse(null));
     process.onStop("heartbeat channels", heartbeatChannels);
-    Channels peerChannels = new Channels(loops);
+    Channels peerChannels = new Channels(loops).secure(process.tls().orElse(null));
     process.onStop("peer channels", peerChannels);
     ChunkServer server =
         new ChunkServer(
@@ -280,7 +281,7 @@ public final class ChunkServerMain {
     // Each connection takes two descriptors; half of those meant for connections stay with gRPC.
     int connections =
         Math.min(config.get(DIRECT_READ_CONNECTIONS).intValue(), DescriptorBudget.openFiles() / 4);
-    if (connections == 0) {
+    if (connections == 0 || process.tls().isPresent()) { // sendfile cannot encrypt
       return endpoint;
     }
     DirectReadServer direct =

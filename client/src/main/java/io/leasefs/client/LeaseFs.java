@@ -123,7 +123,7 @@ public final class LeaseFs implements AutoCloseable {
   /** Creates a client. It connects on the first call that needs the cluster. */
   public static LeaseFs connect(LeaseFsConfig config) {
     long call = Math.min(config.timeoutNanos(), CALL_TIMEOUT_NANOS);
-    return connect(config, new RemoteNetwork(call));
+    return connect(config, new RemoteNetwork(call, false, config.credentials()));
   }
 
   /** Creates a client over a custom transport, which it closes when it is closed. */

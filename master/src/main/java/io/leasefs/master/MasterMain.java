@@ -82,16 +82,19 @@ public final class MasterMain {
     Config config = process.config();
     MasterConfig mine = MasterConfig.of(config);
     Path data = config.get(ServerKeys.DATA);
+    Path logFolder = data.resolve("log");
+    RatisSettings raft = ratis(config, mine, logFolder).withTls(process.tls());
+    process.checkTls(mine.self(), List.of(config.get(MasterConfig.LISTEN), raft.listen()));
     DataFolder folder =
         DataFolder.open(data, "master", mine.self().name(), config.find(ServerKeys.CLUSTER_ID));
     process.onStop("folder", folder);
-    Path logFolder = data.resolve("log");
+
     Optional<Path> backup = config.find(MasterConfig.RESTORE).map(Path::of);
     if (backup.isPresent()) {
       Backups.restore(backup.get(), mine.self(), logFolder);
     }
     checkLogIsThere(folder, logFolder);
-    RatisOperationLog.cutTornTail(ratis(config, mine, logFolder));
+    RatisOperationLog.cutTornTail(raft);
     // Used only if this master becomes the first leader of a new cluster.
     String proposedCluster = folder.cluster().orElseGet(DataFolder::newClusterId);
 
@@ -112,8 +115,7 @@ public final class MasterMain {
         () ->
             state.read(
                 view -> view.clusterId().orElse(mine.peers().isEmpty() ? proposedCluster : ""));
-    RatisOperationLog log =
-        RatisOperationLog.open(ratis(config, mine, logFolder), state, process::halt);
+    RatisOperationLog log = RatisOperationLog.open(raft, state, process::halt);
     process.onStop("log", log);
     MasterGroup group = log.group();
     TimerThread timers = new TimerThread("timers");

@@ -6,6 +6,8 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.tls.ExpectedPeer;
+import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.CopyHeaderProto;
 import io.leasefs.proto.v1.FrameHeaderProto;
 import io.leasefs.proto.v1.NamedAnswerProto;
@@ -40,7 +42,9 @@ public final class RemoteChunkServer implements ChunkRpcs {
       callee = new Metadata();
       callee.put(ServerIdentity.HOST, address.host());
     }
-    this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee);
+    this.calls =
+        new RemoteCalls(
+            channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee, ExpectedPeer.CHUNKSERVER);
   }
 
   /**
@@ -59,7 +63,14 @@ public final class RemoteChunkServer implements ChunkRpcs {
     if (!cluster.isEmpty()) {
       callee.put(ServerIdentity.CLUSTER, ServerIdentity.encode(cluster));
     }
-    this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee);
+    this.calls =
+        new RemoteCalls(
+            channels,
+            address,
+            timeoutNanos,
+            MAX_MESSAGE_BYTES,
+            callee,
+            new ExpectedPeer(Role.CHUNKSERVER, server.name()));
   }
 
   private RemoteChunkServer(RemoteCalls calls) {
@@ -69,7 +80,8 @@ public final class RemoteChunkServer implements ChunkRpcs {
   /** Whichever chunkserver listens at this address. */
   public static RemoteChunkServer any(Channels channels, ServerAddress address, long timeoutNanos) {
     return new RemoteChunkServer(
-        new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, null));
+        new RemoteCalls(
+            channels, address, timeoutNanos, MAX_MESSAGE_BYTES, null, ExpectedPeer.CHUNKSERVER));
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.Tls;
 import io.netty.channel.ChannelOption;
 import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
@@ -52,6 +53,7 @@ public final class Servers implements AutoCloseable {
 
   private final List<ListenerExtension> extensions = new ArrayList<>();
   private final @Nullable ServerIdentity identity;
+  private @Nullable Tls tls;
 
   public Servers(String name, int threads) {
     this(name, threads, null);
@@ -71,6 +73,12 @@ public final class Servers implements AutoCloseable {
     this.loops = loops;
     this.ownsLoops = ownsLoops;
     this.identity = identity;
+  }
+
+  /** Makes the listeners that start after this call require mutual TLS, unless it is null. */
+  public synchronized Servers secure(@Nullable Tls tls) {
+    this.tls = tls;
+    return this;
   }
 
   /** Applies an extension to every listener that starts after this call. */
@@ -95,7 +103,7 @@ public final class Servers implements AutoCloseable {
             .directExecutor()
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .channelFactory(bulk.listeners(loops.serverChannelType()))
+            .channelFactory(bulk.listeners(loops.serverChannelType(), tls != null))
             .withChildOption(ChannelOption.TCP_NODELAY, true)
             .flowControlWindow(WINDOW_BYTES)
             .maxConcurrentCallsPerConnection(MAX_CALLS)
@@ -104,6 +112,9 @@ public final class Servers implements AutoCloseable {
             .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveTime(PERMITTED_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true);
+    if (tls != null) {
+      builder.sslContext(tls.serverContext());
+    }
     List<String> offered = new ArrayList<>();
     List<ServerServiceDefinition> definitions = service.services();
     List<ServerStreamTracer.Factory> tracers =

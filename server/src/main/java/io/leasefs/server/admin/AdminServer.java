@@ -4,9 +4,13 @@ import com.google.common.base.Splitter;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsParameters;
+import com.sun.net.httpserver.HttpsServer;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.Tls;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -16,11 +20,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +58,7 @@ public final class AdminServer implements AutoCloseable {
   private final HttpServer server;
   private final ExecutorService requests;
   private final ServerAddress address;
+  private final Optional<Tls> tls;
   private final List<String> allowedHosts = new CopyOnWriteArrayList<>();
   private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
   private volatile AdminPage home =
@@ -59,7 +66,9 @@ public final class AdminServer implements AutoCloseable {
           AdminAnswer.text(
               request.path().equals("/") ? 200 : 404, "LeaseFS serves /health and /metrics here\n");
 
-  private AdminServer(HttpServer server, ExecutorService requests, ServerAddress address) {
+  private AdminServer(
+      HttpServer server, ExecutorService requests, ServerAddress address, @Nullable Tls tls) {
+    this.tls = Optional.ofNullable(tls);
     this.server = server;
     this.requests = requests;
     this.address = address;
@@ -74,9 +83,19 @@ public final class AdminServer implements AutoCloseable {
    */
   public static AdminServer start(
       ServerAddress listen, Supplier<Health> health, PrometheusMeterRegistry metrics) {
+    return start(listen, health, metrics, null);
+  }
+
+  /** With {@code tls}, serves HTTPS and verifies the certificates of clients that have one. */
+  public static AdminServer start(
+      ServerAddress listen,
+      Supplier<Health> health,
+      PrometheusMeterRegistry metrics,
+      @Nullable Tls tls) {
     HttpServer server;
     try {
-      server = HttpServer.create(new InetSocketAddress(listen.host(), listen.port()), 0);
+      InetSocketAddress at = new InetSocketAddress(listen.host(), listen.port());
+      server = tls == null ? HttpServer.create(at, 0) : https(at, tls);
     } catch (IOException | RuntimeException e) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
@@ -93,13 +112,33 @@ public final class AdminServer implements AutoCloseable {
     server.setExecutor(requests);
     AdminServer admin =
         new AdminServer(
-            server, requests, new ServerAddress(listen.host(), server.getAddress().getPort()));
+            server, requests, new ServerAddress(listen.host(), server.getAddress().getPort()), tls);
     admin.add("/health", request -> answer(health.get()));
     admin.add("/metrics", request -> admin.scrape(metrics));
     admin.add("/", request -> admin.home.answer(request));
     admin.allowHosts(List.of(listen.host()));
     server.start();
     return admin;
+  }
+
+  private static HttpsServer https(InetSocketAddress at, Tls tls) throws IOException {
+    HttpsServer server = HttpsServer.create(at, 0);
+    server.setHttpsConfigurator(
+        new HttpsConfigurator(tls.jdkContext()) {
+          @Override
+          public void configure(HttpsParameters connection) {
+            SSLParameters parameters = getSSLContext().getDefaultSSLParameters();
+            parameters.setProtocols(new String[] {Tls.PROTOCOL});
+            parameters.setWantClientAuth(true);
+            connection.setSSLParameters(parameters);
+          }
+        });
+    return server;
+  }
+
+  /** Present if this port serves HTTPS. */
+  public Optional<Tls> tls() {
+    return tls;
   }
 
   /** Also answers requests for these DNS names; a leading {@code *} matches any prefix. */

@@ -7,13 +7,17 @@ import io.leasefs.common.config.Config;
 import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.config.ConfigReader;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.Servers;
+import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.rpc.RpcMetrics;
 import io.leasefs.server.rpc.StandardServices;
 import io.leasefs.server.threads.TimerThread;
 import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
@@ -69,6 +73,7 @@ public final class ServerProcess implements AutoCloseable {
 
   private final String role;
   private final Config config;
+  private final Optional<Tls> tls;
   private final PrometheusMeterRegistry metrics;
   private final StandardServices standardServices = new StandardServices();
   private final TimerThread monitor = new TimerThread("monitor");
@@ -91,6 +96,7 @@ public final class ServerProcess implements AutoCloseable {
   private ServerProcess(String role, Config config, boolean within) {
     this.role = role;
     this.config = config;
+    this.tls = ServerTls.load(config);
     this.within = within;
     this.metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   }
@@ -191,6 +197,7 @@ public final class ServerProcess implements AutoCloseable {
   private static List<ConfigKey<?>> withCommonKeys(List<ConfigKey<?>> keys) {
     List<ConfigKey<?>> all = new ArrayList<>(keys);
     all.add(ServerKeys.ADMIN_HOSTS);
+    all.addAll(List.of(ServerTls.CERT, ServerTls.KEY, ServerTls.CA));
     all.add(ServerKeys.END_WITH_INPUT);
     all.add(ServerKeys.LOG_FILE);
     all.add(ServerKeys.LOG_LEVEL);
@@ -201,7 +208,8 @@ public final class ServerProcess implements AutoCloseable {
    * Opens the admin port, under the advertised and configured host names, until the process stops.
    */
   public AdminServer startAdmin(List<String> advertisedHosts, Supplier<Health> health) {
-    AdminServer admin = AdminServer.start(config.get(ServerKeys.ADMIN), health, metrics);
+    AdminServer admin =
+        AdminServer.start(config.get(ServerKeys.ADMIN), health, metrics, tls.orElse(null));
     onStop("admin", admin);
     admin.allowHosts(advertisedHosts);
     config.find(ServerKeys.ADMIN_HOSTS).ifPresent(admin::allowHosts);
@@ -209,8 +217,9 @@ public final class ServerProcess implements AutoCloseable {
     return admin;
   }
 
-  /** Adds gRPC health, reflection and RPC metrics. Call it before the servers listen. */
+  /** Adds TLS, gRPC health, reflection and RPC metrics. Call it before the servers listen. */
   public void instrument(Servers servers) {
+    servers.secure(tls.orElse(null));
     servers.extend(standardServices);
     servers.extend(new RpcMetrics(metrics));
   }
@@ -221,6 +230,32 @@ public final class ServerProcess implements AutoCloseable {
       task.run();
     } finally {
       var _ = monitor.after(MONITOR_NANOS, () -> monitor(task));
+    }
+  }
+
+  /** Present in secure mode. */
+  public Optional<Tls> tls() {
+    return tls;
+  }
+
+  /**
+   * Checks that the certificate is valid for this server, or warns if a plaintext server can be
+   * reached from other hosts.
+   *
+   * @param listeners its addresses besides the external and the admin one
+   */
+  public void checkTls(ServerId name, List<ServerAddress> listeners) {
+    if (tls.isPresent()) {
+      ServerTls.check(tls.get(), role, name);
+      Gauge.builder(
+              "leasefs.tls.certificate.expiry.seconds", () -> tls.get().expiry().getEpochSecond())
+          .description("when this server's certificate expires, in Unix time")
+          .register(metrics);
+    } else {
+      List<ServerAddress> all = new ArrayList<>(listeners);
+      config.find(ServerKeys.LISTEN_EXTERNAL).ifPresent(all::add);
+      all.add(config.get(ServerKeys.ADMIN));
+      ServerTls.warnIfExposed(all);
     }
   }
 
