@@ -3,6 +3,8 @@ package io.leasefs.chunkserver;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
 import io.leasefs.chunkserver.fault.Harm;
+import io.leasefs.chunkserver.session.ClusterConnector;
+import io.leasefs.chunkserver.session.RevocationUpdater;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.WholeFile;
@@ -216,6 +218,7 @@ public final class ChunkServerMain {
             EventLog.DEFAULT_CAPACITY,
             new EventLines(eventFile));
 
+    process.startAudit(stores.keySet().iterator().next().lock().path());
     Channels heartbeatChannels = new Channels("heartbeat", 1).secure(process.tls().orElse(null));
     process.onStop("heartbeat channels", heartbeatChannels);
     Channels peerChannels = new Channels(loops).secure(process.tls().orElse(null));
@@ -235,7 +238,7 @@ public final class ChunkServerMain {
                 (peer, address) ->
                     new RemoteChunkServer(
                         peerChannels, address, PEER_TIMEOUT_NANOS, peer, record.clusterId()),
-                master -> new RemoteMaster(heartbeatChannels, master, MASTER_TIMEOUT_NANOS),
+                masters(process, heartbeatChannels, clock),
                 PayloadPool::release),
             volumes,
             record,
@@ -273,6 +276,14 @@ public final class ChunkServerMain {
     facts.put("external", endpoints.external());
     facts.put("admin", admin.address());
     process.ready(facts);
+  }
+
+  private static ClusterConnector masters(ServerProcess process, Channels channels, Clock clock) {
+    RevocationUpdater revocations = new RevocationUpdater(process.access(), clock);
+    return address -> {
+      RemoteMaster master = new RemoteMaster(channels, address, MASTER_TIMEOUT_NANOS);
+      return process.tls().isPresent() ? revocations.attach(master, master.identities()) : master;
+    };
   }
 
   private static RpcService withDirectReads(

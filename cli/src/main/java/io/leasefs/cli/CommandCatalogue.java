@@ -74,6 +74,8 @@ public final class CommandCatalogue {
             "chunk.Fsck",
             "chunk.Quarantine",
             "admin.Masters",
+            "admin.Identity",
+            "admin.Whoami",
             "namespace.Trash",
             "admin.Wait"));
     catalogue.ours(

@@ -20,6 +20,7 @@ import io.leasefs.master.log.ratis.MasterGroup;
 import io.leasefs.master.log.ratis.RatisOperationLog;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.service.IdentityService;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
@@ -111,6 +112,8 @@ public final class MasterMain {
     events.restore(earlier);
 
     ReplicatedState state = new ReplicatedState();
+    process.startAudit(data);
+    IdentityService.enforceRevocations(state, process.access());
     Supplier<String> cluster =
         () ->
             state.read(
@@ -243,6 +246,7 @@ public final class MasterMain {
     return new MasterGroupServer(
         new MasterServer(master.clients(side), operators, master.chunkservers()),
         group.api(side),
+        master.identities(group.api(side)),
         master.staleReaders(side),
         () -> group.redirect(side));
   }

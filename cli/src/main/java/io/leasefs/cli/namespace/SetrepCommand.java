@@ -3,11 +3,9 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.cli.output.FileRows;
-import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
@@ -100,12 +98,9 @@ final class SetrepCommand extends BaseCommand {
 
   private void awaitCopies(FilePath path) {
     Waiting waiting = waiting(path + ": " + copies + " replicas of every chunk");
-    for (ChunkLayout chunk : client().layout(path.text()).chunks()) {
-      waiting.until(
-          () -> {
-            AdminApi.ChunkStatus status = await(client().admin().chunk(chunk.handle()));
-            return status.layout().configuration().members().size() == copies;
-          });
-    }
+    waiting.until(
+        () ->
+            client().layout(path.text()).chunks().stream()
+                .allMatch(chunk -> chunk.configuration().members().size() == copies));
   }
 }

@@ -158,6 +158,7 @@ public final class ChunkServerEndpoint extends RpcService {
     public void accept(Envelope<PeerHeaderProto> message) {
       if (message.header().hasIntroduction()) {
         IntroductionProto introduction = message.header().getIntroduction();
+        AccessPolicy.checkSender(introduction.getFrom());
         messages.introduce(
             new ServerId(introduction.getFrom()), ChunkCodec.listening(introduction));
       } else {

@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc;
 
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.netty.NettyServerBuilder;
@@ -8,6 +9,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.AccessControl;
 import io.netty.channel.ChannelOption;
 import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
@@ -53,6 +55,7 @@ public final class Servers implements AutoCloseable {
 
   private final List<ListenerExtension> extensions = new ArrayList<>();
   private final @Nullable ServerIdentity identity;
+  private @Nullable AccessInterceptor access;
   private @Nullable Tls tls;
 
   public Servers(String name, int threads) {
@@ -79,6 +82,11 @@ public final class Servers implements AutoCloseable {
   public synchronized Servers secure(@Nullable Tls tls) {
     this.tls = tls;
     return this;
+  }
+
+  /** Enforces {@link AccessPolicy} on every listener that starts after this call. Needs TLS. */
+  public synchronized void restrict(AccessControl control) {
+    access = new AccessInterceptor(control);
   }
 
   /** Applies an extension to every listener that starts after this call. */
@@ -124,11 +132,15 @@ public final class Servers implements AutoCloseable {
       builder.addService(definition);
       offered.add(definition.getServiceDescriptor().getName());
     }
-    BatchServer.of(definitions, tracers).ifPresent(builder::addService);
+    BatchServer.of(definitions.stream().map(this::restricted).toList(), tracers)
+        .ifPresent(builder::addService);
     extensions.forEach(extension -> extension.configure(builder, definitions));
     builder.fallbackHandlerRegistry(ServerIdentity.refuseOtherServices(offered));
     if (identity != null) {
       builder.intercept(identity.check());
+    }
+    if (access != null) {
+      builder.addTransportFilter(access).intercept(access);
     }
     Server server = builder.build();
     try {
@@ -142,6 +154,11 @@ public final class Servers implements AutoCloseable {
     }
     servers.add(server);
     return new ServerAddress(at.host(), server.getPort());
+  }
+
+  /** The listener's interceptors do not see the calls inside a batch. */
+  private ServerServiceDefinition restricted(ServerServiceDefinition service) {
+    return access == null ? service : ServerInterceptors.intercept(service, access);
   }
 
   private static String rootMessage(Throwable failure) {

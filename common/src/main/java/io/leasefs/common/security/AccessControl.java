@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** What all ports of one server share: the revoked names, open calls and audit log. Thread-safe. */
 public final class AccessControl {
-  public static final int DEFAULT_MAX_CALLS = 4_096;
 
   /** A call in progress. */
   public interface OpenCall {

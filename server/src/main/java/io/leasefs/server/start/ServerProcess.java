@@ -6,11 +6,13 @@ import com.sun.management.ThreadMXBean;
 import io.leasefs.common.config.Config;
 import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.config.ConfigReader;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.Servers;
 import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.AccessControl;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.rpc.RpcMetrics;
@@ -28,6 +30,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -73,6 +76,7 @@ public final class ServerProcess implements AutoCloseable {
 
   private final String role;
   private final Config config;
+  private final AccessControl access;
   private final Optional<Tls> tls;
   private final PrometheusMeterRegistry metrics;
   private final StandardServices standardServices = new StandardServices();
@@ -96,6 +100,7 @@ public final class ServerProcess implements AutoCloseable {
   private ServerProcess(String role, Config config, boolean within) {
     this.role = role;
     this.config = config;
+    this.access = new AccessControl(config.get(ServerKeys.MAX_CALLS).intValue());
     this.tls = ServerTls.load(config);
     this.within = within;
     this.metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -198,6 +203,8 @@ public final class ServerProcess implements AutoCloseable {
     List<ConfigKey<?>> all = new ArrayList<>(keys);
     all.add(ServerKeys.ADMIN_HOSTS);
     all.addAll(List.of(ServerTls.CERT, ServerTls.KEY, ServerTls.CA));
+    all.add(ServerKeys.AUDIT_FILE);
+    all.add(ServerKeys.MAX_CALLS);
     all.add(ServerKeys.END_WITH_INPUT);
     all.add(ServerKeys.LOG_FILE);
     all.add(ServerKeys.LOG_LEVEL);
@@ -220,6 +227,9 @@ public final class ServerProcess implements AutoCloseable {
   /** Adds TLS, gRPC health, reflection and RPC metrics. Call it before the servers listen. */
   public void instrument(Servers servers) {
     servers.secure(tls.orElse(null));
+    if (tls().isPresent()) {
+      servers.restrict(access);
+    }
     servers.extend(standardServices);
     servers.extend(new RpcMetrics(metrics));
   }
@@ -256,6 +266,29 @@ public final class ServerProcess implements AutoCloseable {
       config.find(ServerKeys.LISTEN_EXTERNAL).ifPresent(all::add);
       all.add(config.get(ServerKeys.ADMIN));
       ServerTls.warnIfExposed(all);
+    }
+  }
+
+  /** The revoked identities and the audit log. Used only in secure mode. */
+  public AccessControl access() {
+    return access;
+  }
+
+  /** In secure mode, opens the audit log. Call it before the servers listen. */
+  public void startAudit(Path dataDirectory) {
+    Optional<Path> configured = config.find(ServerKeys.AUDIT_FILE);
+    if (tls().isPresent()) {
+      AuditFile file = new AuditFile(configured.orElse(dataDirectory.resolve("audit.jsonl")));
+      onStop("audit log", file);
+      access.auditTo(file);
+      FunctionCounter.builder("leasefs.audit.dropped", file, AuditFile::dropped)
+          .description("audit events lost because the disk fell behind")
+          .register(metrics);
+    } else if (configured.isPresent()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "audit.file: the audit log needs secure mode",
+          "set tls.cert, tls.key and tls.ca");
     }
   }
 

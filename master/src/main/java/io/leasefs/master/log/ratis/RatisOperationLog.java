@@ -93,7 +93,8 @@ public final class RatisOperationLog implements OperationLog {
               _ -> PeerStatus.starting(settings.self(), PeerStatus.Phase.STARTING, hasLog));
       Parameters parameters = new Parameters();
       RaftTls.configure(parameters, settings.tls());
-      GrpcConfigKeys.Server.setServicesCustomizer(parameters, (server, _) -> service.addTo(server));
+      GrpcConfigKeys.Server.setServicesCustomizer(
+          parameters, (server, _) -> service.addTo(server).intercept(new RevokedPeers(state)));
       raft =
           RaftServer.newBuilder()
               .setServerId(RaftPeerId.valueOf(settings.self().name()))
