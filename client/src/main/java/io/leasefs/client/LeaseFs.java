@@ -42,6 +42,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -202,8 +203,11 @@ public final class LeaseFs implements AutoCloseable {
     if (!greeting().smallFiles()) {
       return createWithChunk(path, options, endsSession);
     }
-    FileWriter writer =
-        writer(opened(smallFiles.create(batchedRequest(path, options))), true, endsSession);
+    return create(batchedRequest(path, options), endsSession);
+  }
+
+  private FileWriter create(SmallFiles.Create request, boolean endsSession) {
+    FileWriter writer = writer(opened(smallFiles.create(request)), true, endsSession);
     writer.allowSmall(smallFiles);
     return writer;
   }
@@ -220,6 +224,70 @@ public final class LeaseFs implements AutoCloseable {
 
   private FileWriter createWithChunk(FilePath path, CreateOptions options, boolean endsSession) {
     return writer(opened(openFiles.create(request(path, options, true))), true, endsSession);
+  }
+
+  /**
+   * Creates a file with an exclusive writer, as HDFS does. Other writers fail with FILE_IN_USE
+   * until this one closes, its session expires, or {@link #recoverLease} is called.
+   *
+   * @param overwrite whether an existing file is permanently deleted in the same step
+   */
+  public FileWriter createExclusive(String path, CreateOptions options, boolean overwrite) {
+    checkCluster();
+    return create(
+        batchedRequest(FilePath.parse(path), options).asExclusive(overwrite), config.shortLived());
+  }
+
+  /**
+   * Opens an existing file with an exclusive writer, whose status has the exact length. Fails with
+   * FILE_IN_USE if the file has a writer.
+   */
+  public FileWriter appendExclusive(String path) {
+    beforeRequest();
+    FileWriter writer =
+        writer(opened(openFiles.openExclusive(FilePath.parse(path))), true, config.shortLived());
+    try {
+      writer.setStatus(withFlushedLength(writer.status()));
+      return writer;
+    } catch (LeaseFsException failure) {
+      writer.abort();
+      throw failure;
+    }
+  }
+
+  /**
+   * Takes a file away from its exclusive writer, keeping all that was flushed. Once the file is
+   * closed, that writer can add nothing and fails with FENCED. Other kinds of writer are not
+   * affected.
+   *
+   * @return whether the file is closed; if not, poll {@link #isFileClosed}
+   */
+  public boolean recoverLease(String path) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    return Waits.change(
+        router.change(
+            "recover the lease of " + path, (master, id) -> master.recoverLease(id, parsed)));
+  }
+
+  /** Returns whether a file has no writer and its length is final. */
+  public boolean isFileClosed(String path) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    return Waits.join(router.ask("state of " + path, master -> master.isFileClosed(parsed)));
+  }
+
+  /**
+   * Atomically appends the sources to the target and removes them, without copying data. All files
+   * must be closed and have the same durability, and no source may have a larger chunk size than
+   * the target.
+   */
+  public FileStatus concat(String target, List<String> sources) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(target);
+    List<FilePath> parts = sources.stream().map(FilePath::parse).toList();
+    return Waits.change(
+        router.change("concat to " + target, (master, id) -> master.concat(id, parsed, parts)));
   }
 
   /** Returns a writer for many small files. Closing this client closes it too. */
@@ -519,11 +587,14 @@ public final class LeaseFs implements AutoCloseable {
    * open writers have flushed.
    */
   public FileStatus stat(String path) {
-    FileStatus status = loggedStatus(path);
+    return withFlushedLength(loggedStatus(path));
+  }
+
+  private FileStatus withFlushedLength(FileStatus status) {
     if (status.folder() || status.openWriters() == 0 || status.chunkCount() == 0) {
       return status;
     }
-    long length = Waits.join(lengthOf(status));
+    long length = Waits.join(reader(status).length());
     return new FileStatus(
         status.path(),
         status.id(),
@@ -539,9 +610,9 @@ public final class LeaseFs implements AutoCloseable {
         status.chunkCount());
   }
 
-  private CompletableFuture<Long> lengthOf(FileStatus status) {
+  private AsyncReader reader(FileStatus status) {
     ReadMode mode = config.readMode();
-    return new AsyncReader(status.id(), status.path(), source(mode), mode).length();
+    return new AsyncReader(status.id(), status.path(), source(mode), mode);
   }
 
   /** The master's view, without the bytes of an open last chunk. */
@@ -680,6 +751,15 @@ public final class LeaseFs implements AutoCloseable {
             "rename " + from, (master, id) -> master.rename(id, source, target, replace)));
   }
 
+  /** Moves a file or directory atomically, with one of HDFS's rules for an existing target. */
+  public FileStatus rename(String from, String to, RenameMode mode) {
+    beforeRequest();
+    FilePath source = FilePath.parse(from);
+    FilePath target = FilePath.parse(to);
+    return Waits.change(
+        router.change("rename " + from, (master, id) -> master.move(id, source, target, mode)));
+  }
+
   /** Moves a file or an empty directory to the trash. */
   public void delete(String path) {
     delete(path, false, false);
@@ -769,6 +849,26 @@ public final class LeaseFs implements AutoCloseable {
     String what = "layout of file " + file;
     return wholeLayout(
         what, Waits.join(router.ask(what, master -> master.layout(file, 0, LIST_PAGE))));
+  }
+
+  /** Returns the chunks that overlap a range of a file, including flushed bytes of an open one. */
+  public List<ChunkLocation> locations(String path, long offset, long length) {
+    FileLayout layout = layout(path);
+    return new FileExtents(layout, reader(layout.status())).locations(offset, length);
+  }
+
+  /** Returns the CRC32C of a file's content, which equals HDFS's COMPOSITE_CRC32C. */
+  public FileChecksum checksum(String path) {
+    return checksum(path, Long.MAX_VALUE);
+  }
+
+  /**
+   * Returns the CRC32C of at most the first {@code maxLength} bytes. Only chunks that are open or
+   * partly covered are read.
+   */
+  public FileChecksum checksum(String path, long maxLength) {
+    FileLayout layout = layout(path);
+    return new FileExtents(layout, reader(layout.status())).checksum(maxLength);
   }
 
   private FileLayout wholeLayout(String what, FileLayout first) {

@@ -133,6 +133,7 @@ public final class ErrorReport {
           NOT_A_DIRECTORY,
           IS_A_DIRECTORY,
           NOT_EMPTY,
+          FILE_IN_USE,
           INTERNAL ->
           null;
     };

@@ -137,6 +137,7 @@ final class FrameAnswerHandler<T> {
           NOT_A_DIRECTORY,
           IS_A_DIRECTORY,
           NOT_EMPTY,
+          FILE_IN_USE,
           LOG_SHORT,
           INTERNAL ->
           window.fail(write, new LeaseFsException(refused.code(), refused.message()));

@@ -12,6 +12,7 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
@@ -228,6 +229,45 @@ public interface MasterApi extends LockApi {
   default CompletableFuture<SmallFiles.Reservation> reserveChunks(
       RequestId id, int count, int replication, List<ServerId> avoid) {
     return SmallFiles.unsupported();
+  }
+
+  /** Opens a file for appending and keeps other writers out. FILE_IN_USE if it has a writer. */
+  default CompletableFuture<OpenFile> openExclusive(RequestId id, FilePath path) {
+    return unsupported("openExclusive");
+  }
+
+  /** Returns the current state of an opening, or fails with FENCED if it has ended. */
+  default CompletableFuture<OpenFile> getOpening(FileId file, long openNumber) {
+    return unsupported("getOpening");
+  }
+
+  /**
+   * Ends the opening of the file's exclusive writer, and returns whether the file is now closed.
+   */
+  default CompletableFuture<Boolean> recoverLease(RequestId id, FilePath path) {
+    return unsupported("recoverLease");
+  }
+
+  /** Whether the file has no writer and its length is final. */
+  default CompletableFuture<Boolean> isFileClosed(FilePath path) {
+    return unsupported("isFileClosed");
+  }
+
+  /** Moves the chunks of the sources to the end of the target and removes the sources. */
+  default CompletableFuture<FileStatus> concat(
+      RequestId id, FilePath target, List<FilePath> sources) {
+    return unsupported("concat");
+  }
+
+  /** Renames with a rule for an existing target. */
+  default CompletableFuture<FileStatus> move(
+      RequestId id, FilePath from, FilePath to, RenameMode mode) {
+    return unsupported("move");
+  }
+
+  private static <T> CompletableFuture<T> unsupported(String method) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support " + method));
   }
 
   /** Creates, closes and puts files with one log entry. */

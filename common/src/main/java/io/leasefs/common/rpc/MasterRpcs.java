@@ -13,6 +13,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
@@ -24,10 +25,13 @@ import io.leasefs.proto.v1.CacheSessionProto;
 import io.leasefs.proto.v1.ChunkLayoutRequest;
 import io.leasefs.proto.v1.ChunkSealProto;
 import io.leasefs.proto.v1.CloseRequest;
+import io.leasefs.proto.v1.ConcatRequest;
 import io.leasefs.proto.v1.CreateRequest;
 import io.leasefs.proto.v1.DeleteRequest;
 import io.leasefs.proto.v1.EmptyTrashRequest;
 import io.leasefs.proto.v1.EmptyTrashResponse;
+import io.leasefs.proto.v1.FileClosedResponse;
+import io.leasefs.proto.v1.GetOpeningRequest;
 import io.leasefs.proto.v1.GreetRequest;
 import io.leasefs.proto.v1.LayoutRequest;
 import io.leasefs.proto.v1.ListRequest;
@@ -37,8 +41,10 @@ import io.leasefs.proto.v1.ListTrashResponse;
 import io.leasefs.proto.v1.LocateWriteRequest;
 import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.MkdirRequest;
+import io.leasefs.proto.v1.MoveRequest;
 import io.leasefs.proto.v1.OpenCacheSessionRequest;
 import io.leasefs.proto.v1.OpenForWriteRequest;
+import io.leasefs.proto.v1.PathChangeRequest;
 import io.leasefs.proto.v1.RenameRequest;
 import io.leasefs.proto.v1.RenewCacheSessionRequest;
 import io.leasefs.proto.v1.RenewRequest;
@@ -511,6 +517,113 @@ interface MasterRpcs extends MasterApi {
             .setId(ProtoCodec.toProto(id))
             .setFile(file.value())
             .setLengthBytes(lengthBytes)
+            .build());
+  }
+
+  Rpc<PathChangeRequest, OpenFile> OPEN_EXCLUSIVE =
+      TABLE.add(
+          MasterServiceGrpc.getOpenExclusiveMethod(),
+          (master, request) ->
+              master.openExclusive(
+                  ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<OpenFile> openExclusive(RequestId id, FilePath path) {
+    return OPEN_EXCLUSIVE.call(
+        calls(),
+        PathChangeRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<GetOpeningRequest, OpenFile> GET_OPENING =
+      TABLE.add(
+          MasterServiceGrpc.getGetOpeningMethod(),
+          (master, request) ->
+              master.getOpening(new FileId(request.getFile()), request.getOpenNumber()),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<OpenFile> getOpening(FileId file, long openNumber) {
+    return GET_OPENING.call(
+        calls(),
+        GetOpeningRequest.newBuilder().setFile(file.value()).setOpenNumber(openNumber).build());
+  }
+
+  Rpc<PathChangeRequest, Boolean> RECOVER_LEASE =
+      TABLE.add(
+          MasterServiceGrpc.getRecoverLeaseMethod(),
+          (master, request) ->
+              master.recoverLease(
+                  ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
+          closed -> FileClosedResponse.newBuilder().setClosed(closed).build(),
+          FileClosedResponse::getClosed);
+
+  @Override
+  default CompletableFuture<Boolean> recoverLease(RequestId id, FilePath path) {
+    return RECOVER_LEASE.call(
+        calls(),
+        PathChangeRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<StatRequest, Boolean> IS_FILE_CLOSED =
+      TABLE.add(
+          MasterServiceGrpc.getIsFileClosedMethod(),
+          (master, request) -> master.isFileClosed(new FilePath(request.getPath())),
+          closed -> FileClosedResponse.newBuilder().setClosed(closed).build(),
+          FileClosedResponse::getClosed);
+
+  @Override
+  default CompletableFuture<Boolean> isFileClosed(FilePath path) {
+    return IS_FILE_CLOSED.call(calls(), StatRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<ConcatRequest, FileStatus> CONCAT =
+      TABLE.add(
+          MasterServiceGrpc.getConcatMethod(),
+          (master, request) ->
+              master.concat(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getTarget()),
+                  request.getSourcesList().stream().map(FilePath::new).toList()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> concat(
+      RequestId id, FilePath target, List<FilePath> sources) {
+    return CONCAT.call(
+        calls(),
+        ConcatRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setTarget(target.text())
+            .addAllSources(sources.stream().map(FilePath::text).toList())
+            .build());
+  }
+
+  Rpc<MoveRequest, FileStatus> MOVE =
+      TABLE.add(
+          MasterServiceGrpc.getMoveMethod(),
+          (master, request) ->
+              master.move(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getFrom()),
+                  new FilePath(request.getTo()),
+                  ProtoCodec.toModel(request.getMode())),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> move(
+      RequestId id, FilePath from, FilePath to, RenameMode mode) {
+    return MOVE.call(
+        calls(),
+        MoveRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFrom(from.text())
+            .setTo(to.text())
+            .setMode(ProtoCodec.toProto(mode))
             .build());
   }
 

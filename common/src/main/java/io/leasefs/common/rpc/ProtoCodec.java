@@ -21,6 +21,7 @@ import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
@@ -44,6 +45,7 @@ import io.leasefs.proto.v1.LocationProto;
 import io.leasefs.proto.v1.MemberProto;
 import io.leasefs.proto.v1.PeerAddressProto;
 import io.leasefs.proto.v1.PublicationProto;
+import io.leasefs.proto.v1.RenameModeProto;
 import io.leasefs.proto.v1.RequestIdProto;
 import io.leasefs.proto.v1.ServerAddressProto;
 import java.util.ArrayList;
@@ -66,7 +68,18 @@ public final class ProtoCodec {
   private static final EnumTable<ErrorCode, ErrorCodeProto> ERROR_CODE =
       new EnumTable<>(ErrorCode.class, ErrorCodeProto.class, "ERROR_CODE_");
 
+  private static final EnumTable<RenameMode, RenameModeProto> RENAME_MODE =
+      new EnumTable<>(RenameMode.class, RenameModeProto.class, "RENAME_MODE_");
+
   private ProtoCodec() {}
+
+  public static RenameModeProto toProto(RenameMode value) {
+    return RENAME_MODE.toProto(value);
+  }
+
+  public static RenameMode toModel(RenameModeProto from) {
+    return RENAME_MODE.toModel(from);
+  }
 
   static <A, B> List<B> each(List<A> values, Function<? super A, ? extends B> translation) {
     List<B> result = new ArrayList<>(values.size());

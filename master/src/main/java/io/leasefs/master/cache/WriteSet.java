@@ -43,6 +43,15 @@ final class WriteSet {
         replaces(view, o.from());
         replaces(view, o.to());
       }
+      case Operation.Move o -> {
+        replaces(view, o.from());
+        replaces(view, o.to());
+      }
+      case Operation.Concat o -> {
+        modifies(view, o.target());
+        o.sources().forEach(source -> replaces(view, source));
+      }
+      case Operation.OpenExclusive o -> modifies(view, o.path());
       case Operation.OpenForWrite o -> modifies(view, o.path());
       case Operation.SetAttributes o -> modifies(view, o.path());
       case Operation.CloseFile o ->
@@ -55,6 +64,7 @@ final class WriteSet {
       case Operation.SealChunk o -> mayReopen(view, o.chunk());
       // These affect only files that are being written, which are never leased.
       case Operation.AddChunk _,
+          Operation.RecoverLease _,
           Operation.EndSessions _,
           Operation.AbandonChange _,
           Operation.RevokeLease _,
@@ -85,6 +95,7 @@ final class WriteSet {
 
   private void add(StateView view, SmallFiles.Change change) {
     switch (change) {
+      case SmallFiles.Create create when create.overwrite() -> replaces(view, create.path());
       case SmallFiles.Create create -> creates(view, create.path());
       case SmallFiles.Put put -> replaces(view, put.file().path());
       case SmallFiles.Close close ->

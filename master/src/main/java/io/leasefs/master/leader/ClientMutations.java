@@ -159,7 +159,8 @@ final class ClientMutations {
     if (operation instanceof Operation.CloseFile close) {
       edits.fileChanged(close.file());
     }
-    if (operation instanceof SetAttributes set && set.replication().isPresent()) {
+    if (operation instanceof Operation.Concat
+        || (operation instanceof SetAttributes set && set.replication().isPresent())) {
       chunks.forEach(context::chunkChanged);
     }
   }

@@ -12,6 +12,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
@@ -249,6 +250,24 @@ public sealed interface Operation {
 
   /** The newest trashed file or folder of this path comes back. */
   record Restore(ClientCall call, FilePath path, long wallMillis) implements FileOperation {}
+
+  /** Opens a file that has no writer, and keeps others out. BUSY until its length is final. */
+  record OpenExclusive(ClientCall call, FilePath path) implements FileOperation {}
+
+  /** Ends the opening of the file's exclusive writer, if it has one. */
+  record RecoverLease(ClientCall call, FilePath path) implements FileOperation {}
+
+  /** Moves the chunks of the sources to the end of the target and removes the sources. */
+  record Concat(ClientCall call, FilePath target, List<FilePath> sources, long wallMillis)
+      implements FileOperation {
+    public Concat {
+      sources = List.copyOf(sources);
+    }
+  }
+
+  /** A rename with a rule for an existing target. */
+  record Move(ClientCall call, FilePath from, FilePath to, RenameMode mode, long wallMillis)
+      implements FileOperation {}
 
   /** Shortens a file that the client has open. BUSY while an affected chunk is in use. */
   record Truncate(ClientCall call, FileId file, long lengthBytes, long wallMillis)

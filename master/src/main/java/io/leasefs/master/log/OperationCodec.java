@@ -75,6 +75,10 @@ public final class OperationCodec {
       case Operation.Restore o -> to.setRestore(toProto(o)).build();
       case Operation.SetAttributes o -> to.setSetAttributes(toProto(o)).build();
       case Operation.Truncate o -> to.setTruncate(toProto(o)).build();
+      case Operation.OpenExclusive o -> to.setOpenExclusive(toProto(o)).build();
+      case Operation.RecoverLease o -> to.setRecoverLease(toProto(o)).build();
+      case Operation.Concat o -> to.setConcat(toProto(o)).build();
+      case Operation.Move o -> to.setMove(toProto(o)).build();
       case Operation.EmptyTrash o -> to.setEmptyTrash(toProto(o)).build();
       case Operation.PurgeFiles o -> to.setPurgeFiles(toProto(o)).build();
       case Operation.BeginChange o -> to.setBeginChange(toProto(o)).build();
@@ -121,6 +125,10 @@ public final class OperationCodec {
       case RESTORE -> toModel(from.getRestore());
       case SET_ATTRIBUTES -> toModel(from.getSetAttributes());
       case TRUNCATE -> toModel(from.getTruncate());
+      case OPEN_EXCLUSIVE -> toModel(from.getOpenExclusive());
+      case RECOVER_LEASE -> toModel(from.getRecoverLease());
+      case CONCAT -> toModel(from.getConcat());
+      case MOVE -> toModel(from.getMove());
       case EMPTY_TRASH -> toModel(from.getEmptyTrash());
       case PURGE_FILES -> toModel(from.getPurgeFiles());
       case BEGIN_CHANGE -> toModel(from.getBeginChange());
@@ -524,6 +532,64 @@ public final class OperationCodec {
         toModel(from.getCall()),
         new FileId(from.getFile()),
         from.getLengthBytes(),
+        from.getWallMillis());
+  }
+
+  private static OperationProto.OpenExclusive toProto(Operation.OpenExclusive o) {
+    return OperationProto.OpenExclusive.newBuilder()
+        .setCall(toProto(o.call()))
+        .setPath(o.path().text())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.OpenExclusive from) {
+    return new Operation.OpenExclusive(toModel(from.getCall()), new FilePath(from.getPath()));
+  }
+
+  private static OperationProto.RecoverLease toProto(Operation.RecoverLease o) {
+    return OperationProto.RecoverLease.newBuilder()
+        .setCall(toProto(o.call()))
+        .setPath(o.path().text())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.RecoverLease from) {
+    return new Operation.RecoverLease(toModel(from.getCall()), new FilePath(from.getPath()));
+  }
+
+  private static OperationProto.Concat toProto(Operation.Concat o) {
+    return OperationProto.Concat.newBuilder()
+        .setCall(toProto(o.call()))
+        .setTarget(o.target().text())
+        .addAllSources(o.sources().stream().map(FilePath::text).toList())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.Concat from) {
+    return new Operation.Concat(
+        toModel(from.getCall()),
+        new FilePath(from.getTarget()),
+        from.getSourcesList().stream().map(FilePath::new).toList(),
+        from.getWallMillis());
+  }
+
+  private static OperationProto.Move toProto(Operation.Move o) {
+    return OperationProto.Move.newBuilder()
+        .setCall(toProto(o.call()))
+        .setFrom(o.from().text())
+        .setTo(o.to().text())
+        .setMode(ProtoCodec.toProto(o.mode()))
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.Move from) {
+    return new Operation.Move(
+        toModel(from.getCall()),
+        new FilePath(from.getFrom()),
+        new FilePath(from.getTo()),
+        ProtoCodec.toModel(from.getMode()),
         from.getWallMillis());
   }
 

@@ -18,6 +18,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
@@ -45,6 +46,7 @@ import io.leasefs.master.log.OperationResult.Counted;
 import io.leasefs.master.log.OperationResult.Opened;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.Concatenation;
 import io.leasefs.master.state.FileEntry;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
@@ -78,6 +80,7 @@ public final class ClientService implements MasterApi {
   private final boolean staleOk;
   private final SmallFileService smallFiles;
   private final EditService edits;
+  private final ExclusiveWriterService exclusiveWriters;
   private final Ownership ownership;
 
   /**
@@ -99,6 +102,7 @@ public final class ClientService implements MasterApi {
     this.wallMillis = wallMillis;
     this.layouts = new Layouts(side);
     this.cacheLookups = new CacheLookups(loop, layouts);
+    this.exclusiveWriters = new ExclusiveWriterService(loop, layouts);
     this.edits = new EditService(loop, layouts);
     this.smallFiles = new SmallFileService(loop, settings, layouts);
   }
@@ -319,6 +323,46 @@ public final class ClientService implements MasterApi {
     return lengthBytes < 0
         ? invalid("negative length: " + lengthBytes)
         : edits.truncate(id, file, lengthBytes);
+  }
+
+  @Override
+  public CompletableFuture<OpenFile> openExclusive(RequestId id, FilePath path) {
+    return exclusiveWriters.open(id, path);
+  }
+
+  @Override
+  public CompletableFuture<OpenFile> getOpening(FileId file, long openNumber) {
+    ownership.checkOpening(file, openNumber);
+    return lookUp(view -> exclusiveWriters.opening(view, file, openNumber));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> recoverLease(RequestId id, FilePath path) {
+    return exclusiveWriters.recover(id, path);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> isFileClosed(FilePath path) {
+    return lookUp(view -> ExclusiveWriterService.isClosed(view, path));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> concat(
+      RequestId id, FilePath target, List<FilePath> sources) {
+    return EditService.retriedWhileBusy(
+        mutateFile(
+            id,
+            (_, call) -> {
+              Concatenation.checkSize(sources);
+              return new Operation.Concat(call, target, sources, wallMillis.getAsLong());
+            }));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> move(
+      RequestId id, FilePath from, FilePath to, RenameMode mode) {
+    return mutateFile(
+        id, (_, call) -> new Operation.Move(call, from, to, mode, wallMillis.getAsLong()));
   }
 
   @Override

@@ -139,6 +139,12 @@ final class EditService {
                 });
   }
 
+  /** Makes the client repeat a request that is waiting for a seal until its timeout. */
+  static <T> CompletableFuture<T> retriedWhileBusy(CompletableFuture<T> reply) {
+    return reply.exceptionallyCompose(
+        failure -> CompletableFuture.failedFuture(retriable(failure)));
+  }
+
   /** A failover outlasts the few retries that BUSY gets, and the request must keep its id. */
   private static Throwable retriable(Throwable failure) {
     return failure instanceof LeaseFsException known

@@ -73,6 +73,12 @@ final class FileChanges {
       case Restore o -> restore(o);
       case SetAttributes o -> setAttributes(o);
       case Operation.Truncate o -> truncate(o, session);
+      case Operation.OpenExclusive o -> openExclusive(o, session, ordinal);
+      case Operation.RecoverLease o -> recoverLease(o);
+      case Operation.Concat o -> Concatenation.apply(namespace, chunks, o);
+      case Operation.Move o ->
+          new Touched(
+              new FileId(namespace.move(o.from(), o.to(), o.mode(), ordinal, o.wallMillis()).id));
     };
   }
 
@@ -110,9 +116,34 @@ final class FileChanges {
   Value open(OpenForWrite operation, SessionId session, long ordinal) {
     Inode.File file = namespace.requireFile(operation.path());
     FileId id = new FileId(file.id);
+    if (namespace.writers().exclusiveOpening(id).isPresent()) {
+      namespace.writers().checkNoWriter(operation.path(), id);
+    }
     checkToken(id, operation.token());
     namespace.writers().open(file, new Opening(session, ordinal, operation.token()));
     return new Opened(id, session, ordinal, lastChunk(file), false);
+  }
+
+  private Value openExclusive(Operation.OpenExclusive operation, SessionId session, long ordinal) {
+    Inode.File file = namespace.requireFile(operation.path());
+    FileId id = new FileId(file.id);
+    checkToken(id, 0);
+    namespace.writers().checkNoWriter(operation.path(), id);
+    // Until the seal, the previous writer can still append in the version that it knows.
+    if (!lastChunk(file).map(chunks::get).map(ChunkEntry::hasFinalLength).orElse(true)) {
+      throw new LeaseFsException(ErrorCode.BUSY, operation.path() + ": is still being closed");
+    }
+    namespace.writers().open(file, new Opening(session, ordinal, 0, true));
+    return new Opened(id, session, ordinal, lastChunk(file), false);
+  }
+
+  private Value recoverLease(Operation.RecoverLease operation) {
+    FileId id = new FileId(namespace.requireFile(operation.path()).id);
+    WriterTable writers = namespace.writers();
+    writers
+        .exclusiveOpening(id)
+        .ifPresent(held -> writers.close(id, held.session(), held.openNumber()));
+    return new Touched(id);
   }
 
   Value addChunk(AddChunk operation, SessionId session, long ordinal) {

@@ -7,6 +7,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.FileEntry.Place;
 import java.nio.charset.StandardCharsets;
@@ -320,6 +321,11 @@ final class Namespace {
 
   /** Checks and moves; a file at the target goes into the trash if {@code replace}. */
   Inode rename(FilePath from, FilePath to, boolean replace, long ordinal, long wallMillis) {
+    return rename(from, to, replace ? IfExists.TRASH : IfExists.FAIL, ordinal, wallMillis);
+  }
+
+  private Inode rename(
+      FilePath from, FilePath to, IfExists ifExists, long ordinal, long wallMillis) {
     Inode moved = require(from);
     if (moved == root) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be moved");
@@ -333,11 +339,8 @@ final class Namespace {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, from + ": cannot be moved into itself (" + to + ")");
     }
-    if (there instanceof Inode.Folder) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, to + ": is a directory");
-    }
-    if (there != null && (!replace || moved instanceof Inode.Folder)) {
-      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
+    if (there != null) {
+      checkReplaceable(moved, there, to, ifExists);
     }
     Inode.Folder target =
         there == null ? slotFor(to, false).existing() : Objects.requireNonNull(there.parent);
@@ -348,13 +351,53 @@ final class Namespace {
     }
     if (there != null) {
       writers.checkReplace(to, there.id, moved.id);
-      moveToTrash(there, to, ordinal, wallMillis);
+      if (ifExists == IfExists.DELETE) {
+        deletePermanently(there, wallMillis);
+      } else {
+        moveToTrash(there, to, ordinal, wallMillis);
+      }
     }
     detach(moved, wallMillis);
     edit(moved).name = bytes(to.name());
     attach(target, moved, wallMillis);
     writers.finishPut(moved.id);
     return moved;
+  }
+
+  Inode move(FilePath from, FilePath to, RenameMode mode, long ordinal, long wallMillis) {
+    IfExists ifExists = mode == RenameMode.OVERWRITE ? IfExists.DELETE : IfExists.FAIL;
+    return rename(from, moveTarget(from, to, mode), ifExists, ordinal, wallMillis);
+  }
+
+  /** The path that a {@link #move} gives its source. */
+  FilePath moveTarget(FilePath from, FilePath to, RenameMode mode) {
+    return mode == RenameMode.INTO_DIRECTORY
+            && !from.isRoot()
+            && findOrNull(to) instanceof Inode.Folder
+        ? to.child(from.name())
+        : to;
+  }
+
+  /** What happens to the existing target of a rename. */
+  private enum IfExists {
+    FAIL,
+    TRASH,
+    DELETE
+  }
+
+  private static void checkReplaceable(Inode moved, Inode there, FilePath to, IfExists ifExists) {
+    if (ifExists == IfExists.DELETE && moved instanceof Inode.Folder) {
+      if (!(there instanceof Inode.Folder folder)) {
+        throw notAFolder(to);
+      }
+      if (folder.children.size() > 0) {
+        throw new LeaseFsException(ErrorCode.NOT_EMPTY, to + ": directory is not empty");
+      }
+    } else if (there instanceof Inode.Folder) {
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, to + ": is a directory");
+    } else if (ifExists == IfExists.FAIL || moved instanceof Inode.Folder) {
+      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
+    }
   }
 
   // ---------------------------------------------------------------- deleting
@@ -371,6 +414,16 @@ final class Namespace {
       deletePermanently(inode, wallMillis);
     } else {
       moveToTrash(inode, path, ordinal, wallMillis);
+    }
+  }
+
+  /** Permanently deletes the file at this path, if any. Creating a file there cannot fail then. */
+  void deleteForOverwrite(FilePath path, long wallMillis) {
+    if (findOrNull(path) != null) {
+      checkNotReserved(path.name());
+      Inode.File existing = requireFile(path);
+      writers.checkReplaceWithToken(path, existing.id, 0);
+      deletePermanently(existing, wallMillis);
     }
   }
 

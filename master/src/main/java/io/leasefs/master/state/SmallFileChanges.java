@@ -116,6 +116,9 @@ final class SmallFileChanges {
 
   private Inode.File create(Create create, WriteFiles operation, SessionId session, long ordinal) {
     checkNewFile(create, operation);
+    if (create.overwrite()) {
+      namespace.deleteForOverwrite(create.path(), operation.wallMillis());
+    }
     Inode.File file =
         namespace.createFile(
             namespace.slotFor(create.path(), create.parents()),
@@ -126,7 +129,7 @@ final class SmallFileChanges {
             session,
             ordinal,
             operation.wallMillis());
-    namespace.writers().open(file, new Opening(session, ordinal, 0));
+    namespace.writers().open(file, new Opening(session, ordinal, 0, create.exclusive()));
     return file;
   }
 
@@ -134,7 +137,7 @@ final class SmallFileChanges {
     Inode.File file = namespace.requireFile(close.file());
     Reserved reservation = null;
     if (close.content().isPresent()) {
-      checkOnlyWriter(file, new Opening(session, close.openNumber(), 0));
+      checkOnlyWriter(file, new Opening(session, close.openNumber(), 0, close.exclusive()));
       reservation = checkContent(close.content().get(), file.replication(), session);
     }
     // A replaced file needs an ordinal of its own as its key in the trash.
@@ -230,6 +233,10 @@ final class SmallFileChanges {
     FileId id = new FileId(file.id);
     if (namespace.placeOf(file) == Place.DOOMED) {
       throw new LeaseFsException(ErrorCode.NOT_FOUND, "file " + id + ": has been deleted");
+    }
+    if (opening.exclusive() && !namespace.writers().openings(id).contains(opening)) {
+      throw new LeaseFsException(
+          ErrorCode.FENCED, "file " + id + ": the writer has lost its lease");
     }
     if (file.chunks.length > 0
         || namespace.writers().fenceFloor(id) > 0

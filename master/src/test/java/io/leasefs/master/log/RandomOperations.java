@@ -14,6 +14,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
@@ -82,7 +83,8 @@ public final class RandomOperations {
       case 9, 10 -> addChunk();
       case 11, 12 -> close();
       case 13, 14 -> new Operation.Mkdir(call(), path(), random.nextBoolean(), 0755, wall);
-      case 15, 16 -> new Operation.Rename(call(), path(), path(), random.nextBoolean(), wall);
+      case 15 -> hdfsOperation();
+      case 16 -> new Operation.Rename(call(), path(), path(), random.nextBoolean(), wall);
       case 17, 18 ->
           new Operation.Delete(call(), path(), random.nextInt(3) > 0, random.nextBoolean(), wall);
       case 19 -> new Operation.Restore(call(), trashedPath(), wall);
@@ -360,6 +362,25 @@ public final class RandomOperations {
       }
     }
     return call();
+  }
+
+  private Operation hdfsOperation() {
+    return switch (random.nextInt(6)) {
+      case 0 -> new Operation.OpenExclusive(call(), writtenPath());
+      case 1 -> new Operation.RecoverLease(call(), writtenPath());
+      case 2, 3 -> new Operation.Concat(call(), writtenPath(), List.of(writtenPath()), wall);
+      default ->
+          new Operation.Move(
+              call(),
+              path(),
+              path(),
+              random.nextBoolean() ? RenameMode.OVERWRITE : RenameMode.INTO_DIRECTORY,
+              wall);
+    };
+  }
+
+  private FilePath writtenPath() {
+    return someEntry().flatMap(chunk -> state.path(chunk.spec().file())).orElseGet(this::path);
   }
 
   private Operation truncate() {
