@@ -123,6 +123,8 @@ public final class Channels implements AutoCloseable {
     return builder
         .intercept(traffic.counting())
         .directExecutor()
+        // Automatic sizing adds a ping and its answer to every few small messages.
+        .flowControlWindow(BulkConnections.WINDOW_BYTES)
         .disableRetry()
         .disableServiceConfigLookUp()
         .proxyDetector(target -> null)
