@@ -45,7 +45,10 @@ public final class OperationCodec {
   public static Operation decode(byte[] bytes) {
     try {
       return toModel(OperationProto.parseFrom(bytes));
-    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+    } catch (InvalidProtocolBufferException | IllegalArgumentException | LeaseFsException e) {
+      if (e instanceof LeaseFsException known && known.code() == ErrorCode.CORRUPT) {
+        throw known;
+      }
       throw new LeaseFsException(ErrorCode.CORRUPT, "not an operation: " + e.getMessage(), null, e);
     }
   }

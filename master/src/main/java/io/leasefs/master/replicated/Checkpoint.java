@@ -77,6 +77,8 @@ public final class Checkpoint {
       throw e.getCause();
     } catch (EOFException e) {
       throw damaged("it ends too early");
+    } catch (LeaseFsException e) {
+      throw e.code() == ErrorCode.CORRUPT ? e : damaged(String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException | IllegalStateException e) {
       throw damaged(String.valueOf(e.getMessage()));
     }
@@ -178,6 +180,8 @@ public final class Checkpoint {
           throw damaged("wrong checksum near byte " + total);
         }
         total += length;
+      } catch (EOFException e) {
+        throw damaged("it ends too early");
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

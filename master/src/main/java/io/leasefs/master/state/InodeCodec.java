@@ -3,6 +3,7 @@ package io.leasefs.master.state;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.Durability;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -147,6 +148,9 @@ final class InodeCodec {
         inode = readChunks(source, new Inode.File(id, name, inodes.share(attributes), created));
       }
       inode.modifiedMillis = modified;
+      if (parent == id) {
+        throw new IllegalStateException("inode " + id + " is its own parent");
+      }
       inodes.add(inode);
       if (parent != NO_PARENT) {
         tree.link(directory(inodes, parent), inode);
@@ -161,8 +165,12 @@ final class InodeCodec {
   private static Inode.File readChunks(StateSource source, Inode.File file) {
     int count = (int) source.number();
     if (count > 0) {
-      file.chunks = new long[count];
+      // The array grows with the input, so a wrong count allocates little.
+      file.chunks = new long[Math.min(count, 1024)];
       for (int i = 0; i < count; i++) {
+        if (i == file.chunks.length) {
+          file.chunks = Arrays.copyOf(file.chunks, (int) Math.min(count, 2L * i));
+        }
         file.chunks[i] = source.number();
       }
     }

@@ -527,8 +527,14 @@ public final class RandomOperations {
   }
 
   private Operation leaseOperation() {
-// Revoked leases are rare, and only they can expire.
-ChunkEntry chunk = state.leases().stream().flatMap(handle -> state.chunk(handle).stream()).filter(entry -> entry.lease().orElseThrow().revoked()).findFirst().or(this::someEntry).orElse(null);
+    // Revoked leases are rare, and only they can expire.
+    ChunkEntry chunk =
+        state.leases().stream()
+            .flatMap(handle -> state.chunk(handle).stream())
+            .filter(entry -> entry.lease().orElseThrow().revoked())
+            .findFirst()
+            .or(this::someEntry)
+            .orElse(null);
     if (chunk == null || chunk.lease().isEmpty()) {
       return new Operation.EndLeases(0, List.of());
     }
