@@ -14,6 +14,7 @@ import io.leasefs.common.model.FilePath;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Writers take one file away from each other and keep appending. No append may succeed that was
@@ -29,6 +30,17 @@ final class ExclusiveWorkload {
     private boolean exists;
     private long newestOpening;
     private long fencedThrough;
+    private CompletableFuture<Void> holderPause = new CompletableFuture<>();
+
+    /** Half the time, the former writer appends at once instead of after a reopening. */
+    private void fenced(long opening) {
+      if (opening > fencedThrough) {
+        fencedThrough = opening;
+        if (steps % 2 == 0) {
+          holderPause.complete(null);
+        }
+      }
+    }
   }
 
   private final Life life;
@@ -99,7 +111,7 @@ final class ExclusiveWorkload {
           router.change("recover", (master, id) -> master.recoverLease(id, PATH)),
           closed -> {
             if (closed) {
-              shared.fencedThrough = Math.max(shared.fencedThrough, granted);
+              shared.fenced(granted);
             }
             if (random.nextBoolean()) {
               open();
@@ -118,7 +130,7 @@ final class ExclusiveWorkload {
   private void opened(AsyncAppender writer) {
     shared.exists = true;
     shared.newestOpening = Math.max(shared.newestOpening, writer.openNumber());
-    shared.fencedThrough = Math.max(shared.fencedThrough, writer.openNumber() - 1);
+    shared.fenced(writer.openNumber() - 1);
     append(writer);
   }
 
@@ -137,7 +149,10 @@ final class ExclusiveWorkload {
                 .loop()
                 .violated("I23", life.host() + " appended after losing " + PATH + ": " + written);
           }
-          later(() -> append(writer));
+          CompletableFuture<Void> pause = new CompletableFuture<>();
+          shared.holderPause = pause;
+          Futures.ignore(pause.thenRun(() -> life.after(0, () -> append(writer))));
+          later(() -> pause.complete(null));
         },
         failure -> {
           checkExpected(failure);

@@ -876,6 +876,9 @@ public final class OperationCodec {
   }
 
   private static ChangeReason reason(OperationProto.ChangeReason from) {
+    if (from == OperationProto.ChangeReason.UNRECOGNIZED) {
+      throw new IllegalArgumentException("a change reason that this version does not know");
+    }
     return ChangeReason.valueOf(from.name().substring(REASON.length()));
   }
 
