@@ -414,7 +414,7 @@ public final class ReplicaCore {
   /** The master has logged it: of what that version's order is here, this much is committed. */
   private void settled(long version, long serial) {
     long end = replica.log.endOf(version);
-    boolean sealed = replica.log.seal() != null;
+    boolean sealed = replica.log.heldSeal() != null;
     if (end < 0 || (replica.promised() > version && !sealed)) {
       return;
     }
@@ -714,7 +714,7 @@ public final class ReplicaCore {
     if (seal.isEmpty()) {
       return replica.actsIn(version);
     }
-    SealPoint own = replica.log.seal();
+    SealPoint own = replica.log.heldSeal();
     return replica.sound() && own != null && own.seal().equals(seal);
   }
 

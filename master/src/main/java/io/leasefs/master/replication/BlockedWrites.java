@@ -123,7 +123,7 @@ final class BlockedWrites {
   private boolean isIntactOrphan(ChunkEntry entry, ServerId server, ReplicaReport report) {
     return !context.suspect(server)
         && facts.isOutside(entry, server, report)
-        && facts.accepted(server, report) <= entry.active().version()
+        && (entry.pending().isEmpty() || facts.accepted(server, report) <= entry.active().version())
         && ReplicaFacts.isWhole(entry, report);
   }
 
