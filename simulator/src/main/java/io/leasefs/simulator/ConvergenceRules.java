@@ -47,9 +47,7 @@ final class ConvergenceRules {
     return null;
   }
 
-  /**
-   * A copy that is no member's is deleted only while enough members are known to be good.
-   */
+  /** A copy that is no member's is deleted only while enough members are known to be good. */
   private boolean areAllActive(ChunkEntry entry) {
     return entry.active().members().stream()
         .map(member -> cluster.report(member, entry.handle()))

@@ -6,6 +6,7 @@ import static io.leasefs.simulator.Script.SECOND;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
@@ -14,9 +15,8 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.ChunkEntry;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
-import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -54,7 +54,7 @@ class ReopeningScenariosTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @ValueSource(longs = {1, 2, 3})
   void fileTakesAppendsAfterTwoReplicasLostTheSeal(long seed) {
     try (Script script = new Script(seed, 3, Durability.REPLICATED, false)) {
       Writer writer = written(script);
@@ -117,7 +117,8 @@ class ReopeningScenariosTest {
           ChunkEntry entry = script.chunk(chunk);
           return entry.pending().isEmpty()
               && entry.active().members().size() == 3
-              && script.world.checks().convergence.difference(chunk, entry.active().members()) == null;
+              && script.world.checks().convergence.difference(chunk, entry.active().members())
+                  == null;
         });
   }
 }

@@ -7,11 +7,11 @@ import static io.leasefs.chunkserver.replica.TestChain.frame;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.chunkserver.replica.TestChain.Node;
+import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.SettledCommand;
 import io.leasefs.common.api.MutationKind;
-import io.leasefs.common.api.ChunkApi.ReadMode;
-import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.model.ChunkSeal;
 import java.util.List;
 import java.util.Optional;
@@ -86,7 +86,8 @@ class ReopeningTest {
     c.runDisk();
     chain.deliverAll();
 
-    assertThat(c.disk).contains(new ReplicaAction.Append(c.disk.element().id(), a.journal.get(2), true));
+    assertThat(c.disk)
+        .contains(new ReplicaAction.Append(c.disk.element().id(), a.journal.get(2), true));
     assertThat(a.journal.get(2).reopens()).isTrue();
   }
 
@@ -101,7 +102,14 @@ class ReopeningTest {
   private Node restartWithNothingCommitted(Node node) {
     ReplicaImage image =
         new ReplicaImage(
-            SPEC, node.self, 2, false, Certainty.CERTAIN, ReplicaImage.emptySnapshot(), 0, List.copyOf(node.journal));
+            SPEC,
+            node.self,
+            2,
+            false,
+            Certainty.CERTAIN,
+            ReplicaImage.emptySnapshot(),
+            0,
+            List.copyOf(node.journal));
     Node restarted = chain.add(node.self.server().name(), image, false);
     restarted.tick();
     return restarted;

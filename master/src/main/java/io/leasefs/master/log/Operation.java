@@ -389,11 +389,19 @@ public sealed interface Operation {
    * A learner; its replica id is the ordinal.
    *
    * @param term of the leader that chose, for it alone knows who is well; 0: any
-   * @param replaces the member at that server whose copy is given up for it: only of an open chunk
-   *     whose change has no seed yet
+   * @param replaces the member at that server whose copy is given up for it: only while the pending
+   *     change has no seed yet
+   * @param sealed the leader knew that the chunk is sealed; otherwise no member of a sealed chunk
+   *     is replaced
    */
-  record OrderReplica(long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces)
-      implements ChunkOperation {}
+  record OrderReplica(
+      long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces, boolean sealed)
+      implements ChunkOperation {
+    public OrderReplica(
+        long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces) {
+      this(term, chunk, place, replaces, false);
+    }
+  }
 
   /** A learner of a sealed chunk holds its logged length and checksum: it becomes a member. */
   record JoinReplica(

@@ -748,6 +748,7 @@ public final class OperationCodec {
     return OperationProto.OrderReplica.newBuilder()
         .setChunk(o.chunk().value())
         .setPlace(toProto(o.place()))
+        .setSealed(o.sealed())
         .setReplaces(o.replaces().map(ReplicaId::value).orElse(0L))
         .setTerm(o.term())
         .build();
@@ -758,9 +759,8 @@ public final class OperationCodec {
         from.getTerm(),
         new ChunkHandle(from.getChunk()),
         toModel(from.getPlace()),
-        from.getReplaces() == 0
-            ? Optional.empty()
-            : Optional.of(new ReplicaId(from.getReplaces())));
+        from.getReplaces() == 0 ? Optional.empty() : Optional.of(new ReplicaId(from.getReplaces())),
+        from.getSealed());
   }
 
   private static OperationProto.JoinReplica toProto(Operation.JoinReplica o) {

@@ -485,7 +485,7 @@ final class ChunkChanges {
       throw stale(chunk, server + " has a replica already");
     }
     if (member.isPresent()
-        && (chunk.isSealed()
+        && ((chunk.isSealed() && !operation.sealed())
             || chunk.pending().flatMap(Pending::seed).isPresent()
             || chunk.pending().isEmpty())) {
       throw stale(chunk, "the copy at " + server + " may yet be needed");

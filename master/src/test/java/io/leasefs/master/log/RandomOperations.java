@@ -563,7 +563,12 @@ public final class RandomOperations {
             .filter(entry -> entry.pending().isPresent())
             .flatMap(entry -> entry.active().memberAt(server.server()))
             .map(Member::replica);
-    return new Operation.OrderReplica(term(), chunk.get(), placement(server), replaces);
+    return new Operation.OrderReplica(
+        term(),
+        chunk.get(),
+        placement(server),
+        replaces,
+        state.chunk(chunk.get()).filter(ChunkEntry::isSealed).isPresent());
   }
 
   private Operation join() {

@@ -791,6 +791,20 @@ class MetadataStateTest {
   }
 
   @Test
+  void aMemberOfASealedChunkIsReplacedOnlyDuringAReopeningThatTheLeaderKnewOf() {
+    ChunkHandle chunk = chunkAt(A, B, C);
+    Member lost = chunk(chunk).active().memberAt(B).orElseThrow();
+    Optional<ReplicaId> replaces = Optional.of(lost.replica());
+    Operation order = new Operation.OrderReplica(TERM, chunk, place(B), replaces, true);
+    done(sealing(chunk, 1, seal(5, 50)));
+    refused(ErrorCode.STALE_VERSION, order);
+    begin(chunk, ChangeReason.REOPEN, false);
+    refused(ErrorCode.STALE_VERSION, new Operation.OrderReplica(TERM, chunk, place(B), replaces));
+    done(order);
+    assertThat(chunk(chunk).isReplaced(lost)).isTrue();
+  }
+
+  @Test
   void aMemberIsNotReplacedOnceASeedIsNamed() {
     ChunkHandle chunk = chunkAt(A, B, C);
     Member lost = chunk(chunk).active().memberAt(B).orElseThrow();
