@@ -66,7 +66,7 @@ final class FrameChecks {
    * What a sealed chunk says to a frame at any member: its table never changes again, so it needs
    * neither primary nor lease. The seal is committed and its checksum known.
    */
-  static FrameAnswer answerSealed(ChunkLog log, ChunkSpec spec, Frame frame, SealPoint seal) {
+  static FrameAnswer answerSealed(ChunkLog log, Frame frame, SealPoint seal) {
     if (frame.token() < log.fence()) {
       return new Refused(ErrorCode.FENCED, "a newer token is in force: " + log.fence());
     }

@@ -161,7 +161,7 @@ public final class ReplicaCore {
         && replica.sound()
         && replica.log.endOf(frame.version()) >= seal.serial()
         && replica.log.sealed()) {
-      FrameAnswer answer = FrameChecks.answerSealed(replica.log, replica.spec, frame, seal);
+      FrameAnswer answer = FrameChecks.answerSealed(replica.log, frame, seal);
       replica.emit(new ReplicaAction.Answer(ticket, answer));
     } else if (primary != null && frame.version() == primary.version()) {
       primary.frame(ticket, frame);
