@@ -1,5 +1,7 @@
 package io.leasefs.chunkserver;
 
+import io.leasefs.chunkserver.session.KeyReceiver;
+import io.leasefs.common.token.TokenVerifier;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
 import io.leasefs.chunkserver.fault.Harm;
@@ -223,7 +225,8 @@ public final class ChunkServerMain {
     process.onStop("heartbeat channels", heartbeatChannels);
     Channels peerChannels = new Channels(loops).secure(process.tls().orElse(null));
     process.onStop("peer channels", peerChannels);
-    ChunkServer server =
+    Optional<TokenVerifier> tokens = process.tls().map(_ -> new TokenVerifier(clock::nanos));
+ChunkServer server =
         new ChunkServer(
             ChunkServerConfig.of(name, config.get(RACK), bootId, config.get(MASTER))
                 .acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
@@ -238,7 +241,7 @@ public final class ChunkServerMain {
                 (peer, address) ->
                     new RemoteChunkServer(
                         peerChannels, address, PEER_TIMEOUT_NANOS, peer, record.clusterId()),
-                masters(process, heartbeatChannels, clock),
+                masters(process, heartbeatChannels, clock, tokens),
                 PayloadPool::release),
             volumes,
             record,
@@ -250,7 +253,7 @@ public final class ChunkServerMain {
             loops, new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
     process.onStop("listeners", servers);
     process.instrument(servers);
-    RpcService endpoint = withDirectReads(process, server, new ChunkServerEndpoint(server));
+    RpcService endpoint = withDirectReads(process, server, new ChunkServerEndpoint(server, tokens));
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
     Optional<ServerAddress> boundExternal =
         config.find(ServerKeys.LISTEN_EXTERNAL).map(external -> servers.listen(external, endpoint));
@@ -278,11 +281,11 @@ public final class ChunkServerMain {
     process.ready(facts);
   }
 
-  private static ClusterConnector masters(ServerProcess process, Channels channels, Clock clock) {
+  private static ClusterConnector masters(ServerProcess process, Channels channels, Clock clock, Optional<TokenVerifier> tokens) {
     RevocationUpdater revocations = new RevocationUpdater(process.access(), clock);
     return address -> {
       RemoteMaster master = new RemoteMaster(channels, address, MASTER_TIMEOUT_NANOS);
-      return process.tls().isPresent() ? revocations.attach(master, master.identities()) : master;
+      return tokens.isPresent() ? revocations.attach(new KeyReceiver(master, tokens.get()), master.identities()) : master;
     };
   }
 

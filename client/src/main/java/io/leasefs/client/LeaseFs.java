@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.token.TokenNetwork;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.AsyncReader;
@@ -93,13 +94,14 @@ public final class LeaseFs implements AutoCloseable {
   private LeaseFs(LeaseFsConfig config, Network network, RandomSource random) {
     this.config = config;
     this.scheduler = new ThreadScheduler();
-    this.edges = new ClientEdges(new NanoTimeClock(), scheduler, random, network);
+    ClientEdges plain = new ClientEdges(new NanoTimeClock(), scheduler, random, network);
     long timeoutNanos = config.timeoutNanos();
     // Drawn anew by each process: its requests and frames are numbered from 1, and with an identity
     // that had been used before they would be taken for repetitions.
     ClientId client = new ClientId(random.nextLong(), random.nextLong());
     this.router =
-        new MasterRouter(config.masters(), client, edges, RetryPolicy.DEFAULT, timeoutNanos);
+        new MasterRouter(config.masters(), client, plain, RetryPolicy.DEFAULT, timeoutNanos);
+this.edges = config.credentials().isPresent() ? TokenNetwork.wrap(plain, router) : plain;
     this.session = new ClientSession(edges, router);
     WriteLimits limits =
         new WriteLimits(

@@ -1,5 +1,7 @@
 package io.leasefs.master;
 
+import io.leasefs.master.service.KeySender;
+import io.leasefs.common.token.TokenSigner;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
@@ -46,8 +48,9 @@ public final class Master {
   private final Scheduler scheduler;
   private final EventLog events;
   private final ControlLoop loop;
+private final Optional<TokenSigner> signer;
 
-  /** A master without a heap limit. */
+  /** A master without a heap limit or access tokens. */
   public Master(
       ControlSettings settings,
       Clock clock,
@@ -57,7 +60,7 @@ public final class Master {
       OperationLog log,
       ReplicatedState state,
       EventLog events) {
-    this(settings, clock, queue, scheduler, random, log, state, events, () -> false);
+    this(settings, clock, queue, scheduler, random, log, state, events, () -> false, Optional.empty());
   }
 
   /**
@@ -73,7 +76,8 @@ public final class Master {
       OperationLog log,
       ReplicatedState state,
       EventLog events,
-      BooleanSupplier heapNearlyFull) {
+      BooleanSupplier heapNearlyFull, Optional<TokenSigner> signer) {
+this.signer = signer;
     this.settings = settings;
     this.clock = clock;
     this.scheduler = scheduler;
@@ -106,12 +110,12 @@ public final class Master {
    * @param side which of a server's two addresses they are told
    */
   public MasterApi clients(Function<Endpoints, ServerAddress> side) {
-    return new ClientService(loop, settings, state, clock::wallMillis, side, false);
+    return new ClientService(loop, settings, state, clock::wallMillis, side, false, signer);
   }
 
   /** Like {@link #clients}, but lookups use the local state whether or not this master leads. */
   public MasterApi staleReaders(Function<Endpoints, ServerAddress> side) {
-    return new ClientService(loop, settings, state, clock::wallMillis, side, true);
+    return new ClientService(loop, settings, state, clock::wallMillis, side, true, Optional.empty());
   }
 
   /** What operators of one listener ask. */
@@ -126,7 +130,7 @@ public final class Master {
 
   /** What chunkservers ask. */
   public ClusterApi chunkservers() {
-    return new ClusterApi() {
+    ClusterApi api = new ClusterApi() {
       @Override
       public CompletableFuture<Registration.Response> register(Registration.Request request) {
         return loop.register(request);
@@ -138,6 +142,7 @@ public final class Master {
         return loop.heartbeat(responses, broken);
       }
     };
+return signer.isPresent() ? new KeySender(api, signer.get()) : api;
   }
 
   /** Describes the log rollback that keeps this master read-only, if any. */

@@ -1,5 +1,6 @@
 package io.leasefs.master;
 
+import io.leasefs.common.token.TokenSigner;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.config.Config;
 import io.leasefs.common.edge.Clock;
@@ -150,7 +151,7 @@ public final class MasterMain {
             log,
             state,
             events,
-            heap::isReached);
+            heap::isReached, process.tls().map(_ -> new TokenSigner(config.get(MasterConfig.TOKEN_TTL).toNanos(), new SecureChance(), clock::nanos)));
 
     Servers servers = new Servers("master", NETWORK_THREADS);
     process.onStop("listeners", () -> servers.closeGracefully(STOP_NANOS));

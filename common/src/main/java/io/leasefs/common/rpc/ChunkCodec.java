@@ -88,9 +88,11 @@ final class ChunkCodec {
     return Checksums.owning(result);
   }
 
-  static Envelope<FrameHeaderProto> toProto(Frame value) {
+  static Envelope<FrameHeaderProto> toProto(Frame value) { return toProto(value, ""); }
+
+static Envelope<FrameHeaderProto> toProto(Frame value, String accessToken) {
     FrameHeaderProto.Builder builder =
-        FrameHeaderProto.newBuilder()
+        FrameHeaderProto.newBuilder().setAccessToken(accessToken)
             .setFile(value.file().value())
             .setChunk(value.chunk().value())
             .setVersion(value.version())
@@ -200,9 +202,11 @@ final class ChunkCodec {
         value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty());
   }
 
-  static ReadRequestProto toProto(ChunkApi.ReadRequest value) {
+  static ReadRequestProto toProto(ChunkApi.ReadRequest value) { return toProto(value, ""); }
+
+static ReadRequestProto toProto(ChunkApi.ReadRequest value, String accessToken) {
     ReadRequestProto.Builder builder =
-        ReadRequestProto.newBuilder()
+        ReadRequestProto.newBuilder().setAccessToken(accessToken)
             .setChunk(value.chunk().value())
             .setVersion(value.version())
             .setOffset(value.offset())

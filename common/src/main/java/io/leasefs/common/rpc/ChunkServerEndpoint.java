@@ -1,5 +1,11 @@
 package io.leasefs.common.rpc;
 
+import java.util.function.Consumer;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.error.LeaseFsException;
+import java.util.Optional;
+import io.leasefs.common.token.TokenVerifier;
 import io.grpc.ServerServiceDefinition;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
@@ -33,9 +39,14 @@ public final class ChunkServerEndpoint extends RpcService {
   private static final int MIN_FRAME_BYTES = 1 << 10; // what a frame without payload counts as
 
   private final ChunkApi chunks;
+private final Consumer<Object> tokenCheck;
   private final AtomicLong unansweredBytes = new AtomicLong();
 
-  public ChunkServerEndpoint(ChunkApi chunks) {
+  public ChunkServerEndpoint(ChunkApi chunks) { this(chunks, Optional.empty()); }
+
+/** With a verifier, clients need access tokens. */
+public ChunkServerEndpoint(ChunkApi chunks, Optional<TokenVerifier> tokens) {
+this.tokenCheck = tokens.isPresent() ? new TokenCheck(tokens.get()) : request -> {};
     this.chunks = chunks;
   }
 
@@ -48,7 +59,7 @@ public final class ChunkServerEndpoint extends RpcService {
   List<ServerServiceDefinition> services() {
     return List.of(
         ChunkRpcs.TABLE
-            .bind(chunks)
+            .bind(chunks, tokenCheck)
             .addMethod(
                 ChunkMethods.MUTATE,
                 new ServerStream.Handler<Envelope<FrameHeaderProto>, NamedAnswerProto>(
@@ -62,7 +73,7 @@ public final class ChunkServerEndpoint extends RpcService {
                 new ServedRead.Kind<
                     ReadRequestProto, ChunkApi.ReadPart, ChunkApi.ReadEnd, ReadHeaderProto>(
                     "Read",
-                    (request, sink) -> chunks.read(ChunkCodec.toModel(request), sink),
+                    (request, sink) -> { tokenCheck.accept(request); return chunks.read(ChunkCodec.toModel(request), sink); },
                     ChunkCodec::toProto,
                     ChunkCodec::toProto))
             .addMethod(
@@ -95,7 +106,8 @@ public final class ChunkServerEndpoint extends RpcService {
 
     @Override
     public void accept(Envelope<FrameHeaderProto> message) {
-      Frame frame = ChunkCodec.toModelFrame(message);
+      if (!admit(message)) { return; }
+Frame frame = ChunkCodec.toModelFrame(message);
       long bytes = Math.max(MIN_FRAME_BYTES, frame.payload().remaining());
       synchronized (unanswered) {
         // a frame sent twice may be answered once
@@ -109,7 +121,22 @@ public final class ChunkServerEndpoint extends RpcService {
       frames.send(frame);
     }
 
-    private void answer(ChunkApi.NamedAnswer answer) {
+    /** A stale token refuses one frame. An invalid one ends the stream, which is audited. */
+private boolean admit(Envelope<FrameHeaderProto> message) {
+FrameHeaderProto header = message.header();
+try {
+tokenCheck.accept(header);
+return true;
+} catch (LeaseFsException e) {
+PayloadPool.release(message.payload());
+if (e.code() == ErrorCode.PERMISSION) { throw e; }
+stream.send(ChunkCodec.toProto(new ChunkApi.NamedAnswer(new ChunkHandle(header.getChunk()), header.getSession(), header.getSequence(),
+new FrameAnswer.Refused(e.code(), String.valueOf(e.getMessage())))));
+return false;
+}
+}
+
+private void answer(ChunkApi.NamedAnswer answer) {
       Long bytes;
       synchronized (unanswered) {
         bytes =

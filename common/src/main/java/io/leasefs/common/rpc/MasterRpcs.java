@@ -1,5 +1,7 @@
 package io.leasefs.common.rpc;
 
+import io.leasefs.proto.v1.ChunkTokenRequest;
+import io.leasefs.common.api.ChunkTokens;
 import static io.leasefs.common.rpc.ProtoCodec.each;
 
 import io.leasefs.common.api.Caching;
@@ -277,7 +279,15 @@ interface MasterRpcs extends MasterApi {
         waitNanos);
   }
 
-  Rpc<ReportSilentRequest, Void> REPORT_SILENT =
+  Rpc<ChunkTokenRequest, ChunkTokens.Token> GET_CHUNK_TOKEN = TABLE.add(MasterServiceGrpc.getGetChunkTokenMethod(),
+(master, request) -> master.chunkToken(TokenCodec.toModel(request)), TokenCodec::toProto, TokenCodec::toModel);
+
+@Override
+default CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
+return GET_CHUNK_TOKEN.call(calls(), TokenCodec.toProto(request));
+}
+
+Rpc<ReportSilentRequest, Void> REPORT_SILENT =
       TABLE.add(
           MasterServiceGrpc.getReportSilentMethod(),
           (master, request) ->

@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc;
 
+import java.util.function.Consumer;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -30,9 +31,13 @@ final class MethodTable<A> {
     }
   }
 
-  private final String service;
+  private interface Binding<A> {
+void addTo(ServerServiceDefinition.Builder builder, A api, Consumer<Object> check);
+}
+
+private final String service;
   private final boolean cancelsAbandoned;
-  private final List<BiConsumer<A, ServerServiceDefinition.Builder>> bindings = new ArrayList<>();
+  private final List<Binding<A>> bindings = new ArrayList<>();
 
   /**
    * Creates an empty table.
@@ -52,14 +57,14 @@ final class MethodTable<A> {
       Function<R, T> decode) {
     String name = RemoteCalls.name(method);
     bindings.add(
-        (api, builder) ->
+        (builder, api, check) ->
             builder.addMethod(
                 method,
                 ServerCalls.asyncUnaryCall(
                     (request, observer) -> {
                       ServerCallStreamObserver<R> reply = (ServerCallStreamObserver<R>) observer;
                       CompletableFuture<T> result =
-                          UnaryReply.start(() -> serve.apply(api, request));
+                          UnaryReply.start(() -> { check.accept(request); return serve.apply(api, request); });
                       if (cancelsAbandoned) {
                         reply.setOnCancelHandler(() -> result.cancel(false));
                       }
@@ -69,9 +74,12 @@ final class MethodTable<A> {
   }
 
   /** The server's end of all methods; the caller adds the streaming ones. */
-  ServerServiceDefinition.Builder bind(A api) {
+  ServerServiceDefinition.Builder bind(A api) { return bind(api, request -> {}); }
+
+/** With a check that sees each request first and throws to refuse it. */
+ServerServiceDefinition.Builder bind(A api, Consumer<Object> check) {
     ServerServiceDefinition.Builder builder = ServerServiceDefinition.builder(service);
-    bindings.forEach(binding -> binding.accept(api, builder));
+    bindings.forEach(binding -> binding.addTo(builder, api, check));
     return builder;
   }
 

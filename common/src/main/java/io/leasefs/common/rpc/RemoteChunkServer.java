@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc;
 
+import io.leasefs.common.api.ChunkApi;
 import com.google.common.net.InetAddresses;
 import io.grpc.Metadata;
 import io.leasefs.common.api.Frame;
@@ -32,6 +33,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
   private static final int READY_BYTES = 1 << 20;
 
   private final RemoteCalls calls;
+private final String accessToken;
 
   /**
    * @param timeoutNanos for each call, and for the silence before the next part of a read
@@ -45,6 +47,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
     this.calls =
         new RemoteCalls(
             channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee, ExpectedPeer.CHUNKSERVER);
+this.accessToken = "";
   }
 
   /**
@@ -71,9 +74,11 @@ public final class RemoteChunkServer implements ChunkRpcs {
             MAX_MESSAGE_BYTES,
             callee,
             new ExpectedPeer(Role.CHUNKSERVER, server.name()));
+this.accessToken = "";
   }
 
-  private RemoteChunkServer(RemoteCalls calls) {
+  private RemoteChunkServer(RemoteCalls calls, String accessToken) {
+this.accessToken = accessToken;
     this.calls = calls;
   }
 
@@ -81,7 +86,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
   public static RemoteChunkServer any(Channels channels, ServerAddress address, long timeoutNanos) {
     return new RemoteChunkServer(
         new RemoteCalls(
-            channels, address, timeoutNanos, MAX_MESSAGE_BYTES, null, ExpectedPeer.CHUNKSERVER));
+            channels, address, timeoutNanos, MAX_MESSAGE_BYTES, null, ExpectedPeer.CHUNKSERVER), "");
   }
 
   @Override
@@ -89,7 +94,13 @@ public final class RemoteChunkServer implements ChunkRpcs {
     return calls;
   }
 
-  public ServerAddress address() {
+  @Override
+public String accessToken() { return accessToken; }
+
+@Override
+public ChunkApi withAccessToken(String token) { return new RemoteChunkServer(calls, token); }
+
+public ServerAddress address() {
     return calls.address();
   }
 
@@ -104,7 +115,10 @@ public final class RemoteChunkServer implements ChunkRpcs {
     return new FrameStream() {
       @Override
       public void send(Frame frame) {
-        stream.send(ChunkCodec.toProto(frame));
+        send(frame, accessToken); }
+
+@Override
+public void send(Frame frame, String token) { stream.send(ChunkCodec.toProto(frame, token));
       }
 
       @Override
@@ -129,7 +143,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
     return RemoteRead.start(
         calls,
         ChunkMethods.READ,
-        ChunkCodec.toProto(request),
+        ChunkCodec.toProto(request, accessToken),
         parts,
         RemoteChunkServer::readPart,
         header -> ChunkCodec.toModel(header.getEnd()));

@@ -1,5 +1,7 @@
 package io.leasefs.master.service;
 
+import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.token.TokenSigner;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
@@ -78,6 +80,7 @@ public final class ClientService implements MasterApi {
   private final Layouts layouts;
   private final CacheLookups cacheLookups;
   private final boolean staleOk;
+private final Optional<TokenSigner> signer;
   private final SmallFileService smallFiles;
   private final EditService edits;
   private final ExclusiveWriterService exclusiveWriters;
@@ -93,7 +96,8 @@ public final class ClientService implements MasterApi {
       StateReads state,
       LongSupplier wallMillis,
       Function<Endpoints, ServerAddress> side,
-      boolean staleOk) {
+      boolean staleOk, Optional<TokenSigner> signer) {
+this.signer = signer;
     this.staleOk = staleOk;
     this.loop = loop;
     this.settings = settings;
@@ -447,7 +451,14 @@ public final class ClientService implements MasterApi {
         });
   }
 
-  private static ChunkEntry find(LeaderState leader, ChunkHandle chunk) {
+  @Override
+public CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
+Identity caller = Caller.current().orElse(null);
+if (caller == null || signer.isEmpty()) { return MasterApi.super.chunkToken(request); }
+return lookUp(view -> new TokenPolicy(view, caller).grant(request)).thenApply(chunks -> signer.get().sign(caller.name(), request, chunks));
+}
+
+private static ChunkEntry find(LeaderState leader, ChunkHandle chunk) {
     return leader.context().read(view -> find(view, chunk));
   }
 
