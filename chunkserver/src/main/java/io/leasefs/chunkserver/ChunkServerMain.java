@@ -1,11 +1,10 @@
 package io.leasefs.chunkserver;
 
-import io.leasefs.chunkserver.session.KeyReceiver;
-import io.leasefs.common.token.TokenVerifier;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
 import io.leasefs.chunkserver.fault.Harm;
 import io.leasefs.chunkserver.session.ClusterConnector;
+import io.leasefs.chunkserver.session.KeyReceiver;
 import io.leasefs.chunkserver.session.RevocationUpdater;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
@@ -35,6 +34,7 @@ import io.leasefs.common.rpc.RpcService;
 import io.leasefs.common.rpc.ServerIdentity;
 import io.leasefs.common.rpc.Servers;
 import io.leasefs.common.rpc.Traffic;
+import io.leasefs.common.token.TokenVerifier;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.clock.SystemClock;
@@ -226,7 +226,7 @@ public final class ChunkServerMain {
     Channels peerChannels = new Channels(loops).secure(process.tls().orElse(null));
     process.onStop("peer channels", peerChannels);
     Optional<TokenVerifier> tokens = process.tls().map(_ -> new TokenVerifier(clock::nanos));
-ChunkServer server =
+    ChunkServer server =
         new ChunkServer(
             ChunkServerConfig.of(name, config.get(RACK), bootId, config.get(MASTER))
                 .acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
@@ -281,11 +281,14 @@ ChunkServer server =
     process.ready(facts);
   }
 
-  private static ClusterConnector masters(ServerProcess process, Channels channels, Clock clock, Optional<TokenVerifier> tokens) {
+  private static ClusterConnector masters(
+      ServerProcess process, Channels channels, Clock clock, Optional<TokenVerifier> tokens) {
     RevocationUpdater revocations = new RevocationUpdater(process.access(), clock);
     return address -> {
       RemoteMaster master = new RemoteMaster(channels, address, MASTER_TIMEOUT_NANOS);
-      return tokens.isPresent() ? revocations.attach(new KeyReceiver(master, tokens.get()), master.identities()) : master;
+      return tokens.isPresent()
+          ? revocations.attach(new KeyReceiver(master, tokens.get()), master.identities())
+          : master;
     };
   }
 

@@ -67,6 +67,7 @@ public final class CommandCatalogue {
         Group.CLUSTER,
         List.of(
             "admin.Status",
+            "admin.Console",
             "admin.Events",
             "admin.Node",
             "admin.Rebalance",

@@ -1,6 +1,5 @@
 package io.leasefs.client;
 
-import io.leasefs.client.token.TokenNetwork;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.AsyncReader;
@@ -21,6 +20,7 @@ import io.leasefs.client.meta.Patience;
 import io.leasefs.client.meta.RoutedAdmin;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.client.token.TokenNetwork;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -101,7 +101,7 @@ public final class LeaseFs implements AutoCloseable {
     ClientId client = new ClientId(random.nextLong(), random.nextLong());
     this.router =
         new MasterRouter(config.masters(), client, plain, RetryPolicy.DEFAULT, timeoutNanos);
-this.edges = config.credentials().isPresent() ? TokenNetwork.wrap(plain, router) : plain;
+    this.edges = config.credentials().isPresent() ? TokenNetwork.wrap(plain, router) : plain;
     this.session = new ClientSession(edges, router);
     WriteLimits limits =
         new WriteLimits(

@@ -1,7 +1,5 @@
 package io.leasefs.master;
 
-import io.leasefs.master.service.KeySender;
-import io.leasefs.common.token.TokenSigner;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
@@ -15,6 +13,7 @@ import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.token.TokenSigner;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.OperationLog;
@@ -23,6 +22,7 @@ import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.AdminService;
 import io.leasefs.master.service.ClientService;
 import io.leasefs.master.service.IdentityService;
+import io.leasefs.master.service.KeySender;
 import io.leasefs.master.service.Layouts;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
@@ -48,7 +48,7 @@ public final class Master {
   private final Scheduler scheduler;
   private final EventLog events;
   private final ControlLoop loop;
-private final Optional<TokenSigner> signer;
+  private final Optional<TokenSigner> signer;
 
   /** A master without a heap limit or access tokens. */
   public Master(
@@ -60,7 +60,17 @@ private final Optional<TokenSigner> signer;
       OperationLog log,
       ReplicatedState state,
       EventLog events) {
-    this(settings, clock, queue, scheduler, random, log, state, events, () -> false, Optional.empty());
+    this(
+        settings,
+        clock,
+        queue,
+        scheduler,
+        random,
+        log,
+        state,
+        events,
+        () -> false,
+        Optional.empty());
   }
 
   /**
@@ -76,8 +86,9 @@ private final Optional<TokenSigner> signer;
       OperationLog log,
       ReplicatedState state,
       EventLog events,
-      BooleanSupplier heapNearlyFull, Optional<TokenSigner> signer) {
-this.signer = signer;
+      BooleanSupplier heapNearlyFull,
+      Optional<TokenSigner> signer) {
+    this.signer = signer;
     this.settings = settings;
     this.clock = clock;
     this.scheduler = scheduler;
@@ -115,7 +126,8 @@ this.signer = signer;
 
   /** Like {@link #clients}, but lookups use the local state whether or not this master leads. */
   public MasterApi staleReaders(Function<Endpoints, ServerAddress> side) {
-    return new ClientService(loop, settings, state, clock::wallMillis, side, true, Optional.empty());
+    return new ClientService(
+        loop, settings, state, clock::wallMillis, side, true, Optional.empty());
   }
 
   /** What operators of one listener ask. */
@@ -130,19 +142,20 @@ this.signer = signer;
 
   /** What chunkservers ask. */
   public ClusterApi chunkservers() {
-    ClusterApi api = new ClusterApi() {
-      @Override
-      public CompletableFuture<Registration.Response> register(Registration.Request request) {
-        return loop.register(request);
-      }
+    ClusterApi api =
+        new ClusterApi() {
+          @Override
+          public CompletableFuture<Registration.Response> register(Registration.Request request) {
+            return loop.register(request);
+          }
 
-      @Override
-      public HeartbeatStream heartbeat(
-          Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
-        return loop.heartbeat(responses, broken);
-      }
-    };
-return signer.isPresent() ? new KeySender(api, signer.get()) : api;
+          @Override
+          public HeartbeatStream heartbeat(
+              Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
+            return loop.heartbeat(responses, broken);
+          }
+        };
+    return signer.isPresent() ? new KeySender(api, signer.get()) : api;
   }
 
   /** Describes the log rollback that keeps this master read-only, if any. */

@@ -1,6 +1,5 @@
 package io.leasefs.master;
 
-import io.leasefs.common.token.TokenSigner;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.config.Config;
 import io.leasefs.common.edge.Clock;
@@ -12,6 +11,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.MasterGroupServer;
 import io.leasefs.common.rpc.MasterServer;
 import io.leasefs.common.rpc.Servers;
+import io.leasefs.common.token.TokenSigner;
 import io.leasefs.master.cache.CacheMetrics;
 import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.lock.LockMetrics;
@@ -151,7 +151,15 @@ public final class MasterMain {
             log,
             state,
             events,
-            heap::isReached, process.tls().map(_ -> new TokenSigner(config.get(MasterConfig.TOKEN_TTL).toNanos(), new SecureChance(), clock::nanos)));
+            heap::isReached,
+            process
+                .tls()
+                .map(
+                    _ ->
+                        new TokenSigner(
+                            config.get(MasterConfig.TOKEN_TTL).toNanos(),
+                            new SecureChance(),
+                            clock::nanos)));
 
     Servers servers = new Servers("master", NETWORK_THREADS);
     process.onStop("listeners", () -> servers.closeGracefully(STOP_NANOS));

@@ -1,16 +1,16 @@
 package io.leasefs.client.token;
 
-import java.util.concurrent.CompletableFuture;
-import io.leasefs.common.error.ErrorCode;
-import java.util.function.Function;
 import io.leasefs.client.edge.Futures;
-import java.util.LinkedHashMap;
-import java.util.function.LongSupplier;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.ChunkTokens.Token;
-import io.leasefs.common.api.ChunkTokens.Access;
+import io.leasefs.common.error.ErrorCode;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client's access tokens. One that is used in the second half of its life is renewed in the
@@ -30,6 +30,7 @@ final class TokenCache {
 
   // These and all entries are guarded by this.
   private final Map<Request, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+
   /** Its token covers a whole reservation, and so usually the next batch too. */
   private Entry lastStore = new Entry();
 
@@ -55,7 +56,10 @@ final class TokenCache {
         started = new CompletableFuture<>();
         entry.fetch = started;
       }
-      result = token != null && age < token.ttlNanos() ? CompletableFuture.completedFuture(token) : entry.fetch;
+      result =
+          token != null && age < token.ttlNanos()
+              ? CompletableFuture.completedFuture(token)
+              : entry.fetch;
     }
     if (started != null) {
       fetch(request, entry, now, started);
@@ -84,7 +88,8 @@ final class TokenCache {
   }
 
   private void fetch(Request request, Entry entry, long now, CompletableFuture<Token> result) {
-    Futures.onDone(master.apply(request),
+    Futures.onDone(
+        master.apply(request),
         token -> {
           synchronized (this) {
             entry.fetch = null;

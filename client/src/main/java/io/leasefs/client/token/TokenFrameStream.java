@@ -1,27 +1,27 @@
 package io.leasefs.client.token;
 
-import java.util.ArrayDeque;
-import java.nio.ByteBuffer;
-import io.leasefs.common.api.ChunkApi;
-import io.leasefs.common.api.ChunkTokens;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.api.Frame;
-import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.client.edge.Futures;
-import java.util.HashMap;
-import io.leasefs.common.error.LeaseFsException;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.Queue;
-import io.leasefs.common.concurrent.SerialExecutor;
-import io.leasefs.common.api.ChunkTokens.Request;
-import io.leasefs.common.api.ChunkTokens.Access;
-import io.leasefs.common.api.ChunkTokens.Token;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.FrameStream;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.api.ChunkTokens.Access;
+import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.api.ChunkTokens.Token;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.concurrent.SerialExecutor;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adds a token to each frame. Frames wait for their token in order, without delaying other chunks.
@@ -39,7 +39,8 @@ final class TokenFrameStream implements FrameStream {
   private final Map<Request, Queue<Frame>> waiting = new HashMap<>();
   private long waitingBytes;
 
-  TokenFrameStream(ChunkApi server, TokenCache tokens, Consumer<NamedAnswer> answers, Consumer<String> broken) {
+  TokenFrameStream(
+      ChunkApi server, TokenCache tokens, Consumer<NamedAnswer> answers, Consumer<String> broken) {
     SerialExecutor oneAtATime = SerialExecutor.direct();
     this.tokens = tokens;
     this.answers = answer -> oneAtATime.execute(() -> answers.accept(answer));
@@ -65,7 +66,9 @@ final class TokenFrameStream implements FrameStream {
       }
     }
     if (full) {
-      refuse(frame, new LeaseFsException(ErrorCode.BUSY, "too many writes are waiting for access tokens"));
+      refuse(
+          frame,
+          new LeaseFsException(ErrorCode.BUSY, "too many writes are waiting for access tokens"));
     } else if (first) {
       Futures.onDone(token, granted -> drain(needed, token), failure -> drain(needed, token));
     }
@@ -102,13 +105,19 @@ final class TokenFrameStream implements FrameStream {
 
   private void refuse(Frame frame, LeaseFsException failure) {
     // From a chunkserver, a code such as OUTCOME_UNKNOWN would say something about the frame.
-    ErrorCode code = failure.code().reaction() == ErrorCode.Reaction.TELL ? failure.code() : ErrorCode.BUSY;
-    answers.accept(new NamedAnswer(frame.chunk(), frame.session().value(), frame.sequence(),
-        new FrameAnswer.Refused(code, String.valueOf(failure.getMessage()))));
+    ErrorCode code =
+        failure.code().reaction() == ErrorCode.Reaction.TELL ? failure.code() : ErrorCode.BUSY;
+    answers.accept(
+        new NamedAnswer(
+            frame.chunk(),
+            frame.session().value(),
+            frame.sequence(),
+            new FrameAnswer.Refused(code, String.valueOf(failure.getMessage()))));
   }
 
   private void answered(NamedAnswer named) {
-    if (named.answer() instanceof FrameAnswer.Refused refused && ChunkTokens.isStale(refused.code(), refused.message())) {
+    if (named.answer() instanceof FrameAnswer.Refused refused
+        && ChunkTokens.isStale(refused.code(), refused.message())) {
       tokens.invalidate(new Request(Access.WRITE, named.chunk(), named.session()));
     }
     answers.accept(named);
@@ -120,9 +129,23 @@ final class TokenFrameStream implements FrameStream {
 
   /** The sender may reuse the payload once {@link #send} has returned. */
   private static Frame copy(Frame frame) {
-    ByteBuffer payload = ByteBuffer.allocate(frame.payload().remaining()).put(frame.payload().duplicate()).flip();
-    return new Frame(frame.file(), frame.chunk(), frame.version(), frame.token(), frame.session(), frame.sequence(),
-        frame.floor(), frame.after(), frame.kind(), frame.offset(), frame.seals(), frame.checksums(), payload, frame.birth());
+    ByteBuffer payload =
+        ByteBuffer.allocate(frame.payload().remaining()).put(frame.payload().duplicate()).flip();
+    return new Frame(
+        frame.file(),
+        frame.chunk(),
+        frame.version(),
+        frame.token(),
+        frame.session(),
+        frame.sequence(),
+        frame.floor(),
+        frame.after(),
+        frame.kind(),
+        frame.offset(),
+        frame.seals(),
+        frame.checksums(),
+        payload,
+        frame.birth());
   }
 
   @Override

@@ -1,32 +1,33 @@
 package io.leasefs.client.token;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import java.util.ArrayList;
-import java.nio.ByteBuffer;
-import io.leasefs.common.checksum.Checksums;
+
 import io.leasefs.common.api.ChunkApi;
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.api.ChunkTokens;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.model.FileId;
-import io.leasefs.common.api.Frame;
-import io.leasefs.common.api.FrameAnswer;
-import java.util.function.Function;
-import io.leasefs.common.error.LeaseFsException;
-import java.util.List;
-import io.leasefs.common.api.MutationKind;
-import java.util.Optional;
-import io.leasefs.common.model.SessionId;
-import org.junit.jupiter.api.Test;
-import io.leasefs.common.api.ChunkTokens.Request;
-import io.leasefs.common.api.ChunkTokens.Range;
-import io.leasefs.common.api.ChunkTokens.Access;
-import io.leasefs.common.api.ChunkTokens.Token;
 import io.leasefs.common.api.ChunkApi.FrameStream;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.api.ChunkTokens.Access;
+import io.leasefs.common.api.ChunkTokens.Range;
+import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.api.ChunkTokens.Token;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.SessionId;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
 
 class TokenRenewalTest {
   private static final long TTL = 100;
@@ -36,12 +37,16 @@ class TokenRenewalTest {
   private final List<FrameAnswer> answers = new ArrayList<>();
   private Consumer<NamedAnswer> fromServer = answer -> {};
   private long now;
-  private final TokenCache cache = new TokenCache(request -> {
-    CompletableFuture<Token> fetch = new CompletableFuture<>();
-    fetches.add(fetch);
-    return fetch;
-  }, () -> now);
-  private final FrameStream stream = new TokenFrameStream(server(), cache, named -> answers.add(named.answer()), reason -> {});
+  private final TokenCache cache =
+      new TokenCache(
+          request -> {
+            CompletableFuture<Token> fetch = new CompletableFuture<>();
+            fetches.add(fetch);
+            return fetch;
+          },
+          () -> now);
+  private final FrameStream stream =
+      new TokenFrameStream(server(), cache, named -> answers.add(named.answer()), reason -> {});
 
   @Test
   void framesWaitInOrderWithoutDelayingOtherChunks() {
@@ -73,7 +78,8 @@ class TokenRenewalTest {
   void aStaleTokenIsReplaced() {
     send(1, 1);
     grant(0, "a");
-    FrameAnswer stale = new FrameAnswer.Refused(ErrorCode.BUSY, String.valueOf(ChunkTokens.stale().getMessage()));
+    FrameAnswer stale =
+        new FrameAnswer.Refused(ErrorCode.BUSY, String.valueOf(ChunkTokens.stale().getMessage()));
     fromServer.accept(new NamedAnswer(new ChunkHandle(1), 1, 1, stale));
     send(1, 1);
     grant(1, "b");
@@ -87,7 +93,10 @@ class TokenRenewalTest {
     fail(0, ErrorCode.OUTCOME_UNKNOWN);
     send(1, 1);
     fail(1, ErrorCode.PERMISSION);
-    assertThat(answers).containsExactly(new FrameAnswer.Refused(ErrorCode.BUSY, "no"), new FrameAnswer.Refused(ErrorCode.PERMISSION, "no"));
+    assertThat(answers)
+        .containsExactly(
+            new FrameAnswer.Refused(ErrorCode.BUSY, "no"),
+            new FrameAnswer.Refused(ErrorCode.PERMISSION, "no"));
     assertThat(sent).isEmpty();
   }
 
@@ -127,18 +136,41 @@ class TokenRenewalTest {
   }
 
   private void send(long chunk, ByteBuffer payload) {
-    stream.send(new Frame(new FileId(1), new ChunkHandle(chunk), 1, 0, new SessionId(1), 1, 1, 0, MutationKind.APPEND, 0, false, Checksums.NONE, payload, Optional.empty()));
+    stream.send(
+        new Frame(
+            new FileId(1),
+            new ChunkHandle(chunk),
+            1,
+            0,
+            new SessionId(1),
+            1,
+            1,
+            0,
+            MutationKind.APPEND,
+            0,
+            false,
+            Checksums.NONE,
+            payload,
+            Optional.empty()));
   }
 
   @SuppressWarnings("unchecked") // the first argument of mutate
   private ChunkApi server() {
-    return fake(ChunkApi.class, mutate -> {
-      fromServer = (Consumer<NamedAnswer>) mutate[0];
-      return fake(FrameStream.class, send -> sent.add((String) send[1] + ((Frame) send[0]).payload().get(0)));
-    });
+    return fake(
+        ChunkApi.class,
+        mutate -> {
+          fromServer = (Consumer<NamedAnswer>) mutate[0];
+          return fake(
+              FrameStream.class,
+              send -> sent.add((String) send[1] + ((Frame) send[0]).payload().get(0)));
+        });
   }
 
   private static <T> T fake(Class<T> api, Function<Object[], Object> call) {
-    return api.cast(Proxy.newProxyInstance(api.getClassLoader(), new Class<?>[] {api}, (proxy, method, arguments) -> call.apply(arguments)));
+    return api.cast(
+        Proxy.newProxyInstance(
+            api.getClassLoader(),
+            new Class<?>[] {api},
+            (proxy, method, arguments) -> call.apply(arguments)));
   }
 }

@@ -35,8 +35,10 @@ public interface ChunkApi {
     /** Sends; never blocks; dropped where the stream is broken. */
     void send(Frame frame);
 
-/** Sends with an access token; see {@link ChunkTokens}. */
-default void send(Frame frame, String accessToken) { send(frame); }
+    /** Sends with an access token; see {@link ChunkTokens}. */
+    default void send(Frame frame, String accessToken) {
+      send(frame);
+    }
 
     /** True while more may be sent without growing an unbounded queue. */
     boolean isReady();
@@ -194,6 +196,8 @@ default void send(Frame frame, String accessToken) { send(frame); }
     return SmallFiles.unsupported();
   }
 
-/** Returns a view whose calls carry this access token; see {@link ChunkTokens}. */
-default ChunkApi withAccessToken(String token) { return this; }
+  /** Returns a view whose calls carry this access token; see {@link ChunkTokens}. */
+  default ChunkApi withAccessToken(String token) {
+    return this;
+  }
 }

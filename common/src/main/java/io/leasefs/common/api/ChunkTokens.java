@@ -1,10 +1,11 @@
 package io.leasefs.common.api;
 
-import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+
 /**
  * The access tokens of secure mode. The master signs a token after checking permissions, and
  * chunkservers verify it with keys from their registration and heartbeats. They are unrelated to
@@ -64,7 +65,7 @@ public final class ChunkTokens {
    * @param secret in Base64
    * @param ttlNanos the time left when it was sent
    */
-  public record Key(long id, String secret, long ttlNanos) {
+  public record SigningKey(long id, String secret, long ttlNanos) {
     @Override
     public String toString() {
       return "key " + Long.toHexString(id);

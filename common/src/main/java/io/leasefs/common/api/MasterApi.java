@@ -156,10 +156,13 @@ public interface MasterApi extends LockApi {
    */
   CompletableFuture<ChunkLayout> chunkLayout(ChunkHandle chunk, long knownVersion, long waitNanos);
 
-/** Returns an access token in secure mode. Fails with PERMISSION unless the caller has the access. */
-default CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
-return CompletableFuture.failedFuture(new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "this master issues no access tokens"));
-}
+  /**
+   * Returns an access token in secure mode. Fails with PERMISSION unless the caller has the access.
+   */
+  default CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "this master issues no access tokens"));
+  }
 
   /**
    * The file is written on while its primary is silent: the writer's evidence for an early seal.

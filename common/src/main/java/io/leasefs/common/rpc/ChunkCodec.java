@@ -88,11 +88,14 @@ final class ChunkCodec {
     return Checksums.owning(result);
   }
 
-  static Envelope<FrameHeaderProto> toProto(Frame value) { return toProto(value, ""); }
+  static Envelope<FrameHeaderProto> toProto(Frame value) {
+    return toProto(value, "");
+  }
 
-static Envelope<FrameHeaderProto> toProto(Frame value, String accessToken) {
+  static Envelope<FrameHeaderProto> toProto(Frame value, String accessToken) {
     FrameHeaderProto.Builder builder =
-        FrameHeaderProto.newBuilder().setAccessToken(accessToken)
+        FrameHeaderProto.newBuilder()
+            .setAccessToken(accessToken)
             .setFile(value.file().value())
             .setChunk(value.chunk().value())
             .setVersion(value.version())
@@ -202,11 +205,14 @@ static Envelope<FrameHeaderProto> toProto(Frame value, String accessToken) {
         value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty());
   }
 
-  static ReadRequestProto toProto(ChunkApi.ReadRequest value) { return toProto(value, ""); }
+  static ReadRequestProto toProto(ChunkApi.ReadRequest value) {
+    return toProto(value, "");
+  }
 
-static ReadRequestProto toProto(ChunkApi.ReadRequest value, String accessToken) {
+  static ReadRequestProto toProto(ChunkApi.ReadRequest value, String accessToken) {
     ReadRequestProto.Builder builder =
-        ReadRequestProto.newBuilder().setAccessToken(accessToken)
+        ReadRequestProto.newBuilder()
+            .setAccessToken(accessToken)
             .setChunk(value.chunk().value())
             .setVersion(value.version())
             .setOffset(value.offset())

@@ -30,8 +30,8 @@ interface ChunkRpcs extends ChunkApi {
 
   RemoteCalls calls();
 
-/** Empty if calls carry none. */
-String accessToken();
+  /** Empty if calls carry none. */
+  String accessToken();
 
   long VERIFY_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -51,7 +51,10 @@ String accessToken();
   @Override
   default CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
     SyncRequest.Builder request =
-        SyncRequest.newBuilder().setAccessToken(accessToken()).setChunk(chunk.value()).setVersion(version);
+        SyncRequest.newBuilder()
+            .setAccessToken(accessToken())
+            .setChunk(chunk.value())
+            .setVersion(version);
     seal.ifPresent(known -> request.setSeal(ProtoCodec.toProto(known)));
     return SYNC.call(calls(), request.build());
   }
@@ -68,7 +71,11 @@ String accessToken();
   default CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
     return INSPECT.call(
         calls(),
-        InspectRequest.newBuilder().setAccessToken(accessToken()).setChunk(chunk.value()).setVerify(verify).build(),
+        InspectRequest.newBuilder()
+            .setAccessToken(accessToken())
+            .setChunk(chunk.value())
+            .setVerify(verify)
+            .build(),
         verify ? VERIFY_NANOS : 0);
   }
 
@@ -114,7 +121,8 @@ String accessToken();
   default CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
     return STORE_CHUNKS.call(
         calls(),
-        StoreChunksRequest.newBuilder().setAccessToken(accessToken())
+        StoreChunksRequest.newBuilder()
+            .setAccessToken(accessToken())
             .setDisk(disk.text())
             .addAllChunks(each(chunks, SmallFilesCodec::toProto))
             .build());

@@ -1,16 +1,14 @@
 package io.leasefs.common.rpc;
 
-import java.util.function.Consumer;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.api.FrameAnswer;
-import io.leasefs.common.error.LeaseFsException;
-import java.util.Optional;
-import io.leasefs.common.token.TokenVerifier;
 import io.grpc.ServerServiceDefinition;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.token.TokenVerifier;
 import io.leasefs.proto.v1.CopyHeaderProto;
 import io.leasefs.proto.v1.CopyRequestProto;
 import io.leasefs.proto.v1.FrameHeaderProto;
@@ -22,7 +20,9 @@ import io.leasefs.proto.v1.ReadRequestProto;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * A chunkserver's service. The Api is called on the listener's threads and must return at once;
@@ -39,14 +39,16 @@ public final class ChunkServerEndpoint extends RpcService {
   private static final int MIN_FRAME_BYTES = 1 << 10; // what a frame without payload counts as
 
   private final ChunkApi chunks;
-private final Consumer<Object> tokenCheck;
+  private final Consumer<Object> tokenCheck;
   private final AtomicLong unansweredBytes = new AtomicLong();
 
-  public ChunkServerEndpoint(ChunkApi chunks) { this(chunks, Optional.empty()); }
+  public ChunkServerEndpoint(ChunkApi chunks) {
+    this(chunks, Optional.empty());
+  }
 
-/** With a verifier, clients need access tokens. */
-public ChunkServerEndpoint(ChunkApi chunks, Optional<TokenVerifier> tokens) {
-this.tokenCheck = tokens.isPresent() ? new TokenCheck(tokens.get()) : request -> {};
+  /** With a verifier, clients need access tokens. */
+  public ChunkServerEndpoint(ChunkApi chunks, Optional<TokenVerifier> tokens) {
+    this.tokenCheck = tokens.isPresent() ? new TokenCheck(tokens.get()) : request -> {};
     this.chunks = chunks;
   }
 
@@ -73,7 +75,10 @@ this.tokenCheck = tokens.isPresent() ? new TokenCheck(tokens.get()) : request ->
                 new ServedRead.Kind<
                     ReadRequestProto, ChunkApi.ReadPart, ChunkApi.ReadEnd, ReadHeaderProto>(
                     "Read",
-                    (request, sink) -> { tokenCheck.accept(request); return chunks.read(ChunkCodec.toModel(request), sink); },
+                    (request, sink) -> {
+                      tokenCheck.accept(request);
+                      return chunks.read(ChunkCodec.toModel(request), sink);
+                    },
                     ChunkCodec::toProto,
                     ChunkCodec::toProto))
             .addMethod(
@@ -106,8 +111,10 @@ this.tokenCheck = tokens.isPresent() ? new TokenCheck(tokens.get()) : request ->
 
     @Override
     public void accept(Envelope<FrameHeaderProto> message) {
-      if (!admit(message)) { return; }
-Frame frame = ChunkCodec.toModelFrame(message);
+      if (!admit(message)) {
+        return;
+      }
+      Frame frame = ChunkCodec.toModelFrame(message);
       long bytes = Math.max(MIN_FRAME_BYTES, frame.payload().remaining());
       synchronized (unanswered) {
         // a frame sent twice may be answered once
@@ -122,21 +129,28 @@ Frame frame = ChunkCodec.toModelFrame(message);
     }
 
     /** A stale token refuses one frame. An invalid one ends the stream, which is audited. */
-private boolean admit(Envelope<FrameHeaderProto> message) {
-FrameHeaderProto header = message.header();
-try {
-tokenCheck.accept(header);
-return true;
-} catch (LeaseFsException e) {
-PayloadPool.release(message.payload());
-if (e.code() == ErrorCode.PERMISSION) { throw e; }
-stream.send(ChunkCodec.toProto(new ChunkApi.NamedAnswer(new ChunkHandle(header.getChunk()), header.getSession(), header.getSequence(),
-new FrameAnswer.Refused(e.code(), String.valueOf(e.getMessage())))));
-return false;
-}
-}
+    private boolean admit(Envelope<FrameHeaderProto> message) {
+      FrameHeaderProto header = message.header();
+      try {
+        tokenCheck.accept(header);
+        return true;
+      } catch (LeaseFsException e) {
+        PayloadPool.release(message.payload());
+        if (e.code() == ErrorCode.PERMISSION) {
+          throw e;
+        }
+        stream.send(
+            ChunkCodec.toProto(
+                new ChunkApi.NamedAnswer(
+                    new ChunkHandle(header.getChunk()),
+                    header.getSession(),
+                    header.getSequence(),
+                    new FrameAnswer.Refused(e.code(), String.valueOf(e.getMessage())))));
+        return false;
+      }
+    }
 
-private void answer(ChunkApi.NamedAnswer answer) {
+    private void answer(ChunkApi.NamedAnswer answer) {
       Long bytes;
       synchronized (unanswered) {
         bytes =

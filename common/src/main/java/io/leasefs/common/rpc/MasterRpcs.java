@@ -1,10 +1,9 @@
 package io.leasefs.common.rpc;
 
-import io.leasefs.proto.v1.ChunkTokenRequest;
-import io.leasefs.common.api.ChunkTokens;
 import static io.leasefs.common.rpc.ProtoCodec.each;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
@@ -26,6 +25,7 @@ import io.leasefs.proto.v1.CacheLookupRequest;
 import io.leasefs.proto.v1.CacheSessionProto;
 import io.leasefs.proto.v1.ChunkLayoutRequest;
 import io.leasefs.proto.v1.ChunkSealProto;
+import io.leasefs.proto.v1.ChunkTokenRequest;
 import io.leasefs.proto.v1.CloseRequest;
 import io.leasefs.proto.v1.ConcatRequest;
 import io.leasefs.proto.v1.CreateRequest;
@@ -279,15 +279,19 @@ interface MasterRpcs extends MasterApi {
         waitNanos);
   }
 
-  Rpc<ChunkTokenRequest, ChunkTokens.Token> GET_CHUNK_TOKEN = TABLE.add(MasterServiceGrpc.getGetChunkTokenMethod(),
-(master, request) -> master.chunkToken(TokenCodec.toModel(request)), TokenCodec::toProto, TokenCodec::toModel);
+  Rpc<ChunkTokenRequest, ChunkTokens.Token> GET_CHUNK_TOKEN =
+      TABLE.add(
+          MasterServiceGrpc.getGetChunkTokenMethod(),
+          (master, request) -> master.chunkToken(TokenCodec.toModel(request)),
+          TokenCodec::toProto,
+          TokenCodec::toModel);
 
-@Override
-default CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
-return GET_CHUNK_TOKEN.call(calls(), TokenCodec.toProto(request));
-}
+  @Override
+  default CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
+    return GET_CHUNK_TOKEN.call(calls(), TokenCodec.toProto(request));
+  }
 
-Rpc<ReportSilentRequest, Void> REPORT_SILENT =
+  Rpc<ReportSilentRequest, Void> REPORT_SILENT =
       TABLE.add(
           MasterServiceGrpc.getReportSilentMethod(),
           (master, request) ->

@@ -1,6 +1,5 @@
 package io.leasefs.common.rpc;
 
-import java.util.function.Consumer;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -9,8 +8,8 @@ import io.leasefs.proto.v1.Done;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -32,10 +31,10 @@ final class MethodTable<A> {
   }
 
   private interface Binding<A> {
-void addTo(ServerServiceDefinition.Builder builder, A api, Consumer<Object> check);
-}
+    void addTo(ServerServiceDefinition.Builder builder, A api, Consumer<Object> check);
+  }
 
-private final String service;
+  private final String service;
   private final boolean cancelsAbandoned;
   private final List<Binding<A>> bindings = new ArrayList<>();
 
@@ -64,7 +63,11 @@ private final String service;
                     (request, observer) -> {
                       ServerCallStreamObserver<R> reply = (ServerCallStreamObserver<R>) observer;
                       CompletableFuture<T> result =
-                          UnaryReply.start(() -> { check.accept(request); return serve.apply(api, request); });
+                          UnaryReply.start(
+                              () -> {
+                                check.accept(request);
+                                return serve.apply(api, request);
+                              });
                       if (cancelsAbandoned) {
                         reply.setOnCancelHandler(() -> result.cancel(false));
                       }
@@ -74,10 +77,12 @@ private final String service;
   }
 
   /** The server's end of all methods; the caller adds the streaming ones. */
-  ServerServiceDefinition.Builder bind(A api) { return bind(api, request -> {}); }
+  ServerServiceDefinition.Builder bind(A api) {
+    return bind(api, request -> {});
+  }
 
-/** With a check that sees each request first and throws to refuse it. */
-ServerServiceDefinition.Builder bind(A api, Consumer<Object> check) {
+  /** With a check that sees each request first and throws to refuse it. */
+  ServerServiceDefinition.Builder bind(A api, Consumer<Object> check) {
     ServerServiceDefinition.Builder builder = ServerServiceDefinition.builder(service);
     bindings.forEach(binding -> binding.addTo(builder, api, check));
     return builder;

@@ -1,8 +1,8 @@
 package io.leasefs.common.rpc;
 
-import io.leasefs.common.api.ChunkApi;
 import com.google.common.net.InetAddresses;
 import io.grpc.Metadata;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.model.ServerAddress;
@@ -33,7 +33,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
   private static final int READY_BYTES = 1 << 20;
 
   private final RemoteCalls calls;
-private final String accessToken;
+  private final String accessToken;
 
   /**
    * @param timeoutNanos for each call, and for the silence before the next part of a read
@@ -47,7 +47,7 @@ private final String accessToken;
     this.calls =
         new RemoteCalls(
             channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee, ExpectedPeer.CHUNKSERVER);
-this.accessToken = "";
+    this.accessToken = "";
   }
 
   /**
@@ -74,11 +74,11 @@ this.accessToken = "";
             MAX_MESSAGE_BYTES,
             callee,
             new ExpectedPeer(Role.CHUNKSERVER, server.name()));
-this.accessToken = "";
+    this.accessToken = "";
   }
 
   private RemoteChunkServer(RemoteCalls calls, String accessToken) {
-this.accessToken = accessToken;
+    this.accessToken = accessToken;
     this.calls = calls;
   }
 
@@ -86,7 +86,8 @@ this.accessToken = accessToken;
   public static RemoteChunkServer any(Channels channels, ServerAddress address, long timeoutNanos) {
     return new RemoteChunkServer(
         new RemoteCalls(
-            channels, address, timeoutNanos, MAX_MESSAGE_BYTES, null, ExpectedPeer.CHUNKSERVER), "");
+            channels, address, timeoutNanos, MAX_MESSAGE_BYTES, null, ExpectedPeer.CHUNKSERVER),
+        "");
   }
 
   @Override
@@ -95,12 +96,16 @@ this.accessToken = accessToken;
   }
 
   @Override
-public String accessToken() { return accessToken; }
+  public String accessToken() {
+    return accessToken;
+  }
 
-@Override
-public ChunkApi withAccessToken(String token) { return new RemoteChunkServer(calls, token); }
+  @Override
+  public ChunkApi withAccessToken(String token) {
+    return new RemoteChunkServer(calls, token);
+  }
 
-public ServerAddress address() {
+  public ServerAddress address() {
     return calls.address();
   }
 
@@ -115,10 +120,12 @@ public ServerAddress address() {
     return new FrameStream() {
       @Override
       public void send(Frame frame) {
-        send(frame, accessToken); }
+        send(frame, accessToken);
+      }
 
-@Override
-public void send(Frame frame, String token) { stream.send(ChunkCodec.toProto(frame, token));
+      @Override
+      public void send(Frame frame, String token) {
+        stream.send(ChunkCodec.toProto(frame, token));
       }
 
       @Override

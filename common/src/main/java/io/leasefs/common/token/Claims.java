@@ -1,15 +1,15 @@
 package io.leasefs.common.token;
 
-import java.util.Base64;
-import java.nio.ByteBuffer;
-import io.leasefs.common.model.ChunkHandle;
-import java.security.GeneralSecurityException;
-import javax.crypto.Mac;
-import java.util.Optional;
-import javax.crypto.spec.SecretKeySpec;
-import java.nio.charset.StandardCharsets;
-import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.ChunkTokens.Range;
+import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.model.ChunkHandle;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.util.Base64;
+import java.util.Optional;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 
 /**
  * What a token states. Its text is the Base64 of these fields and of an HMAC-SHA256 over them and
@@ -30,8 +30,13 @@ record Claims(long keyId, long marginNanos, byte access, Range chunks, long sess
     }
     try {
       ByteBuffer in = ByteBuffer.wrap(Base64.getDecoder().decode(text));
-      return Optional.of(new Claims(in.getLong(), in.getLong(), in.get(),
-          new Range(new ChunkHandle(in.getLong()), in.getInt()), in.getLong()));
+      return Optional.of(
+          new Claims(
+              in.getLong(),
+              in.getLong(),
+              in.get(),
+              new Range(new ChunkHandle(in.getLong()), in.getInt()),
+              in.getLong()));
     } catch (IllegalArgumentException malformed) {
       return Optional.empty();
     }
@@ -43,13 +48,21 @@ record Claims(long keyId, long marginNanos, byte access, Range chunks, long sess
   }
 
   boolean allow(Request request) {
-    return access == accessOf(request) && chunks.contains(request.chunk()) && session == request.session();
+    return access == accessOf(request)
+        && chunks.contains(request.chunk())
+        && session == request.session();
   }
 
   /** Returns the token's text. */
   String sign(String secret, String holder) {
-    ByteBuffer out = ByteBuffer.allocate(BYTES).putLong(keyId).putLong(marginNanos).put(access)
-        .putLong(chunks.first().value()).putInt(chunks.count()).putLong(session);
+    ByteBuffer out =
+        ByteBuffer.allocate(BYTES)
+            .putLong(keyId)
+            .putLong(marginNanos)
+            .put(access)
+            .putLong(chunks.first().value())
+            .putInt(chunks.count())
+            .putLong(session);
     try {
       Mac mac = Mac.getInstance(ALGORITHM);
       mac.init(new SecretKeySpec(Base64.getDecoder().decode(secret), ALGORITHM));

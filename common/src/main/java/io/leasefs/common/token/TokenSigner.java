@@ -1,22 +1,22 @@
 package io.leasefs.common.token;
 
-import java.util.Base64;
-import java.nio.ByteBuffer;
-import java.util.List;
-import java.util.function.LongSupplier;
-import io.leasefs.common.edge.RandomSource;
-import java.util.TreeMap;
-import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.ChunkTokens.Range;
-import io.leasefs.common.api.ChunkTokens.Key;
+import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.api.ChunkTokens.SigningKey;
 import io.leasefs.common.api.ChunkTokens.Token;
+import io.leasefs.common.edge.RandomSource;
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
 
 /**
  * Signs tokens at a master. Thread-safe.
  *
  * <p>Time is divided into periods of one token lifetime, each with a random key. Chunkservers
- * receive a key one period before it signs and keep it for one period afterwards. Keys exist only in
- * memory, so a log or backup cannot be used to forge a token.
+ * receive a key one period before it signs and keep it for one period afterwards. Keys exist only
+ * in memory, so a log or backup cannot be used to forge a token.
  */
 public final class TokenSigner {
   private static final int SECRET_BYTES = 32;
@@ -39,22 +39,28 @@ public final class TokenSigner {
 
   /** Grants the requested access to a range of chunks. The caller has checked permissions. */
   public Token sign(String holder, Request request, Range chunks) {
-    Key key = keys().get(1);
-    Claims claims = new Claims(key.id(), key.ttlNanos() - ttlNanos, Claims.accessOf(request), chunks, request.session());
+    SigningKey key = keys().get(1);
+    Claims claims =
+        new Claims(
+            key.id(),
+            key.ttlNanos() - ttlNanos,
+            Claims.accessOf(request),
+            chunks,
+            request.session());
     return new Token(claims.sign(key.secret(), holder), chunks, ttlNanos);
   }
 
   /** The previous, current and next key. */
-  public synchronized List<Key> keys() {
+  public synchronized List<SigningKey> keys() {
     long now = nanos.getAsLong();
     long period = Math.floorDiv(now, ttlNanos);
     secrets.headMap(period - 1).clear();
     return List.of(key(period - 1, now), key(period, now), key(period + 1, now));
   }
 
-  private Key key(long period, long now) {
+  private SigningKey key(long period, long now) {
     Secret secret = secrets.computeIfAbsent(period, absent -> newSecret());
-    return new Key(secret.id(), secret.text(), (period + 2) * ttlNanos - now);
+    return new SigningKey(secret.id(), secret.text(), (period + 2) * ttlNanos - now);
   }
 
   private Secret newSecret() {

@@ -1,18 +1,18 @@
 package io.leasefs.common.token;
 
 import io.leasefs.common.api.ChunkTokens;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.concurrent.ConcurrentHashMap;
+import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.api.ChunkTokens.SigningKey;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import java.util.List;
-import java.util.function.LongSupplier;
-import java.util.Map;
-import java.security.MessageDigest;
 import java.nio.charset.StandardCharsets;
-import io.leasefs.common.api.ChunkTokens.Request;
-import io.leasefs.common.api.ChunkTokens.Key;
+import java.security.MessageDigest;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 
 /**
  * Verifies tokens at a chunkserver. It keeps the keys of former leaders until they expire, so their
@@ -21,7 +21,7 @@ import io.leasefs.common.api.ChunkTokens.Key;
 public final class TokenVerifier {
   static final int MAX_KEYS = 64;
 
-  private record Held(Key key, long receivedAt) {
+  private record Held(SigningKey key, long receivedAt) {
     long nanosLeft(long now) {
       return key.ttlNanos() - (now - receivedAt);
     }
@@ -36,12 +36,13 @@ public final class TokenVerifier {
   }
 
   /** Adds keys that have just arrived, and updates the expiry of known ones. */
-  public synchronized void accept(List<Key> received) {
+  public synchronized void accept(List<SigningKey> received) {
     long now = nanos.getAsLong();
     received.forEach(key -> keys.put(key.id(), new Held(key, now)));
     keys.values().removeIf(held -> held.nanosLeft(now) <= 0);
     while (keys.size() > MAX_KEYS) {
-      keys.remove(Collections.min(keys.values(), Comparator.comparingLong(Held::receivedAt)).key().id());
+      keys.remove(
+          Collections.min(keys.values(), Comparator.comparingLong(Held::receivedAt)).key().id());
     }
   }
 
@@ -51,7 +52,8 @@ public final class TokenVerifier {
    * @throws LeaseFsException {@link ChunkTokens#stale} if a new token may help, or else PERMISSION
    */
   public void verify(String holder, String token, List<Request> needed) {
-    Claims claims = Claims.parse(token).orElseThrow(() -> denied(holder + " sent no valid access token"));
+    Claims claims =
+        Claims.parse(token).orElseThrow(() -> denied(holder + " sent no valid access token"));
     for (Request request : needed) {
       if (!claims.allow(request)) {
         throw denied("the access token of " + holder + " does not grant " + request);
@@ -62,7 +64,8 @@ public final class TokenVerifier {
       throw ChunkTokens.stale();
     }
     String expected = claims.sign(held.key().secret(), holder);
-    if (!MessageDigest.isEqual(expected.getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8))) {
+    if (!MessageDigest.isEqual(
+        expected.getBytes(StandardCharsets.UTF_8), token.getBytes(StandardCharsets.UTF_8))) {
       throw denied("the access token was not issued to " + holder);
     }
     if (held.nanosLeft(nanos.getAsLong()) <= claims.marginNanos()) {
@@ -71,6 +74,7 @@ public final class TokenVerifier {
   }
 
   private static LeaseFsException denied(String message) {
-    return new LeaseFsException(ErrorCode.PERMISSION, message, "get a token from the master with GetChunkToken");
+    return new LeaseFsException(
+        ErrorCode.PERMISSION, message, "get a token from the master with GetChunkToken");
   }
 }

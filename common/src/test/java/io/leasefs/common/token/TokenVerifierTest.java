@@ -1,17 +1,18 @@
 package io.leasefs.common.token;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import io.leasefs.common.model.ChunkHandle;
+
+import io.leasefs.common.api.ChunkTokens.Access;
+import io.leasefs.common.api.ChunkTokens.Range;
+import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.api.ChunkTokens.SigningKey;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import io.leasefs.common.api.ChunkTokens.Request;
-import io.leasefs.common.api.ChunkTokens.Range;
-import io.leasefs.common.api.ChunkTokens.Access;
-import io.leasefs.common.api.ChunkTokens.Key;
 
 class TokenVerifierTest {
   private static final long TTL = 1000;
@@ -42,8 +43,12 @@ class TokenVerifierTest {
     String token = sign(signer);
     assertThat(refusal("etl", token, new Request(Access.WRITE, new ChunkHandle(8), 3))).isEmpty();
     assertThat(refusal("analyst", token, WRITE)).contains(ErrorCode.PERMISSION);
-    for (Request other : List.of(new Request(Access.READ, CHUNK, 3), new Request(Access.WRITE, CHUNK, 4),
-        new Request(Access.WRITE, new ChunkHandle(6), 3), new Request(Access.WRITE, new ChunkHandle(9), 3))) {
+    for (Request other :
+        List.of(
+            new Request(Access.READ, CHUNK, 3),
+            new Request(Access.WRITE, CHUNK, 4),
+            new Request(Access.WRITE, new ChunkHandle(6), 3),
+            new Request(Access.WRITE, new ChunkHandle(9), 3))) {
       assertThat(refusal("etl", token, WRITE, other)).contains(ErrorCode.PERMISSION);
     }
   }
@@ -87,10 +92,10 @@ class TokenVerifierTest {
 
   @Test
   void keysAreReplacedAndNeverPrinted() {
-    List<String> secrets = signer.keys().stream().map(Key::secret).toList();
+    List<String> secrets = signer.keys().stream().map(SigningKey::secret).toList();
     assertThat(signer.keys().toString()).doesNotContain(secrets);
     now += 3 * TTL;
-    assertThat(signer.keys()).extracting(Key::secret).doesNotContainAnyElementsOf(secrets);
+    assertThat(signer.keys()).extracting(SigningKey::secret).doesNotContainAnyElementsOf(secrets);
   }
 
   private TokenSigner signer(long clockOffset) {

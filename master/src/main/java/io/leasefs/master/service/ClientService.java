@@ -1,8 +1,7 @@
 package io.leasefs.master.service;
 
-import io.leasefs.common.api.ChunkTokens;
-import io.leasefs.common.token.TokenSigner;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -28,6 +27,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
+import io.leasefs.common.token.TokenSigner;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
@@ -80,7 +80,7 @@ public final class ClientService implements MasterApi {
   private final Layouts layouts;
   private final CacheLookups cacheLookups;
   private final boolean staleOk;
-private final Optional<TokenSigner> signer;
+  private final Optional<TokenSigner> signer;
   private final SmallFileService smallFiles;
   private final EditService edits;
   private final ExclusiveWriterService exclusiveWriters;
@@ -96,8 +96,9 @@ private final Optional<TokenSigner> signer;
       StateReads state,
       LongSupplier wallMillis,
       Function<Endpoints, ServerAddress> side,
-      boolean staleOk, Optional<TokenSigner> signer) {
-this.signer = signer;
+      boolean staleOk,
+      Optional<TokenSigner> signer) {
+    this.signer = signer;
     this.staleOk = staleOk;
     this.loop = loop;
     this.settings = settings;
@@ -452,13 +453,16 @@ this.signer = signer;
   }
 
   @Override
-public CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
-Identity caller = Caller.current().orElse(null);
-if (caller == null || signer.isEmpty()) { return MasterApi.super.chunkToken(request); }
-return lookUp(view -> new TokenPolicy(view, caller).grant(request)).thenApply(chunks -> signer.get().sign(caller.name(), request, chunks));
-}
+  public CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
+    Identity caller = Caller.current().orElse(null);
+    if (caller == null || signer.isEmpty()) {
+      return MasterApi.super.chunkToken(request);
+    }
+    return lookUp(view -> new TokenPolicy(view, caller).grant(request))
+        .thenApply(chunks -> signer.get().sign(caller.name(), request, chunks));
+  }
 
-private static ChunkEntry find(LeaderState leader, ChunkHandle chunk) {
+  private static ChunkEntry find(LeaderState leader, ChunkHandle chunk) {
     return leader.context().read(view -> find(view, chunk));
   }
 

@@ -1,11 +1,12 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.api.ClusterApi;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.token.TokenSigner;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
 /** Adds the token keys to the responses for registered chunkservers. */
 public record KeySender(ClusterApi master, TokenSigner signer) implements ClusterApi {
   @Override
@@ -14,7 +15,8 @@ public record KeySender(ClusterApi master, TokenSigner signer) implements Cluste
   }
 
   @Override
-  public HeartbeatStream heartbeat(Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
+  public HeartbeatStream heartbeat(
+      Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
     return master.heartbeat(response -> responses.accept(addKeys(response)), broken);
   }
 

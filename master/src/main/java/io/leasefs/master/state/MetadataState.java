@@ -400,8 +400,10 @@ public final class MetadataState implements StateView {
     return sessions.reservations().status(chunk, server);
   }
 
-@Override
-public Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk) { return sessions.reservations().findActive(chunk); }
+  @Override
+  public Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk) {
+    return sessions.reservations().findActive(chunk);
+  }
 
   @Override
   public List<ChunkHandle> chunksAt(ServerId server) {

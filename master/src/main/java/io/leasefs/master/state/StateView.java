@@ -70,7 +70,7 @@ public interface StateView {
   /** Whether a replica of an unknown chunk at this server may still be committed. */
   Reservations.Status reservation(ChunkHandle chunk, ServerId server);
 
-Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk);
+  Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk);
 
   /** Chunks with a member or learner there. Scans all chunks: not for a request or a tick. */
   List<ChunkHandle> chunksAt(ServerId server);

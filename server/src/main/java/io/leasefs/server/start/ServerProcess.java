@@ -216,7 +216,11 @@ public final class ServerProcess implements AutoCloseable {
    */
   public AdminServer startAdmin(List<String> advertisedHosts, Supplier<Health> health) {
     AdminServer admin =
-        AdminServer.start(config.get(ServerKeys.ADMIN), health, metrics, tls.orElse(null));
+        AdminServer.start(
+            config.get(ServerKeys.ADMIN),
+            health,
+            metrics,
+            tls.map(own -> new AdminServer.Security(own, access)));
     onStop("admin", admin);
     admin.allowHosts(advertisedHosts);
     config.find(ServerKeys.ADMIN_HOSTS).ifPresent(admin::allowHosts);
