@@ -10,6 +10,7 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
@@ -38,10 +39,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Ownership, revocation and the audit log, on a secure cluster with three masters. */
 @Tag("slow")
+@Timeout(120)
 class IdentitiesTest {
   private static final Identity ETL = new Identity("etl", Role.USER, List.of("data"));
   private static final Identity ANALYST = new Identity("analyst", Role.USER);
@@ -106,7 +109,10 @@ class IdentitiesTest {
 
     assertThat(ask(etl, m -> m.create(first, create)).session()).isEqualTo(open.session());
     assertThat(ask(etl, m -> m.renewLockSession(locks)).size()).isZero();
-    admin.locks().revoke("nightly", token);
+    Credentials ops = cluster.authority().issue(new Identity("ops", Role.ADMIN));
+    try (Channels channels = new Channels("ops", 1).secure(Tls.load(ops))) {
+      ask(channels, m -> m.revokeLock("nightly", token));
+    }
     assertThat(ask(etl, m -> m.renewLockSession(locks)).getFirst()).isEqualTo(1L);
     assertRefused(
         () -> {
