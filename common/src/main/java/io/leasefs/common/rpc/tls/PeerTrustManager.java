@@ -5,7 +5,6 @@ import com.google.common.util.concurrent.RateLimiter;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
-import io.netty.handler.ssl.ResumableX509ExtendedTrustManager;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -18,10 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Has the JDK verify the chain, the dates and a server's host name, then checks the role and name.
- * Netty also calls it for resumed sessions, which would otherwise outlive their certificates.
  */
-final class PeerTrustManager extends X509ExtendedTrustManager
-    implements ResumableX509ExtendedTrustManager {
+final class PeerTrustManager extends X509ExtendedTrustManager {
   /** The message completes the sentence "the certificate ...". */
   static final class RefusedException extends CertificateException {
     RefusedException(String message, @Nullable Throwable cause) {
@@ -104,12 +101,6 @@ final class PeerTrustManager extends X509ExtendedTrustManager
   }
 
   @Override
-  public void resumeClientTrusted(X509Certificate[] chain, SSLEngine engine)
-      throws CertificateException {
-    checkClientTrusted(chain, "UNKNOWN");
-  }
-
-  @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
     checkServer(chain, jdk -> jdk.checkServerTrusted(chain, type));
   }
@@ -124,12 +115,6 @@ final class PeerTrustManager extends X509ExtendedTrustManager
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
     checkServer(chain, jdk -> jdk.checkServerTrusted(chain, type, engine));
-  }
-
-  @Override
-  public void resumeServerTrusted(X509Certificate[] chain, SSLEngine engine)
-      throws CertificateException {
-    checkServerTrusted(chain, "UNKNOWN");
   }
 
   /** Netty reads this only once, so a list would be out of date after a change of the CA. */

@@ -1,11 +1,14 @@
 package io.leasefs.common.rpc.tls;
 
 import com.google.common.cache.CacheBuilder;
+import com.google.common.primitives.Longs;
 import io.grpc.netty.GrpcSslContexts;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.security.Identity;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.DelegatingSslContext;
 import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.OpenSslServerSessionContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.security.GeneralSecurityException;
@@ -13,8 +16,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 
@@ -107,14 +112,31 @@ public final class Tls {
 
   /** A new context for a gRPC listener that requires client certificates. */
   public SslContext serverContext() {
-    return build(
-        SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE), ExpectedPeer.ANY);
+    return withoutResumption(
+        build(SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE), ExpectedPeer.ANY));
   }
 
   /** The context for gRPC connections to this kind of server. */
   public SslContext clientContext(ExpectedPeer server) {
     return clientContexts.computeIfAbsent(
         server, peer -> build(SslContextBuilder.forClient().keyManager(keys), peer));
+  }
+
+  /**
+   * Resuming a session skips the certificate checks, and BoringSSL's tickets last for days. A
+   * ticket is valid only in its session id context, so each connection gets its own.
+   */
+  private static SslContext withoutResumption(SslContext context) {
+    if (!(context.sessionContext() instanceof OpenSslServerSessionContext sessions)) {
+      return context;
+    }
+    AtomicLong connections = new AtomicLong();
+    return new DelegatingSslContext(context) {
+      @Override
+      protected void initEngine(SSLEngine engine) {
+        sessions.setSessionIdContext(Longs.toByteArray(connections.incrementAndGet()));
+      }
+    };
   }
 
   private SslContext build(SslContextBuilder builder, ExpectedPeer peer) {

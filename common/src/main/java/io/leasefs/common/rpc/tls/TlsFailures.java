@@ -15,8 +15,10 @@ public final class TlsFailures {
   // The JDK, BoringSSL and Ratis' relocated Netty have different exception types for these.
   private static final Pattern NOT_TLS =
       Pattern.compile("not an SSL/TLS record|WRONG_VERSION_NUMBER|plaintext connection");
+
+  // With BoringSSL, Netty reports an unknown issuer as an internal error.
   private static final Pattern CERTIFICATE_ALERT =
-      Pattern.compile("(?i)alert.*(certificate|unknown_ca|decrypt_error)");
+      Pattern.compile("(?i)alert.*(certificate|unknown_ca|decrypt_error|internal_error)");
 
   private TlsFailures() {}
 

@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,9 +53,10 @@ record Bootstrap(
                         hasLog))
             .addTo(
                 RaftTls.server(
-                    new InetSocketAddress(
-                        InetAddress.getAllByName(settings.listen().host())[0],
-                        settings.listen().port()),
+                    NettyServerBuilder.forAddress(
+                        new InetSocketAddress(
+                            InetAddress.getAllByName(settings.listen().host())[0],
+                            settings.listen().port())),
                     settings.tls()))
             .build()
             .start();

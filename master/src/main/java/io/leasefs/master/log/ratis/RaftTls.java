@@ -1,19 +1,24 @@
 package io.leasefs.master.log.ratis;
 
+import com.google.common.primitives.Longs;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Role;
-import java.net.InetSocketAddress;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import javax.net.ssl.SSLEngine;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.DelegatingSslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslServerSessionContext;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 
 /** TLS for Ratis' relocated gRPC. Both ends of a connection to a Raft port must be masters. */
@@ -24,12 +29,8 @@ final class RaftTls {
     tls.ifPresent(own -> GrpcConfigKeys.TLS.setConf(ratis, config(own, ExpectedPeer.MASTER)));
   }
 
-  static NettyServerBuilder server(InetSocketAddress address, Optional<Tls> tls) {
-    NettyServerBuilder server = NettyServerBuilder.forAddress(address);
-    return tls.isEmpty()
-        ? server
-        : server.sslContext(
-            GrpcUtil.buildSslContextForServer(config(tls.get(), ExpectedPeer.MASTER)));
+  static NettyServerBuilder server(NettyServerBuilder server, Optional<Tls> tls) {
+    return tls.isEmpty() ? server : server.sslContext(serverContext(tls.get()));
   }
 
   static NettyChannelBuilder channel(ServerId peer, ServerAddress address, Optional<Tls> tls) {
@@ -39,6 +40,22 @@ final class RaftTls {
         : channel.sslContext(
             GrpcUtil.buildSslContextForClient(
                 config(tls.get(), new ExpectedPeer(Role.MASTER, peer.name()))));
+  }
+
+  /** Prevents session resumption in the same way as {@link Tls#serverContext}. */
+  private static SslContext serverContext(Tls tls) {
+    SslContext context = GrpcUtil.buildSslContextForServer(config(tls, ExpectedPeer.MASTER));
+    if (!(context.sessionContext() instanceof OpenSslServerSessionContext sessions)) {
+      context.sessionContext().setSessionTimeout(1);
+      return context;
+    }
+    AtomicLong connections = new AtomicLong();
+    return new DelegatingSslContext(context) {
+      @Override
+      protected void initEngine(SSLEngine engine) {
+        sessions.setSessionIdContext(Longs.toByteArray(connections.incrementAndGet()));
+      }
+    };
   }
 
   private static GrpcTlsConfig config(Tls tls, ExpectedPeer peer) {

@@ -94,7 +94,11 @@ public final class RatisOperationLog implements OperationLog {
       Parameters parameters = new Parameters();
       RaftTls.configure(parameters, settings.tls());
       GrpcConfigKeys.Server.setServicesCustomizer(
-          parameters, (server, _) -> service.addTo(server).intercept(new RevokedPeers(state)));
+          parameters,
+          (server, _) ->
+              service
+                  .addTo(RaftTls.server(server, settings.tls()))
+                  .intercept(new RevokedPeers(state)));
       raft =
           RaftServer.newBuilder()
               .setServerId(RaftPeerId.valueOf(settings.self().name()))
