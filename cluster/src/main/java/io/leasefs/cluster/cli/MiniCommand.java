@@ -190,7 +190,9 @@ public final class MiniCommand extends BaseCommand {
                 String.join(" ", consoles),
                 consoles.getFirst(),
                 secure
-                    ? "you are 'admin'; the CA is in " + cluster.folder().resolve("certs") + "\n"
+                    ? "you are 'admin'; log in to the console with 'leasefs console'\nthe CA is in "
+                        + cluster.folder().resolve("certs")
+                        + "\n"
                     : ""));
   }
 
