@@ -14,6 +14,7 @@ import io.leasefs.common.rpc.tls.Tls;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** The real network: a connection per address, all carried by two threads. Any thread. */
 public final class RemoteNetwork implements Network {
@@ -22,7 +23,7 @@ public final class RemoteNetwork implements Network {
   private final Map<ServerAddress, RemoteChunkServer> chunkServers = new ConcurrentHashMap<>();
   private final Map<ServerAddress, RemoteChunkServer> unchecked = new ConcurrentHashMap<>();
   private final DirectReadClient directReads;
-  private final boolean secure;
+  private final @Nullable Tls tls;
   private final long callTimeoutNanos;
   private final boolean staleLookups;
 
@@ -42,8 +43,8 @@ public final class RemoteNetwork implements Network {
   /** With credentials, all connections use mutual TLS. Unusable files are INVALID_ARGUMENT. */
   public RemoteNetwork(
       long callTimeoutNanos, boolean staleLookups, Optional<Credentials> credentials) {
-    this.secure = credentials.isPresent();
-    Tls tls = secure ? Tls.load(credentials.get()) : null;
+
+    this.tls = credentials.isPresent() ? Tls.load(credentials.get()) : null;
     this.channels = new Channels("leasefs-client", 2).secure(tls);
     this.directReads = new DirectReadClient(channels, this::remoteChunkServer);
     this.staleLookups = staleLookups;
@@ -67,7 +68,7 @@ public final class RemoteNetwork implements Network {
 
   @Override
   public DirectReads directReads() {
-    return secure ? DirectReads.NONE : directReads;
+    return tls != null ? DirectReads.NONE : directReads;
   }
 
   @Override
@@ -90,5 +91,8 @@ public final class RemoteNetwork implements Network {
   public void close() {
     directReads.close();
     channels.close();
+    if (tls != null) {
+      tls.stopReloading();
+    }
   }
 }

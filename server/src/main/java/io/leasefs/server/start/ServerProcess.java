@@ -402,6 +402,7 @@ public final class ServerProcess implements AutoCloseable {
   private void stop() {
     logger.info("stopping role={}", role);
     monitor.close();
+    tls.ifPresent(Tls::stopReloading);
     standardServices.stop();
     while (true) {
       Part part;

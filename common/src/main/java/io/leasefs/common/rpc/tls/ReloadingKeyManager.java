@@ -37,6 +37,7 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
   private volatile KeyMaterial current;
   private volatile KeyMaterial previous;
   private @Nullable String lastProblem;
+  private volatile boolean stopped;
 
   ReloadingKeyManager(Credentials files) {
     this.files = files;
@@ -45,17 +46,21 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
     poll(new WeakReference<>(this));
   }
 
-  /** Polls until no TLS context refers to the manager any more. */
+  /** Polls until the manager is stopped, or no TLS context refers to it. */
   private static void poll(WeakReference<ReloadingKeyManager> reference) {
     Runnable task =
         () -> {
           ReloadingKeyManager keys = reference.get();
-          if (keys != null) {
+          if (keys != null && !keys.stopped) {
             poll(reference);
             keys.reload();
           }
         };
     var unused = POLLER.schedule(task, POLL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  void stop() {
+    stopped = true;
   }
 
   KeyMaterial current() {

@@ -89,6 +89,11 @@ public final class Tls {
     keys.reload();
   }
 
+  /** Stops watching the files. */
+  public void stopReloading() {
+    keys.stop();
+  }
+
   public KeyManager keyManager() {
     return keys;
   }
