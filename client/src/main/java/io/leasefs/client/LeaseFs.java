@@ -41,8 +41,11 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
@@ -586,7 +589,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Returns the status of a file or directory, or fails with NOT_FOUND. The length includes what
-   * open writers have flushed.
+   * open writers have flushed, if the caller may read the file.
    */
   public FileStatus stat(String path) {
     return withFlushedLength(loggedStatus(path));
@@ -596,20 +599,14 @@ public final class LeaseFs implements AutoCloseable {
     if (status.folder() || status.openWriters() == 0 || status.chunkCount() == 0) {
       return status;
     }
-    long length = Waits.join(reader(status).length());
-    return new FileStatus(
-        status.path(),
-        status.id(),
-        false,
-        length,
-        status.replication(),
-        status.chunkBytes(),
-        status.durability(),
-        status.mode(),
-        status.modifiedMillis(),
-        status.createdMillis(),
-        status.openWriters(),
-        status.chunkCount());
+    try {
+      return status.withLength(Waits.join(reader(status).length()));
+    } catch (LeaseFsException failure) {
+      if (failure.code() == ErrorCode.PERMISSION) {
+        return status;
+      }
+      throw failure;
+    }
   }
 
   private AsyncReader reader(FileStatus status) {
@@ -730,7 +727,7 @@ public final class LeaseFs implements AutoCloseable {
    * Creates a directory.
    *
    * @param parents whether to create missing parents and accept an existing directory
-   * @param mode permission bits; stored but not enforced
+   * @param mode permission bits; enforced in secure mode
    */
   public FileStatus mkdir(String path, boolean parents, int mode) {
     beforeRequest();
@@ -800,6 +797,57 @@ public final class LeaseFs implements AutoCloseable {
         router.change(
             "set attributes of " + path,
             (master, id) -> master.setAttributes(id, parsed, attributes)));
+  }
+
+  /** Sets the permission bits, including {@link FileMode#STICKY}. */
+  public FileStatus setMode(String path, int mode) {
+    return setAttributes(
+        path, new Attributes(Optional.empty(), Optional.of(mode), Optional.empty()));
+  }
+
+  /**
+   * Sets the owner and the group; null leaves one unchanged. In secure mode only an administrator
+   * may change the owner, and the owner may choose among their own groups.
+   */
+  public FileStatus setOwner(String path, @Nullable String owner, @Nullable String group) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    return Waits.change(
+        router.change(
+            "set owner of " + path,
+            (master, id) ->
+                master.setOwner(
+                    id, parsed, Optional.ofNullable(owner), Optional.ofNullable(group))));
+  }
+
+  /**
+   * Fails with PERMISSION unless this client may access the path, or with NOT_FOUND.
+   *
+   * @param access a sum of {@link FileMode#READ}, {@link FileMode#WRITE} and {@link
+   *     FileMode#EXECUTE}
+   */
+  public void checkAccess(String path, int access) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    Waits.join(router.ask("check access to " + path, master -> master.checkAccess(parsed, access)));
+  }
+
+  /**
+   * Replaces a directory's quota; {@link Quota#NONE} removes it. Changes that would exceed it fail
+   * with QUOTA_EXCEEDED. In secure mode this needs an administrator.
+   */
+  public void setQuota(String path, Quota quota) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    Waits.change(
+        router.change("set quota of " + path, (master, id) -> master.setQuota(id, parsed, quota)));
+  }
+
+  /** Returns a directory's own quota and usage. Fails with NOT_A_DIRECTORY for a file. */
+  public QuotaUsage quota(String path) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    return Waits.join(router.ask("quota of " + path, master -> master.quota(parsed)));
   }
 
   /** Returns the totals of a file or directory tree. */

@@ -1,6 +1,5 @@
 package io.leasefs.cli.namespace;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.common.api.MasterApi;
@@ -27,7 +26,7 @@ import picocli.CommandLine.Parameters;
           leasefs setrep 2 /logs/old.log
           leasefs setrep -R -w 3 /logs
         """)
-final class SetrepCommand extends BaseCommand {
+final class SetrepCommand extends WalkingCommand {
   @Option(names = "-R", description = "Change all files in directories, recursively.")
   private boolean recursive;
 
@@ -41,7 +40,7 @@ final class SetrepCommand extends BaseCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  protected int run() throws Exception {
+  int walk() throws Exception {
     List<FileStatus> changed = new ArrayList<>();
     int exit =
         each(
@@ -54,7 +53,7 @@ final class SetrepCommand extends BaseCommand {
                     path + ": is a directory",
                     "change the files in it with -R");
               }
-              eachFile(top, this::set);
+              eachFile(top, file -> skipIfDenied(() -> set(file)));
               changed.add(top);
             });
     if (!changed.isEmpty() && copies > 1) {
@@ -78,7 +77,7 @@ final class SetrepCommand extends BaseCommand {
     TreeWalk.walk(
         top,
         Integer.MAX_VALUE,
-        client()::list,
+        this::listOrSkip,
         (entry, _, _) -> {
           if (!entry.folder()) {
             action.accept(entry);

@@ -134,6 +134,7 @@ final class FrameAnswerHandler<T> {
           WRONG_CLUSTER,
           OLD_IMAGE,
           NAME_IN_USE,
+          QUOTA_EXCEEDED,
           NOT_A_DIRECTORY,
           IS_A_DIRECTORY,
           NOT_EMPTY,

@@ -5,8 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Joiner;
 import io.leasefs.chunkserver.ChunkServerMain;
+import io.leasefs.client.CacheOptions;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
@@ -19,6 +23,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,6 +91,69 @@ class SecureClusterTest {
     Shell elsewhere = shell().in(directory);
     elsewhere.pipe(data, "put", "-", "/data").mustBe(0);
     assertThat(elsewhere.run("cat", "/data").mustBe(0).outBytes()).isEqualTo(data);
+  }
+
+  @Test
+  void oneCommandGivesAUserADirectoryThatOthersCannotChange() throws IOException {
+    Credentials owner = cluster.authority().issue(new Identity("loader", Role.USER));
+    Credentials other = cluster.authority().issue(new Identity("guest", Role.USER));
+    assertThat(as(owner, "mkdir /home").mustFail(5, "permission denied").err()).contains("--owner");
+    as(admin, "mkdir --owner loader /home").mustBe(0);
+    Files.write(home.resolve("large"), new byte[1 << 20]);
+    as(owner, "put -p large /home/a/large").mustBe(0);
+    as(owner, "chmod -R a-w /home/a").mustBe(0);
+    as(owner, "cp -r /home/a /home/b").mustBe(0);
+    as(owner, "setrep -w 2 /home/b/large").mustBe(0);
+    as(owner, "chmod -R 0 /home/a").mustBe(0);
+    as(owner, "chmod -R u+rX /home/a").mustBe(0);
+
+    assertThat(as(other, "ls -R -1 /home").mustBe(5).outLines())
+        .containsExactly("/home/a", "/home/b", "/home/b/large");
+    assertThat(as(other, "cat /home/b/large").mustBe(0).outBytes()).hasSize(1 << 20);
+    for (String line :
+        List.of(
+            "cat /home/a/large",
+            "stat /home/a/none",
+            "du -s /home",
+            "rm /home/b/large",
+            "chown guest /home")) {
+      as(other, line).mustFail(5, "permission denied");
+    }
+  }
+
+  @Test
+  void chmodOfADirectoryEndsCachedAccessBelowIt() {
+    Credentials reader = cluster.authority().issue(new Identity("reader", Role.USER));
+    try (LeaseFs owner = cluster.connect();
+        LeaseFs cached =
+            LeaseFs.connect(
+                cluster
+                    .clientConfig()
+                    .withCredentials(reader)
+                    .withCache(CacheOptions.named("reader")))) {
+      try (FileWriter writer =
+          owner.create("/cached/open", CreateOptions.DEFAULT.withParents(true).withMode(0600))) {
+        writer.write(new byte[1]);
+        writer.flush();
+        assertThat(cached.stat("/cached/open").owner()).isEqualTo("admin");
+        assertThat(owner.stat("/cached/open").owner()).isEqualTo("admin");
+      }
+      assertThatThrownBy(() -> cached.open("/cached/open"))
+          .hasMessageContaining("permission denied");
+      assertThatThrownBy(() -> cached.checkAccess("/cached", FileMode.WRITE))
+          .hasMessageContaining("permission denied");
+      owner.mkdirs("/cached/a/b");
+      while (cached.cacheStatistics().hits() == 0) {
+        assertThat(cached.exists("/cached/a/b")).isTrue();
+      }
+      owner.setMode("/cached", 0700);
+      assertThatThrownBy(() -> cached.stat("/cached/a/b"))
+          .hasMessageContaining("permission denied");
+    }
+  }
+
+  private CommandLineRun as(Credentials caller, String line) {
+    return run(caller, ("-m " + masters + " " + line).split(" ", -1));
   }
 
   @Test

@@ -123,6 +123,15 @@ class TokenAndRouteTest {
           server.storeChunks(
               at.member().disk(),
               List.of(new SmallFiles.Chunk(chunk.spec(), 0, ByteBuffer.allocate(1)))));
+      assertDenied(asOther.chunkToken(new Request(Access.READ, chunk.handle())));
+      assertDenied(asOther.chunkToken(new Request(Access.STATUS, chunk.handle())));
+      assertDenied(asOther.chunkToken(new Request(Access.WRITE, chunk.handle(), 1)));
+      assertDenied(asOther.layout(chunk.spec().file(), 0, 1));
+      assertDenied(asOther.chunkLayout(chunk.handle(), 0, 0));
+      assertDenied(asOther.chunkLayout(chunk.handle(), 0, 1));
+      assertDenied(asOther.reportSilent(chunk.handle(), 1, true));
+      assertDenied(asOther.reportDamaged(chunk.handle(), at.member().server(), 0));
+
       ErrorCode borrowed;
       do {
         String token = master.chunkToken(new Request(Access.READ, chunk.handle())).join().text();

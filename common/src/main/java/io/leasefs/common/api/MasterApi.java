@@ -12,6 +12,8 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
@@ -333,5 +335,30 @@ public interface MasterApi extends LockApi {
   default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
     return CompletableFuture.failedFuture(
         new LeaseFsException(ErrorCode.INTERNAL, "this master does not support truncate"));
+  }
+
+  /** Changes the owner and the group, where present. */
+  default CompletableFuture<FileStatus> setOwner(
+      RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support owners"));
+  }
+
+  /** Fails with PERMISSION unless the caller has this access, a sum of {@code FileMode} bits. */
+  default CompletableFuture<Void> checkAccess(FilePath path, int access) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support permissions"));
+  }
+
+  /** Replaces a directory's quota. */
+  default CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support quotas"));
+  }
+
+  /** Returns a directory's quota and usage. */
+  default CompletableFuture<QuotaUsage> quota(FilePath path) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support quotas"));
   }
 }

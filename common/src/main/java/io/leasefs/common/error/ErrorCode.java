@@ -36,7 +36,9 @@ public enum ErrorCode {
   NAME_IN_USE(Reaction.TELL, 2),
   /** The file has a writer that conflicts with the request. */
   FILE_IN_USE(Reaction.TELL, 4),
-  INTERNAL(Reaction.TELL, 1);
+  INTERNAL(Reaction.TELL, 1),
+  /** A directory's limit on bytes or files would be exceeded. */
+  QUOTA_EXCEEDED(Reaction.TELL, 9);
 
   /** What a client does with an error. */
   public enum Reaction {

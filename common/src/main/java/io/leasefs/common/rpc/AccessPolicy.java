@@ -37,7 +37,10 @@ final class AccessPolicy {
         .allow(CLIENTS, "OpenCacheSession", "RenewCacheSession", "CloseCacheSession", "CacheLookup")
         .allowAndAudit(CLIENTS, "Create", "OpenForWrite", "OpenExclusive", "Close", "RecoverLease")
         .allowAndAudit(CLIENTS, "WriteFiles", "Truncate", "Concat", "SetAttributes")
-        .allowAndAudit(CLIENTS, "Mkdir", "Rename", "Move", "Delete", "Restore", "EmptyTrash");
+        .allowAndAudit(CLIENTS, "Mkdir", "Rename", "Move", "Delete", "Restore", "EmptyTrash")
+        .allow(CLIENTS, "CheckAccess", "GetQuota")
+        .allowAndAudit(CLIENTS, "SetOwner")
+        .allowAndAudit(ADMINS, "SetQuota");
     service("leasefs.v1.LockService")
         .allow(CLIENTS, "OpenLockSession", "RenewLockSession", "CloseLockSession")
         .allow(CLIENTS, "AcquireLock", "ReleaseLock", "GetLock", "ListLocks")

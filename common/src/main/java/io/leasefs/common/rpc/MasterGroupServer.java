@@ -30,7 +30,7 @@ public final class MasterGroupServer extends RpcService {
       Metadata.Key.of("leasefs-stale-ok", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final Set<String> FOLLOWER_READS =
-      Set.of("Greet", "Stat", "List", "Usage", "Layout", "Trash", "ListTrash");
+      Set.of("Greet", "Stat", "List", "Usage", "GetQuota", "Layout", "Trash", "ListTrash");
 
   private final MasterServer master;
   private final MastersApi group;

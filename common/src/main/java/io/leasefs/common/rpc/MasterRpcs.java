@@ -14,6 +14,8 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
@@ -23,6 +25,7 @@ import io.leasefs.common.rpc.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
 import io.leasefs.proto.v1.CacheLookupRequest;
 import io.leasefs.proto.v1.CacheSessionProto;
+import io.leasefs.proto.v1.CheckAccessRequest;
 import io.leasefs.proto.v1.ChunkLayoutRequest;
 import io.leasefs.proto.v1.ChunkSealProto;
 import io.leasefs.proto.v1.ChunkTokenRequest;
@@ -34,6 +37,7 @@ import io.leasefs.proto.v1.EmptyTrashRequest;
 import io.leasefs.proto.v1.EmptyTrashResponse;
 import io.leasefs.proto.v1.FileClosedResponse;
 import io.leasefs.proto.v1.GetOpeningRequest;
+import io.leasefs.proto.v1.GetQuotaRequest;
 import io.leasefs.proto.v1.GreetRequest;
 import io.leasefs.proto.v1.LayoutRequest;
 import io.leasefs.proto.v1.ListRequest;
@@ -47,6 +51,7 @@ import io.leasefs.proto.v1.MoveRequest;
 import io.leasefs.proto.v1.OpenCacheSessionRequest;
 import io.leasefs.proto.v1.OpenForWriteRequest;
 import io.leasefs.proto.v1.PathChangeRequest;
+import io.leasefs.proto.v1.QuotaUsageProto;
 import io.leasefs.proto.v1.RenameRequest;
 import io.leasefs.proto.v1.RenewCacheSessionRequest;
 import io.leasefs.proto.v1.RenewRequest;
@@ -56,6 +61,8 @@ import io.leasefs.proto.v1.ReportSilentRequest;
 import io.leasefs.proto.v1.ReserveChunksRequest;
 import io.leasefs.proto.v1.RestoreRequest;
 import io.leasefs.proto.v1.SetAttributesRequest;
+import io.leasefs.proto.v1.SetOwnerRequest;
+import io.leasefs.proto.v1.SetQuotaRequest;
 import io.leasefs.proto.v1.StatRequest;
 import io.leasefs.proto.v1.TrashRequest;
 import io.leasefs.proto.v1.TrashResponse;
@@ -688,6 +695,85 @@ interface MasterRpcs extends MasterApi {
             .setId(ProtoCodec.toProto(id))
             .setOlderThanMillis(olderThanMillis)
             .build());
+  }
+
+  Rpc<SetOwnerRequest, FileStatus> SET_OWNER =
+      TABLE.add(
+          MasterServiceGrpc.getSetOwnerMethod(),
+          (master, request) ->
+              master.setOwner(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  request.hasOwner() ? Optional.of(request.getOwner()) : Optional.empty(),
+                  request.hasGroup() ? Optional.of(request.getGroup()) : Optional.empty()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> setOwner(
+      RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
+    SetOwnerRequest.Builder request =
+        SetOwnerRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text());
+    owner.ifPresent(request::setOwner);
+    group.ifPresent(request::setGroup);
+    return SET_OWNER.call(calls(), request.build());
+  }
+
+  Rpc<CheckAccessRequest, Void> CHECK_ACCESS =
+      TABLE.add(
+          MasterServiceGrpc.getCheckAccessMethod(),
+          (master, request) ->
+              master.checkAccess(new FilePath(request.getPath()), request.getAccess()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> checkAccess(FilePath path, int access) {
+    return CHECK_ACCESS.call(
+        calls(), CheckAccessRequest.newBuilder().setPath(path.text()).setAccess(access).build());
+  }
+
+  Rpc<SetQuotaRequest, Void> SET_QUOTA =
+      TABLE.add(
+          MasterServiceGrpc.getSetQuotaMethod(),
+          (master, request) ->
+              master.setQuota(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  ProtoCodec.toModel(request.getQuota())),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
+    return SET_QUOTA.call(
+        calls(),
+        SetQuotaRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setQuota(ProtoCodec.toProto(quota))
+            .build());
+  }
+
+  Rpc<GetQuotaRequest, QuotaUsage> GET_QUOTA =
+      TABLE.add(
+          MasterServiceGrpc.getGetQuotaMethod(),
+          (master, request) -> master.quota(new FilePath(request.getPath())),
+          usage ->
+              QuotaUsageProto.newBuilder()
+                  .setQuota(ProtoCodec.toProto(usage.quota()))
+                  .setUsedBytes(usage.usedBytes())
+                  .setUsedFiles(usage.usedFiles())
+                  .build(),
+          reply ->
+              new QuotaUsage(
+                  ProtoCodec.toModel(reply.getQuota()),
+                  reply.getUsedBytes(),
+                  reply.getUsedFiles()));
+
+  @Override
+  default CompletableFuture<QuotaUsage> quota(FilePath path) {
+    return GET_QUOTA.call(calls(), GetQuotaRequest.newBuilder().setPath(path.text()).build());
   }
 
   Rpc<UsageRequest, Usage> USAGE =

@@ -21,6 +21,7 @@ import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
@@ -45,6 +46,7 @@ import io.leasefs.proto.v1.LocationProto;
 import io.leasefs.proto.v1.MemberProto;
 import io.leasefs.proto.v1.PeerAddressProto;
 import io.leasefs.proto.v1.PublicationProto;
+import io.leasefs.proto.v1.QuotaProto;
 import io.leasefs.proto.v1.RenameModeProto;
 import io.leasefs.proto.v1.RequestIdProto;
 import io.leasefs.proto.v1.ServerAddressProto;
@@ -328,6 +330,8 @@ public final class ProtoCodec {
         .setCreatedMillis(value.createdMillis())
         .setOpenWriters(value.openWriters())
         .setChunkCount(value.chunkCount())
+        .setOwner(value.owner())
+        .setGroup(value.group())
         .build();
   }
 
@@ -344,7 +348,20 @@ public final class ProtoCodec {
         value.getModifiedMillis(),
         value.getCreatedMillis(),
         value.getOpenWriters(),
-        value.getChunkCount());
+        value.getChunkCount(),
+        value.getOwner(),
+        value.getGroup());
+  }
+
+  public static QuotaProto toProto(Quota value) {
+    return QuotaProto.newBuilder()
+        .setMaxBytes(value.maxBytes())
+        .setMaxFiles(value.maxFiles())
+        .build();
+  }
+
+  public static Quota toModel(QuotaProto value) {
+    return new Quota(value.getMaxBytes(), value.getMaxFiles());
   }
 
   public static FileLayoutProto toProto(FileLayout value) {

@@ -53,7 +53,10 @@ final class WriteSet {
       }
       case Operation.OpenExclusive o -> modifies(view, o.path());
       case Operation.OpenForWrite o -> modifies(view, o.path());
+      case Operation.SetAttributes o when o.mode().isPresent() ->
+          changesAccess(view, o.call(), o.path());
       case Operation.SetAttributes o -> modifies(view, o.path());
+      case Operation.SetOwner o -> changesAccess(view, o.call(), o.path());
       case Operation.CloseFile o ->
           o.publication().ifPresent(to -> publishes(view, o.file(), to.target()));
       case Operation.WriteFiles o -> o.batch().changes().forEach(change -> add(view, change));
@@ -77,12 +80,13 @@ final class WriteSet {
           Operation.RegisterServer _,
           Operation.DrainServer _,
           Operation.RemoveServer _ -> {}
-      // These change nothing that has a path.
+      // These change nothing that clients cache.
       case Operation.FoundCluster _,
           Operation.RaiseGeneration _,
           Operation.ForgetClients _,
           Operation.ReserveChunks _,
           Operation.EmptyTrash _,
+          Operation.SetQuota _,
           Operation.PurgeFiles _,
           Operation.OpenCacheSession _,
           Operation.EndCacheSessions _,
@@ -127,6 +131,14 @@ final class WriteSet {
     moved.add(file);
     view.path(file).ifPresent(path -> replaces(view, path));
     replaces(view, target);
+  }
+
+  /** In secure mode, a directory's permissions decide who may look up anything below it. */
+  private void changesAccess(StateView view, Operation.ClientCall call, FilePath directory) {
+    modifies(view, directory);
+    if (call.caller().isPresent() && view.exists(directory) && view.stat(directory).folder()) {
+      scopes.add(new Scope(directory, true));
+    }
   }
 
   private void modifies(StateView view, FilePath path) {

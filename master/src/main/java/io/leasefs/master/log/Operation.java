@@ -12,6 +12,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
@@ -51,6 +52,11 @@ public sealed interface Operation {
   record ClientCall(RequestId id, long ttlNanos, long term, Optional<Identity> caller) {
     public ClientCall(RequestId id, long ttlNanos, long term) {
       this(id, ttlNanos, term, Optional.empty());
+    }
+
+    /** The caller's name; empty without TLS. */
+    public String user() {
+      return caller.map(Identity::name).orElse("");
     }
 
     public ClientCall(RequestId id, long ttlNanos) {
@@ -282,6 +288,13 @@ public sealed interface Operation {
       Optional<Long> modifiedMillis,
       long wallMillis)
       implements FileOperation {}
+
+  /** Changes the owner and the group, where present. */
+  record SetOwner(ClientCall call, FilePath path, Optional<String> owner, Optional<String> group)
+      implements FileOperation {}
+
+  /** Replaces a directory's quota, even if it already holds more. */
+  record SetQuota(ClientCall call, FilePath path, Quota quota) implements FileOperation {}
 
   /** All that was deleted before this wall time is doomed. Without a call: by the master itself. */
   record EmptyTrash(Optional<ClientCall> call, long deletedBeforeMillis) implements Operation {}

@@ -82,6 +82,8 @@ public final class OperationCodec {
       case Operation.RecoverLease o -> to.setRecoverLease(toProto(o)).build();
       case Operation.Concat o -> to.setConcat(toProto(o)).build();
       case Operation.Move o -> to.setMove(toProto(o)).build();
+      case Operation.SetOwner o -> to.setSetOwner(toProto(o)).build();
+      case Operation.SetQuota o -> to.setSetQuota(toProto(o)).build();
       case Operation.EmptyTrash o -> to.setEmptyTrash(toProto(o)).build();
       case Operation.PurgeFiles o -> to.setPurgeFiles(toProto(o)).build();
       case Operation.BeginChange o -> to.setBeginChange(toProto(o)).build();
@@ -132,6 +134,8 @@ public final class OperationCodec {
       case RECOVER_LEASE -> toModel(from.getRecoverLease());
       case CONCAT -> toModel(from.getConcat());
       case MOVE -> toModel(from.getMove());
+      case SET_OWNER -> toModel(from.getSetOwner());
+      case SET_QUOTA -> toModel(from.getSetQuota());
       case EMPTY_TRASH -> toModel(from.getEmptyTrash());
       case PURGE_FILES -> toModel(from.getPurgeFiles());
       case BEGIN_CHANGE -> toModel(from.getBeginChange());
@@ -594,6 +598,35 @@ public final class OperationCodec {
         new FilePath(from.getTo()),
         ProtoCodec.toModel(from.getMode()),
         from.getWallMillis());
+  }
+
+  private static OperationProto.SetOwner toProto(Operation.SetOwner o) {
+    OperationProto.SetOwner.Builder to =
+        OperationProto.SetOwner.newBuilder().setCall(toProto(o.call())).setPath(o.path().text());
+    o.owner().ifPresent(to::setOwner);
+    o.group().ifPresent(to::setGroup);
+    return to.build();
+  }
+
+  private static Operation toModel(OperationProto.SetOwner from) {
+    return new Operation.SetOwner(
+        toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        from.hasOwner() ? Optional.of(from.getOwner()) : Optional.empty(),
+        from.hasGroup() ? Optional.of(from.getGroup()) : Optional.empty());
+  }
+
+  private static OperationProto.SetQuota toProto(Operation.SetQuota o) {
+    return OperationProto.SetQuota.newBuilder()
+        .setCall(toProto(o.call()))
+        .setPath(o.path().text())
+        .setQuota(ProtoCodec.toProto(o.quota()))
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.SetQuota from) {
+    return new Operation.SetQuota(
+        toModel(from.getCall()), new FilePath(from.getPath()), ProtoCodec.toModel(from.getQuota()));
   }
 
   private static OperationProto.EmptyTrash toProto(Operation.EmptyTrash o) {

@@ -15,10 +15,13 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
@@ -49,6 +52,7 @@ import io.leasefs.master.log.OperationResult.Opened;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.state.ChunkEntry;
 import io.leasefs.master.state.Concatenation;
+import io.leasefs.master.state.FileAccess;
 import io.leasefs.master.state.FileEntry;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
@@ -59,6 +63,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -348,7 +353,9 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Boolean> isFileClosed(FilePath path) {
-    return lookUp(view -> ExclusiveWriterService.isClosed(view, path));
+    return lookUp(
+        checked(
+            access -> access.check(path, 0), view -> ExclusiveWriterService.isClosed(view, path)));
   }
 
   @Override
@@ -391,13 +398,19 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit) {
     return forReader(
         lookUp(
-            view -> layouts.file(view, view.lookUp(path), fromIndex, limit, loop.unreachable())));
+            checked(
+                access -> access.check(path, FileMode.READ),
+                view ->
+                    layouts.file(view, view.lookUp(path), fromIndex, limit, loop.unreachable()))));
   }
 
   @Override
   public CompletableFuture<FileLayout> layout(FileId file, int fromIndex, int limit) {
     return forReader(
-        lookUp(view -> layouts.file(view, file, fromIndex, limit, loop.unreachable())));
+        lookUp(
+            checked(
+                access -> access.checkLocate(file),
+                view -> layouts.file(view, file, fromIndex, limit, loop.unreachable()))));
   }
 
   /**
@@ -424,8 +437,9 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<ChunkLayout> chunkLayout(
       ChunkHandle chunk, long knownVersion, long waitNanos) {
+    Optional<Identity> caller = Caller.current();
     if (waitNanos <= 0) {
-      return lookUp(view -> layouts.chunk(view, find(view, chunk), loop.unreachable()));
+      return currentLayout(chunk, caller);
     }
     long wait = Math.min(waitNanos, MAX_WAIT_NANOS);
     return loop.later(
@@ -435,7 +449,7 @@ public final class ClientService implements MasterApi {
               leader,
               answer,
               () -> {
-                find(leader, chunk);
+                find(leader, chunk, caller);
                 leader.changes().requests().needPrimary(chunk);
                 leader
                     .changes()
@@ -447,7 +461,7 @@ public final class ClientService implements MasterApi {
                                 || (entry.active().version() > knownVersion
                                     && entry.active().primary().isPresent()),
                         deadline,
-                        usable -> forward(chunkLayout(chunk, knownVersion, 0), answer));
+                        usable -> forward(currentLayout(chunk, caller), answer));
               });
         });
   }
@@ -462,21 +476,31 @@ public final class ClientService implements MasterApi {
         .thenApply(chunks -> signer.get().sign(caller.name(), request, chunks));
   }
 
-  private static ChunkEntry find(LeaderState leader, ChunkHandle chunk) {
-    return leader.context().read(view -> find(view, chunk));
+  private CompletableFuture<ChunkLayout> currentLayout(
+      ChunkHandle chunk, Optional<Identity> caller) {
+    return lookUp(view -> layouts.chunk(view, find(view, chunk, caller), loop.unreachable()));
   }
 
-  private static ChunkEntry find(StateView view, ChunkHandle chunk) {
-    return view.chunk(chunk)
-        .orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk"));
+  private static ChunkEntry find(LeaderState leader, ChunkHandle chunk, Optional<Identity> caller) {
+    return leader.context().read(view -> find(view, chunk, caller));
+  }
+
+  private static ChunkEntry find(StateView view, ChunkHandle chunk, Optional<Identity> caller) {
+    ChunkEntry entry =
+        view.chunk(chunk)
+            .orElseThrow(
+                () -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk"));
+    view.access(caller).checkLocate(entry.spec().file());
+    return entry;
   }
 
   @Override
   public CompletableFuture<Void> reportSilent(
       ChunkHandle chunk, long version, boolean connectionReset) {
+    Optional<Identity> caller = Caller.current();
     return loop.ask(
             leader -> {
-              find(leader, chunk);
+              find(leader, chunk, caller);
               leader.changes().failures().writerSilent(chunk, version, connectionReset);
               return true;
             })
@@ -485,9 +509,10 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block) {
+    Optional<Identity> caller = Caller.current();
     return loop.ask(
             leader -> {
-              find(leader, chunk);
+              find(leader, chunk, caller);
               LeaderContext context = leader.context();
               if (context.corruptionReports.isNew(
                   chunk, server, context.replicas.find(chunk, server), block)) {
@@ -562,19 +587,22 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Caching.Lookup> cacheLookup(
       Caching.Session session, FilePath path, int maxChunks) {
     ownership.checkSession(session.id());
-    return cacheLookups.lookUp(session, path, maxChunks);
+    return cacheLookups.lookUp(session, path, maxChunks, Caller.current());
   }
 
   // ------------------------------------------------------------------ namespace
 
   @Override
   public CompletableFuture<FileStatus> stat(FilePath path) {
-    return lookUpUnderLease(view -> view.stat(path));
+    return lookUpUnderLease(checked(access -> access.check(path, 0), view -> view.stat(path)));
   }
 
   @Override
   public CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
-    return lookUpUnderLease(view -> view.list(path, after, Math.max(1, Math.min(limit, 10_000))));
+    return lookUpUnderLease(
+        checked(
+            access -> access.checkList(path),
+            view -> view.list(path, after, Math.max(1, Math.min(limit, 10_000)))));
   }
 
   @Override
@@ -629,12 +657,14 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<List<Trashed>> trash() {
-    return lookUp(StateView::trash);
+    Optional<Identity> caller = Caller.current();
+    return lookUp(view -> view.trash(caller));
   }
 
   @Override
   public CompletableFuture<TrashPage> listTrash(long cursor) {
-    return lookUp(view -> view.trash(cursor));
+    Optional<Identity> caller = Caller.current();
+    return lookUp(view -> view.trash(cursor, caller));
   }
 
   @Override
@@ -649,7 +679,37 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Usage> usage(FilePath path) {
-    return lookUp(view -> view.usage(path));
+    return lookUp(checked(access -> access.checkUsage(path), view -> view.usage(path)));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> setOwner(
+      RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
+    return mutateFile(
+        id,
+        (_, call) ->
+            new Operation.SetOwner(
+                call, path, owner.map(Identity::checkName), group.map(Identity::checkName)));
+  }
+
+  @Override
+  public CompletableFuture<Void> checkAccess(FilePath path, int bits) {
+    return (bits & ~FileMode.ALL) != 0
+        ? invalid("access is 0 to 7, not " + bits)
+        : lookUp(checked(access -> access.check(path, bits), view -> view.lookUp(path)))
+            .thenAccept(_ -> {});
+  }
+
+  @Override
+  public CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
+    return loop.mutate(
+            id, (_, call) -> new Operation.SetQuota(call, path, quota), (_, value) -> value)
+        .thenAccept(_ -> {});
+  }
+
+  @Override
+  public CompletableFuture<QuotaUsage> quota(FilePath path) {
+    return lookUp(checked(access -> access.checkQuotaUsage(path), view -> view.quota(path)));
   }
 
   /** Logs a change and replies with the file's new status. */
@@ -720,6 +780,16 @@ public final class ClientService implements MasterApi {
   /** Not for layouts: strict reads and writes must not depend on clocks. */
   private <T> CompletableFuture<T> lookUpUnderLease(Function<StateView, T> reads) {
     return lookUp(reads, loop.alone() || loop.useLeaderLease());
+  }
+
+  /** Checks the current caller's permissions and reads, both in the same state. */
+  private static <T> Function<StateView, T> checked(
+      Consumer<FileAccess> check, Function<StateView, T> reads) {
+    Optional<Identity> caller = Caller.current();
+    return view -> {
+      check.accept(view.access(caller));
+      return reads.apply(view);
+    };
   }
 
   private <T> CompletableFuture<T> lookUp(Function<StateView, T> reads) {

@@ -10,6 +10,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.OperationResult.Reserved;
+import io.leasefs.master.state.FileAccess;
 import io.leasefs.master.state.StateView;
 import java.util.Optional;
 
@@ -40,8 +41,14 @@ record TokenPolicy(StateView view, Identity caller) {
   }
 
   private boolean allows(Request request, FileId file) {
-    return request.access() != ChunkTokens.Access.WRITE
-        || mayWrite(file, new SessionId(request.session()));
+    FileAccess access = view.access(Optional.of(caller));
+    return switch (request.access()) {
+      case READ -> access.mayRead(file);
+      case STATUS -> access.mayRead(file) || access.mayOpenForWrite(file);
+      case WRITE ->
+          access.mayOpenForWrite(file) && mayWrite(file, new SessionId(request.session()));
+      case STORE -> false;
+    };
   }
 
   private boolean mayWrite(FileId file, SessionId session) {

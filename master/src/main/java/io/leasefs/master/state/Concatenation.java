@@ -41,6 +41,7 @@ public final class Concatenation {
       Namespace namespace, ChunkTable chunks, Operation.Concat operation) {
     Inode.File target = requireClosed(namespace, chunks, operation.target());
     Set<Inode.File> sources = checkSources(namespace, chunks, operation, target);
+    namespace.quotas().checkConcat(target, sources);
     FileId id = new FileId(target.id);
     int index = target.chunks.length;
     long[] joined =

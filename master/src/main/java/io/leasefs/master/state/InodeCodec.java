@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Quota;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -50,6 +51,8 @@ final class InodeCodec {
         sink.number(folder.usage.storedBytes());
         sink.number(folder.usage.chunks());
         sink.number(folder.pathBytesBelow);
+        sink.number(folder.quota.maxBytes());
+        sink.number(folder.quota.maxFiles());
       }
       case Inode.File file -> {
         sink.number(file.chunks.length);
@@ -87,7 +90,7 @@ final class InodeCodec {
 
   /** Links without updating totals, which the checkpoint stores. */
   private static void adopt(Inode.Folder parent, Inode child) {
-    parent.children.add(child);
+    parent.add(child);
     child.parent = parent;
   }
 
@@ -115,6 +118,9 @@ final class InodeCodec {
           new Usage(
               source.number(), source.number(), source.number(), source.number(), source.number());
       folder.pathBytesBelow = (int) source.number();
+      if (source.format() >= 5) {
+        folder.quota = readQuota(source);
+      }
       inode = folder;
     } else {
       inode = readChunks(source, new Inode.File(id, name, attributes, createdMillis));
@@ -156,6 +162,16 @@ final class InodeCodec {
         tree.link(directory(inodes, parent), inode);
       }
     }
+  }
+
+  private static Quota readQuota(StateSource source) {
+    long bytes = source.number();
+    long files = source.number();
+    if (Math.min(bytes, files) < Quota.UNLIMITED) {
+      throw new IllegalStateException("a negative quota");
+    }
+    Quota quota = new Quota(bytes, files);
+    return quota.equals(Quota.NONE) ? Quota.NONE : quota;
   }
 
   private static Durability readDurability(StateSource source) {

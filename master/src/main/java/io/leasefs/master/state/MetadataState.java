@@ -11,9 +11,11 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.Barrier;
 import io.leasefs.master.log.Operation.ChunkOperation;
@@ -149,11 +151,21 @@ public final class MetadataState implements StateView {
       case EndSessions o -> applied(sessionChanges.end(o, at, term));
       case ForgetClients o -> applied(forget(o, term));
       case ReserveChunks o -> once(o.call(), at, session -> smallFiles.reserve(o, session, at));
-      case WriteFiles o -> once(o.call(), at, session -> smallFiles.write(o, session, at, term));
+      case WriteFiles o ->
+          once(
+              o.call(),
+              at,
+              session -> smallFiles.write(o, permissions(o.call()), session, at, term));
       case EmptyTrash o -> emptyTrash(o, at);
       case PurgeFiles o -> applied(fileChanges.purge(o));
       case FileOperation o ->
-          once(o.call(), at, session -> fileChanges.apply(o, session, at, term));
+          once(
+              o.call(),
+              at,
+              session -> {
+                permissions(o.call()).check(o);
+                return fileChanges.apply(o, session, at, term);
+              });
       case ChunkOperation o -> applied(chunkChanges.apply(o, at, term));
       case Operation.OpenCacheSession o -> applied(cacheSessions.open(o, at, term));
       case Operation.EndCacheSessions o -> applied(cacheSessions.end(o));
@@ -166,6 +178,10 @@ public final class MetadataState implements StateView {
 
   private OperationResult once(ClientCall call, long ordinal, Function<SessionId, Value> body) {
     return sessionChanges.once(call, forgotten, ordinal, body);
+  }
+
+  private OperationPermissions permissions(ClientCall call) {
+    return new OperationPermissions(namespace, access(call.caller()));
   }
 
   private OperationResult emptyTrash(EmptyTrash operation, long ordinal) {
@@ -550,6 +566,26 @@ public final class MetadataState implements StateView {
   }
 
   @Override
+  public QuotaUsage quota(FilePath directory) {
+    return namespace.quotas().usage(namespace.requireDirectory(directory));
+  }
+
+  @Override
+  public Optional<LeaseFsException> quotaErrorOnReopen(ChunkEntry chunk) {
+    try {
+      chunkChanges.checkQuotaToReopen(chunk);
+      return Optional.empty();
+    } catch (LeaseFsException exceeded) {
+      return Optional.of(exceeded);
+    }
+  }
+
+  @Override
+  public FileAccess access(Optional<Identity> caller) {
+    return new FileAccess(namespace, caller, identities()::owner);
+  }
+
+  @Override
   public List<FileId> openFiles(SessionId session) {
     return List.copyOf(namespace.writers().openFiles(session));
   }
@@ -570,13 +606,13 @@ public final class MetadataState implements StateView {
   }
 
   @Override
-  public List<Trashed> trash() {
-    return files.trash();
+  public List<Trashed> trash(Optional<Identity> caller) {
+    return files.trash(FileAccess.trashOwner(caller));
   }
 
   @Override
-  public TrashPage trash(long cursor) {
-    return files.trash(cursor);
+  public TrashPage trash(long cursor, Optional<Identity> caller) {
+    return files.trash(cursor, FileAccess.trashOwner(caller));
   }
 
   @Override

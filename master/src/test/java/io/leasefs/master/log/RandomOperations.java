@@ -14,6 +14,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
@@ -73,6 +74,9 @@ public final class RandomOperations {
     wall += random.nextInt(50);
     if (random.nextInt(12) == 0) {
       return lockOperation();
+    }
+    if (random.nextInt(30) == 0) {
+      return ownerOrQuota();
     }
     return switch (random.nextInt(37)) {
       case 0, 1 -> register();
@@ -211,10 +215,25 @@ public final class RandomOperations {
     return random.nextInt(60) == 0 ? FilePath.ROOT : path;
   }
 
+  private Operation ownerOrQuota() {
+    FilePath path = FilePath.ROOT.child(NAMES[random.nextInt(3)]);
+    return random.nextBoolean()
+        ? new Operation.SetOwner(
+            call(),
+            path,
+            Optional.of("etl"),
+            random.nextBoolean() ? Optional.of("data") : Optional.empty())
+        : new Operation.SetQuota(
+            call(), path, new Quota((1L << random.nextInt(36)) - 2, random.nextInt(12) - 1));
+  }
+
   private FilePath trashedPath() {
-    return state.trash().isEmpty()
+    return state.trash(Optional.empty()).isEmpty()
         ? path()
-        : state.trash().get(random.nextInt(state.trash().size())).path();
+        : state
+            .trash(Optional.empty())
+            .get(random.nextInt(state.trash(Optional.empty()).size()))
+            .path();
   }
 
   private List<FileId> someFiles() {

@@ -976,7 +976,7 @@ class MetadataStateTest {
     done(new Operation.Rename(call(WRITER), put, FILE, true, 0));
     done(new Operation.EndSessions(TERM, List.of(opened.session()), 0));
     assertThat(state.lookUp(FILE)).isEqualTo(opened.file());
-    assertThat(state.trash()).hasSize(1);
+    assertThat(state.trash(Optional.empty())).hasSize(1);
   }
 
   @Test
@@ -1011,7 +1011,7 @@ class MetadataStateTest {
     done(new Operation.Delete(call(WRITER), FILE, false, false, 200));
     done(new Operation.Restore(call(WRITER), FILE, 0));
     assertThat(state.lookUp(FILE)).isEqualTo(second.file());
-    assertThat(state.trash()).extracting(t -> t.id()).containsExactly(first.file());
+    assertThat(state.trash(Optional.empty())).extracting(t -> t.id()).containsExactly(first.file());
     refused(ErrorCode.ALREADY_EXISTS, new Operation.Restore(call(WRITER), FILE, 0));
   }
 
