@@ -6,6 +6,7 @@ import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Location;
+import io.leasefs.common.model.Quota;
 import java.io.IOException;
 import java.util.Iterator;
 import java.util.function.Function;
@@ -72,8 +73,19 @@ final class Conversions {
         cluster.totalBytes(), cluster.usedBytes(), cluster.totalBytes() - cluster.usedBytes());
   }
 
-  static ContentSummary contentSummary(Usage usage) {
+  /**
+   * Hadoop's quotas count the directory itself and every replica; those of LeaseFS do not. They are
+   * converted so that the remainder is right at the given replication.
+   */
+  static ContentSummary contentSummary(Usage usage, Quota quota, int replication) {
+    long freeBytes =
+        Math.min(
+            quota.maxBytes() - usage.lengthBytes(),
+            (Long.MAX_VALUE - usage.storedBytes()) / replication);
+    long space = Math.max(0, usage.storedBytes() + freeBytes * replication);
     return new ContentSummary.Builder()
+        .quota(quota.maxFiles() == Quota.UNLIMITED ? -1 : quota.maxFiles() + 1)
+        .spaceQuota(quota.maxBytes() == Quota.UNLIMITED ? -1 : space)
         .length(usage.lengthBytes())
         .fileCount(usage.files())
         .directoryCount(usage.folders())

@@ -71,7 +71,7 @@ final class Failures {
           case ALREADY_EXISTS, IS_A_DIRECTORY -> new FileAlreadyExistsException(message);
           case NOT_A_DIRECTORY -> new ParentNotDirectoryException(message);
           case PERMISSION -> new AccessControlException(message);
-          case NO_SPACE -> new ClusterStorageCapacityExceededException(message);
+          case NO_SPACE, QUOTA_EXCEEDED -> new ClusterStorageCapacityExceededException(message);
           case FILE_IN_USE -> new RemoteException(ALREADY_BEING_CREATED, message);
           case INVALID_PATH -> throw withCause(new InvalidPathException(message), failure);
           default -> new IOException(message);

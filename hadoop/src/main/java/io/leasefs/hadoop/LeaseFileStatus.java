@@ -27,8 +27,8 @@ final class LeaseFileStatus extends FileStatus {
         status.modifiedMillis(),
         0,
         new FsPermission((short) status.mode()),
-        defaultOwner,
-        DEFAULT_GROUP,
+        status.owner().isEmpty() ? defaultOwner : status.owner(),
+        status.group().isEmpty() ? DEFAULT_GROUP : status.group(),
         null,
         qualify(fileSystem, status.path().text()),
         NONE);

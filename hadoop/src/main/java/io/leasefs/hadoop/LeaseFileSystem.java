@@ -8,8 +8,10 @@ import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi.Attributes;
+import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -47,6 +49,7 @@ import org.apache.hadoop.fs.PathIsNotEmptyDirectoryException;
 import org.apache.hadoop.fs.RemoteIterator;
 import org.apache.hadoop.fs.StorageStatistics;
 import org.apache.hadoop.fs.impl.FileSystemMultipartUploaderBuilder;
+import org.apache.hadoop.fs.permission.FsAction;
 import org.apache.hadoop.fs.permission.FsPermission;
 import org.apache.hadoop.security.AccessControlException;
 import org.apache.hadoop.security.UserGroupInformation;
@@ -351,7 +354,7 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecoverabl
       throws IOException {
     if (flags.contains(CreateFlag.APPEND)) {
       try {
-        return onEntry(path, name -> write().appendExclusive(name));
+        return onEntry(path, name -> PendingCloses.retry(() -> write().appendExclusive(name)));
       } catch (FileNotFoundException missing) {
         if (!flags.contains(CreateFlag.CREATE)) {
           throw missing;
@@ -369,8 +372,11 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecoverabl
   public boolean truncate(Path path, long length) throws IOException {
     String name = absolute(path);
     try {
-      write().truncate(name, length);
-      return true;
+      return PendingCloses.retry(
+          () -> {
+            write().truncate(name, length);
+            return true;
+          });
     } catch (LeaseFsException failure) {
       Failures.throwIfIllegalArgument(failure);
       throw Failures.ofEntry(name, failure);
@@ -379,8 +385,9 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecoverabl
 
   @Override
   public void concat(Path target, Path[] sources) throws IOException {
+    List<String> names = Arrays.stream(sources).map(this::absolute).toList();
     try {
-      write().concat(absolute(target), Arrays.stream(sources).map(this::absolute).toList());
+      PendingCloses.retry(() -> write().concat(absolute(target), names));
     } catch (LeaseFsException failure) {
       Failures.throwIfIllegalArgument(failure);
       throw Failures.of(failure);
@@ -523,16 +530,27 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecoverabl
 
   @Override
   public void setPermission(Path path, FsPermission permission) throws IOException {
-    onEntry(
-        absolute(path),
-        name ->
-            write()
-                .setAttributes(
-                    name,
-                    new Attributes(
-                        Optional.empty(),
-                        Optional.of((int) permission.toShort()),
-                        Optional.empty())));
+    onEntry(absolute(path), name -> write().setMode(name, permission.toShort()));
+  }
+
+  @Override
+  public void setOwner(Path path, @Nullable String owner, @Nullable String group)
+      throws IOException {
+    if (owner == null && group == null) {
+      throw new IOException(path + ": give an owner, a group or both");
+    }
+    onEntry(absolute(path), name -> write().setOwner(name, owner, group));
+  }
+
+  /** Asks the master, which judges by the certificate and not by Hadoop's current user. */
+  @Override
+  public void access(Path path, FsAction action) throws IOException {
+    String name = absolute(path);
+    try {
+      read().checkAccess(name, new FsPermission(FsAction.NONE, FsAction.NONE, action).toShort());
+    } catch (LeaseFsException failure) {
+      throw Failures.ofEntry(name, failure);
+    }
   }
 
   /** Ignores the access time, which LeaseFS does not store. */
@@ -560,7 +578,12 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecoverabl
 
   @Override
   public ContentSummary getContentSummary(Path path) throws IOException {
-    return onEntry(absolute(path), name -> Conversions.contentSummary(read().usage(name)));
+    Usage usage = onEntry(absolute(path), name -> read().usage(name));
+    Quota quota =
+        usage.folders() == 0
+            ? new Quota(Quota.UNLIMITED, Quota.UNLIMITED)
+            : onEntry(absolute(path), name -> read().quota(name)).quota();
+    return Conversions.contentSummary(usage, quota, defaults.getReplication());
   }
 
   // The cluster

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.Quota;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -14,6 +15,8 @@ import java.util.Random;
 import java.util.zip.CRC32C;
 import org.apache.hadoop.HadoopIllegalArgumentException;
 import org.apache.hadoop.fs.BlockLocation;
+import org.apache.hadoop.fs.ClusterStorageCapacityExceededException;
+import org.apache.hadoop.fs.ContentSummary;
 import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.FSDataOutputStream;
 import org.apache.hadoop.fs.FileChecksum;
@@ -217,6 +220,20 @@ class LeaseFileSystemTest {
     try (LeaseFs client = SharedCluster.connect()) {
       assertThat(client.list("/connector").next().path().name()).isEqualTo(name);
     }
+  }
+
+  @Test
+  void quotasAreReportedAndEnforced() throws IOException {
+    write(file, 0, 100);
+    try (LeaseFs client = SharedCluster.connect()) {
+      client.setQuota("/connector", new Quota(1000, 1));
+    }
+    ContentSummary summary = files.getContentSummary(directory);
+    assertThat(summary.getQuota()).isEqualTo(summary.getFileAndDirectoryCount());
+    assertThat(summary.getSpaceQuota() - summary.getSpaceConsumed()).isEqualTo(3 * 900);
+    assertThat(files.getContentSummary(file).getQuota()).isEqualTo(-1);
+    assertThatThrownBy(() -> files.create(file.suffix("2")))
+        .isInstanceOf(ClusterStorageCapacityExceededException.class);
   }
 
   @Test
