@@ -589,7 +589,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Returns the status of a file or directory, or fails with NOT_FOUND. The length includes what
-   * open writers have flushed, if the caller may read the file.
+   * open writers have flushed, if the caller may read or write the file.
    */
   public FileStatus stat(String path) {
     return withFlushedLength(loggedStatus(path));
