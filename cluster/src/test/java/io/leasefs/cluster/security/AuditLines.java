@@ -23,7 +23,7 @@ final class AuditLines {
     while (System.nanoTime() < deadline) {
       for (JsonObject line : read(cluster)) {
         if (Stream.of("name", "action", "result")
-                .map(key -> line.get(key).getAsString())
+                .map(key -> line.has(key) ? line.get(key).getAsString() : "")
                 .toList()
                 .equals(List.of(name, action, result))
             && line.get("request").toString().contains(text)) {
