@@ -39,7 +39,7 @@
     <integration.tests.left.out>**/*ContainersIT.java,**/ReadmeIT.java</integration.tests.left.out>
     <!-- Tests with these tags run only in the profile of the same name. -->
     <groups/>
-    <excludedGroups>slow | planted | torture</excludedGroups>
+    <excludedGroups>slow | planted | torture | spark | distcp</excludedGroups>
     <test.jvm.args>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseParallelGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
 
     <gson.version>2.14.0</gson.version>
@@ -302,6 +302,26 @@
       <properties>
         <groups>torture</groups>
         <excludedGroups/>
+      </properties>
+    </profile>
+    <!-- Spark on 1 GiB of Parquet while a primary is killed; -Dspark.mib=256 takes less. -->
+    <profile>
+      <id>spark</id>
+      <modules><module>hadoop/runtimes/spark</module></modules>
+      <properties>
+        <groups>spark</groups>
+        <excludedGroups/>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+    <!-- DistCp between HDFS and LeaseFS. -->
+    <profile>
+      <id>distcp</id>
+      <modules><module>hadoop/runtimes/hdfs</module></modules>
+      <properties>
+        <groups>distcp</groups>
+        <excludedGroups/>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
     </profile>
     <!-- google-java-format 1.35 needs Maven itself on a JDK that it knows: JAVA_HOME=<jdk 25> mvn verify checks, mvn spotless:apply formats. -->
