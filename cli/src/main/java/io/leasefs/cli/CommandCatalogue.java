@@ -55,10 +55,8 @@ public final class CommandCatalogue {
             "namespace.Rmdir",
             "namespace.Touch",
             "namespace.Chmod",
-            "namespace.Chown",
             "namespace.Setrep",
             "namespace.Du",
-            "namespace.Quota",
             "admin.Df",
             "chunk.Checksum",
             "content.Md5sum",
@@ -69,7 +67,6 @@ public final class CommandCatalogue {
         Group.CLUSTER,
         List.of(
             "admin.Status",
-            "admin.Console",
             "admin.Events",
             "admin.Node",
             "admin.Rebalance",
@@ -77,8 +74,6 @@ public final class CommandCatalogue {
             "chunk.Fsck",
             "chunk.Quarantine",
             "admin.Masters",
-            "admin.Identity",
-            "admin.Whoami",
             "namespace.Trash",
             "admin.Wait"));
     catalogue.ours(

@@ -300,18 +300,10 @@ public final class FileReader implements AutoCloseable {
     }
   }
 
-  /**
-   * Releases the read-ahead buffers and the connection. The position stays, and reads still work.
-   */
-  public synchronized void unbuffer() {
-    direct.close();
-    dropAhead();
-    wantedParts = 1;
-  }
-
   @Override
   public synchronized void close() {
     closed = true;
-    unbuffer();
+    direct.close();
+    dropAhead();
   }
 }

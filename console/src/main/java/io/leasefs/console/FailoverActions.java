@@ -65,8 +65,7 @@ final class FailoverActions implements AutoCloseable {
     }
     FilePath path = DIRECTORY.child(Long.toString(host.wallMillis().getAsLong(), 36) + ".log");
     LeaseFsConfig config =
-        leader
-            .clientConfig()
+        LeaseFsConfig.of(leader.allMasters())
             .withWritesOn(newChunk)
             .withTimeout(Duration.ofMinutes(1).plusNanos(2 * host.terms().ttlNanos()));
     SampleWriter started = new SampleWriter(path, host.wallMillis());

@@ -11,7 +11,6 @@ import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.common.security.Identity;
 import io.leasefs.server.admin.AdminRequest;
 import io.leasefs.server.admin.MasterPlugin.Host;
 import java.util.Comparator;
@@ -39,8 +38,7 @@ final class Overview {
       List<Recorder.EventLine> events,
       Optional<SampleWriter.Progress> writer,
       List<LockApi.LockStatus> locks,
-      Rebalance.Report rebalance,
-      Optional<String> user) {}
+      Rebalance.Report rebalance) {}
 
   private final Host host;
   private final Leader leader;
@@ -83,8 +81,7 @@ final class Overview {
         recorder.events(),
         actions.progress(),
         await(leader.files().listLocks("", MAX_ROWS)),
-        await(admin.rebalance(Rebalance.Request.STATUS)),
-        request.caller().map(Identity::name));
+        await(admin.rebalance(Rebalance.Request.STATUS)));
   }
 
   /** Separate from {@link #get}, because it needs no leader. */

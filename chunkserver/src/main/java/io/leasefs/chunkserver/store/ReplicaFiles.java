@@ -171,7 +171,6 @@ final class ReplicaFiles {
         new ActionQueue(
             file,
             with.queues(),
-            with.executor(),
             forces,
             with.scheduler(),
             with.clock(),

@@ -177,8 +177,7 @@ public abstract class BaseCommand implements Callable<Integer> {
   /** Where each setting comes from. */
   protected Settings settings() {
     if (settings == null) {
-      settings =
-          new Settings(options(), streams().environment(), streams().directory(), this::warn);
+      settings = new Settings(options(), streams().environment(), this::warn);
     }
     return settings;
   }

@@ -1,5 +1,6 @@
 package io.leasefs.cli.namespace;
 
+import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Parameters;
           leasefs du -h /
           leasefs du -s -h /
         """)
-final class DuCommand extends WalkingCommand {
+final class DuCommand extends BaseCommand {
   @Option(names = "-s", description = "Only the total of each path.")
   private boolean summary;
 
@@ -35,7 +36,7 @@ final class DuCommand extends WalkingCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  int walk() throws Exception {
+  protected int run() throws Exception {
     Listing listing = out().listing(">BYTES", ">STORED", ">FILES", "PATH");
     int exit =
         each(
@@ -45,9 +46,7 @@ final class DuCommand extends WalkingCommand {
               if (summary || !status.folder()) {
                 add(listing, path);
               } else {
-                client()
-                    .list(path.text())
-                    .forEachRemaining(entry -> skipIfDenied(() -> add(listing, entry.path())));
+                client().list(path.text()).forEachRemaining(entry -> add(listing, entry.path()));
               }
             });
     listing.finish();

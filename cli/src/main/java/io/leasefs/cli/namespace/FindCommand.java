@@ -2,6 +2,7 @@ package io.leasefs.cli.namespace;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
@@ -37,7 +38,7 @@ import picocli.CommandLine.Parameters;
           leasefs find / --name '*.txt'
           leasefs find / --type f --min-size 100MiB --min-age 7d
         """)
-final class FindCommand extends WalkingCommand {
+final class FindCommand extends BaseCommand {
   @Option(
       names = {"-name", "--name"},
       paramLabel = "GLOB",
@@ -95,7 +96,7 @@ final class FindCommand extends WalkingCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  int walk() throws Exception {
+  protected int run() throws Exception {
     if (maxDepth < 0) {
       throw invalid("--max-depth: " + maxDepth + " is below 0");
     }
@@ -108,7 +109,7 @@ final class FindCommand extends WalkingCommand {
                 TreeWalk.walk(
                     client().stat(path.text()),
                     maxDepth,
-                    this::listOrSkip,
+                    client()::list,
                     (entry, _, _) -> {
                       if (wanted.test(entry)) {
                         print(listing, entry);

@@ -1,5 +1,6 @@
 package io.leasefs.cli.namespace;
 
+import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
@@ -28,7 +29,7 @@ import picocli.CommandLine.Parameters;
           leasefs ls -h -t /logs     # newest first, with readable sizes
           leasefs ls -R -1 /         # every path, one per line
         """)
-final class LsCommand extends WalkingCommand {
+final class LsCommand extends BaseCommand {
   @Option(names = "-d", description = "List directories themselves, not their contents.")
   private boolean itself;
 
@@ -38,9 +39,7 @@ final class LsCommand extends WalkingCommand {
   @Option(names = "-R", description = "List subdirectories recursively.")
   private boolean recursive;
 
-  @Option(
-      names = "-l",
-      description = "Also show owner, group, number of chunks or entries, and id.")
+  @Option(names = "-l", description = "Also show the number of chunks or entries, and the id.")
   private boolean wide;
 
   @Option(names = "-1", description = "Print only paths, one per line.")
@@ -63,9 +62,9 @@ final class LsCommand extends WalkingCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  int walk() throws Exception {
+  protected int run() throws Exception {
     Output out = names ? out().names() : wide ? out().wide() : out();
-    Listing listing = out.listing("", ">", "+", "+", "", ">", "", "+>", "+", "").withoutHeader();
+    Listing listing = out.listing("", ">", "", ">", "", "+>", "+", "").withoutHeader();
     int exit =
         each(
             paths,
@@ -85,7 +84,7 @@ final class LsCommand extends WalkingCommand {
   }
 
   private Iterator<FileStatus> list(String directory) {
-    Iterator<FileStatus> entries = listOrSkip(directory);
+    Iterator<FileStatus> entries = client().list(directory);
     if (!byTime && !bySize && !reverse) {
       return entries;
     }
@@ -112,8 +111,6 @@ final class LsCommand extends WalkingCommand {
         FileRows.json(status),
         FileRows.mode(status),
         status.folder() ? "-" : Integer.toString(status.replication()),
-        FileStatus.displayName(status.owner()),
-        FileStatus.displayName(status.group()),
         status.openWriters() > 0 ? "open" : "",
         FileRows.size(status, human),
         Quantities.minute(status.modifiedMillis()),

@@ -1,10 +1,13 @@
 package io.leasefs.cli.namespace;
 
+import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.cli.output.FileRows;
+import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
@@ -26,7 +29,7 @@ import picocli.CommandLine.Parameters;
           leasefs setrep 2 /logs/old.log
           leasefs setrep -R -w 3 /logs
         """)
-final class SetrepCommand extends WalkingCommand {
+final class SetrepCommand extends BaseCommand {
   @Option(names = "-R", description = "Change all files in directories, recursively.")
   private boolean recursive;
 
@@ -40,7 +43,7 @@ final class SetrepCommand extends WalkingCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  int walk() throws Exception {
+  protected int run() throws Exception {
     List<FileStatus> changed = new ArrayList<>();
     int exit =
         each(
@@ -53,7 +56,7 @@ final class SetrepCommand extends WalkingCommand {
                     path + ": is a directory",
                     "change the files in it with -R");
               }
-              eachFile(top, file -> skipIfDenied(() -> set(file)));
+              eachFile(top, this::set);
               changed.add(top);
             });
     if (!changed.isEmpty() && copies > 1) {
@@ -77,7 +80,7 @@ final class SetrepCommand extends WalkingCommand {
     TreeWalk.walk(
         top,
         Integer.MAX_VALUE,
-        this::listOrSkip,
+        client()::list,
         (entry, _, _) -> {
           if (!entry.folder()) {
             action.accept(entry);
@@ -97,9 +100,12 @@ final class SetrepCommand extends WalkingCommand {
 
   private void awaitCopies(FilePath path) {
     Waiting waiting = waiting(path + ": " + copies + " replicas of every chunk");
-    waiting.until(
-        () ->
-            client().layout(path.text()).chunks().stream()
-                .allMatch(chunk -> chunk.configuration().members().size() == copies));
+    for (ChunkLayout chunk : client().layout(path.text()).chunks()) {
+      waiting.until(
+          () -> {
+            AdminApi.ChunkStatus status = await(client().admin().chunk(chunk.handle()));
+            return status.layout().configuration().members().size() == copies;
+          });
+    }
   }
 }

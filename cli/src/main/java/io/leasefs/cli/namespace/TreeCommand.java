@@ -2,6 +2,7 @@ package io.leasefs.cli.namespace;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Json;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Parameters;
           leasefs tree /
           leasefs tree -L 1 -h /logs
         """)
-final class TreeCommand extends WalkingCommand {
+final class TreeCommand extends BaseCommand {
   @Option(names = "-L", paramLabel = "DEPTH", description = "Descend at most this many levels.")
   private int depth = Integer.MAX_VALUE;
 
@@ -41,14 +42,14 @@ final class TreeCommand extends WalkingCommand {
   private boolean firstChild = true;
 
   @Override
-  int walk() {
+  protected int run() {
     FileStatus top = client().stat(path);
     if (out().isJson()) {
-      TreeWalk.walk(top, depth, this::listOrSkip, this::printJson);
+      TreeWalk.walk(top, depth, client()::list, this::printJson);
       out().line("]}".repeat(openDirectories));
       return ExitCode.DONE;
     }
-    TreeWalk.walk(top, depth, this::listOrSkip, this::print);
+    TreeWalk.walk(top, depth, client()::list, this::print);
     out().flush();
     note(
         Quantities.count(folders, "directory", "directories")

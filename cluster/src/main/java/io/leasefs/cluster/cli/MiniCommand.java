@@ -66,9 +66,6 @@ public final class MiniCommand extends BaseCommand {
   @Option(names = "--keep", description = "Do not remove the temporary directory at the end.")
   private boolean keep;
 
-  @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")
-  private boolean secure;
-
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
@@ -99,7 +96,7 @@ public final class MiniCommand extends BaseCommand {
   @Override
   protected int run() throws Exception {
     long begun = System.nanoTime();
-    try (MiniCluster cluster = MiniCluster.start(config().withMasters(masters).withSecure(secure));
+    try (MiniCluster cluster = MiniCluster.start(config().withMasters(masters));
         var _ = MiniProcess.register(cluster.folder())) {
       String context = writeContext(cluster);
       Thread forget = new Thread(() -> forget(context, cluster), "forget the context");
@@ -137,9 +134,7 @@ public final class MiniCommand extends BaseCommand {
               server.pid()));
     }
     List<String> consoles =
-        cluster.masters().stream()
-            .map(master -> (secure ? "https://" : "http://") + master.fact("admin") + "/")
-            .toList();
+        cluster.masters().stream().map(master -> "http://" + master.fact("admin") + "/").toList();
     out()
         .event(
             Json.object(
@@ -179,8 +174,7 @@ public final class MiniCommand extends BaseCommand {
                 "cluster ready: %s (%s), %d chunkservers, in %s%n"
                     + "context '%s' is in use: try 'leasefs status' in another terminal%n"
                     + "console: %s%n"
-                    + "master metrics: %smetrics%n"
-                    + "%s"
+                    + "master metrics: http://%s/metrics%n"
                     + "stop it with Ctrl-C or 'leasefs mini stop'",
                 Quantities.count(masters, "master", "masters"),
                 Joiner.on(',').join(cluster.masterAddresses()),
@@ -188,12 +182,7 @@ public final class MiniCommand extends BaseCommand {
                 cluster.folder(),
                 context,
                 String.join(" ", consoles),
-                consoles.getFirst(),
-                secure
-                    ? "you are 'admin'; log in to the console with 'leasefs console'\nthe CA is in "
-                        + cluster.folder().resolve("certs")
-                        + "\n"
-                    : ""));
+                cluster.master().fact("admin")));
   }
 
   private int watch(MiniCluster cluster) throws Exception {
@@ -246,8 +235,7 @@ public final class MiniCommand extends BaseCommand {
             new ContextFile.Context(
                 cluster.masterAddresses().stream().map(Object::toString).toList(),
                 cluster.folder().toString(),
-                Optional.of(cluster.id()),
-                cluster.clientConfig().credentials()),
+                Optional.of(cluster.id())),
             true)
         .write();
     return chosen;

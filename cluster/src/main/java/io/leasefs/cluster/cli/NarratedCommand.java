@@ -19,9 +19,6 @@ abstract class NarratedCommand extends BaseCommand {
   @Option(names = "--keep", description = "Keep the cluster's directory.")
   private boolean keep;
 
-  @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")
-  private boolean secure;
-
   private final long beganNanos = System.nanoTime();
 
   /** Adjusts the demo's own cluster before it starts. */
@@ -31,8 +28,7 @@ abstract class NarratedCommand extends BaseCommand {
 
   final DemoStage startStage() throws IOException, InterruptedException {
     long ttlNanos = LeaseTimes.parse("--ttl", ttl);
-    return new DemoStage(
-        configure(DemoStage.config(ttlNanos, keep).withSecure(secure)), ttlNanos, this::say);
+    return new DemoStage(configure(DemoStage.config(ttlNanos, keep)), ttlNanos, this::say);
   }
 
   final synchronized void say(String sentence) {

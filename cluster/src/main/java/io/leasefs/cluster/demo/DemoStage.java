@@ -1,6 +1,7 @@
 package io.leasefs.cluster.demo;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
@@ -52,7 +53,7 @@ public final class DemoStage implements AutoCloseable {
 
   /** A new client, which is closed with the stage. */
   public LeaseFs connect() {
-    LeaseFs client = cluster.connect();
+    LeaseFs client = LeaseFs.connect(LeaseFsConfig.of(new MiniDemoCluster(cluster).masters()));
     clients.add(client);
     return client;
   }

@@ -126,13 +126,7 @@ public final class LockDemo {
             stage.cluster().masterAddress().toString(),
             LOCK,
             FILE,
-            ttl.toString(),
-            stage
-                .cluster()
-                .clientConfig()
-                .credentials()
-                .map(files -> String.valueOf(files.ca().getParent()))
-                .orElse(""))
+            ttl.toString())
         .redirectError(stage.cluster().folder().resolve("log/holder.log").toFile())
         .start();
   }

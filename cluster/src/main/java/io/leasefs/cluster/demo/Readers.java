@@ -4,6 +4,7 @@ import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,8 +51,8 @@ final class Readers {
    * @param restNanos from an answer to the next read, in the middle of many
    * @param seed of where they look again
    */
-  Readers(LeaseFsConfig config, SeenFile seen, long restNanos, long seed) {
-    this.config = config.withTimeout(TIMEOUT);
+  Readers(List<ServerAddress> masters, SeenFile seen, long restNanos, long seed) {
+    this.config = LeaseFsConfig.of(masters).withTimeout(TIMEOUT);
     this.seen = seen;
     this.restNanos = restNanos;
     Random seeds = new Random(seed);

@@ -1,6 +1,5 @@
 package io.leasefs.common.rpc;
 
-import io.leasefs.common.rpc.tls.PlaintextRefusal;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
@@ -35,7 +34,7 @@ final class BulkConnections {
   }
 
   /** Creates listening channels whose connections are watched. */
-  ChannelFactory<ServerChannel> listeners(Class<? extends ServerChannel> type, boolean tls) {
+  ChannelFactory<ServerChannel> listeners(Class<? extends ServerChannel> type) {
     return () -> {
       ServerChannel listener = new ReflectiveChannelFactory<>(type).newChannel();
       listener
@@ -44,7 +43,7 @@ final class BulkConnections {
               new ChannelInboundHandlerAdapter() {
                 @Override
                 public void channelRead(ChannelHandlerContext context, Object accepted) {
-                  watch((Channel) accepted, tls);
+                  watch((Channel) accepted);
                   context.fireChannelRead(accepted);
                 }
               });
@@ -52,12 +51,12 @@ final class BulkConnections {
     };
   }
 
-  void watch(Channel connection, boolean tls) {
+  void watch(Channel connection) {
 
     connection
         .config()
         .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(2048, 2048, MAX_READ_BYTES));
-    connection.pipeline().addFirst(new Meter(), tls ? new PlaintextRefusal() : new FrameSplitter());
+    connection.pipeline().addFirst(new Meter(), new FrameSplitter());
   }
 
   private final class Meter extends ChannelInboundHandlerAdapter {

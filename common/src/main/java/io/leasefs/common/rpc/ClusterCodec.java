@@ -93,7 +93,6 @@ final class ClusterCodec {
         .setReadingErrorNanos(value.readingErrorNanos())
         .setGuardNanos(value.guardNanos())
         .setStallNanos(value.stallNanos())
-        .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
         .build();
   }
 
@@ -109,8 +108,7 @@ final class ClusterCodec {
         value.getDriftPpm(),
         value.getReadingErrorNanos(),
         value.getGuardNanos(),
-        value.getStallNanos(),
-        each(value.getTokenKeysList(), TokenCodec::toModel));
+        value.getStallNanos());
   }
 
   static HeartbeatRequest toProto(Heartbeat.Request value) {
@@ -357,7 +355,6 @@ final class ClusterCodec {
             .addAllRevocations(each(value.revocations(), ClusterCodec::toProto))
             .addAllCommands(each(value.commands(), ClusterCodec::toProto))
             .setDeadWatermark(value.deadWatermark())
-            .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
             .addAllDeadExceptions(each(value.deadExceptions(), SessionId::value))
             .setAppliedOrdinal(value.appliedOrdinal());
     value.pageRequest().ifPresent(page -> builder.setPageRequest(ReportPageCodec.toProto(page)));
@@ -385,8 +382,7 @@ final class ClusterCodec {
         value.getAppliedOrdinal(),
         value.hasPageRequest()
             ? Optional.of(ReportPageCodec.toModel(value.getPageRequest()))
-            : Optional.empty(),
-        each(value.getTokenKeysList(), TokenCodec::toModel));
+            : Optional.empty());
   }
 
   static CommandProto toProto(Heartbeat.Command value) {

@@ -17,10 +17,7 @@ interface ClusterRpcs extends ClusterApi {
   Rpc<RegisterRequest, Registration.Response> REGISTER =
       TABLE.add(
           ClusterServiceGrpc.getRegisterMethod(),
-          (cluster, request) -> {
-            AccessPolicy.checkSender(request.getServer());
-            return cluster.register(ClusterCodec.toModel(request));
-          },
+          (cluster, request) -> cluster.register(ClusterCodec.toModel(request)),
           ClusterCodec::toProto,
           ClusterCodec::toModel);
 

@@ -8,7 +8,6 @@ import io.grpc.Status;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.common.rpc.tls.ExpectedPeer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -22,16 +21,10 @@ final class RemoteCalls {
   private final long timeoutNanos;
   private final int maxMessageBytes;
   private final @Nullable Metadata callee;
-  private final ExpectedPeer server;
   private final BatchClient batches = new BatchClient(this);
 
-  RemoteCalls(
-      Channels channels,
-      ServerAddress address,
-      long timeoutNanos,
-      int maxMessageBytes,
-      @Nullable Metadata headers) {
-    this(channels, address, timeoutNanos, maxMessageBytes, headers, ExpectedPeer.ANY);
+  RemoteCalls(Channels channels, ServerAddress address, long timeoutNanos, int maxMessageBytes) {
+    this(channels, address, timeoutNanos, maxMessageBytes, null);
   }
 
   /** With headers that name the intended server; see {@link ServerIdentity}. */
@@ -40,8 +33,7 @@ final class RemoteCalls {
       ServerAddress address,
       long timeoutNanos,
       int maxMessageBytes,
-      @Nullable Metadata callee,
-      ExpectedPeer server) {
+      @Nullable Metadata callee) {
     if (timeoutNanos <= 0) {
       throw new IllegalArgumentException("timeoutNanos " + timeoutNanos);
     }
@@ -50,7 +42,6 @@ final class RemoteCalls {
     this.timeoutNanos = timeoutNanos;
     this.maxMessageBytes = maxMessageBytes;
     this.callee = callee;
-    this.server = server;
   }
 
   ServerAddress address() {
@@ -59,10 +50,6 @@ final class RemoteCalls {
 
   Channels channels() {
     return channels;
-  }
-
-  Connection connection() {
-    return channels.to(address, server);
   }
 
   long timeoutNanos() {
@@ -112,7 +99,7 @@ final class RemoteCalls {
 
   <Q, R> ClientCall<Q, R> call(MethodDescriptor<Q, R> method, CallOptions options) {
     CallOptions named = callee == null ? options : options.withOption(Connection.CALLEE, callee);
-    return connection().newCall(method, named.withMaxInboundMessageSize(maxMessageBytes));
+    return channels.to(address).newCall(method, named.withMaxInboundMessageSize(maxMessageBytes));
   }
 
   static String name(MethodDescriptor<?, ?> method) {

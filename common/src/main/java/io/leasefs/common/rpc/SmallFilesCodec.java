@@ -124,8 +124,6 @@ public final class SmallFilesCodec {
         .setChunkBytes(value.chunkBytes())
         .setDurability(ProtoCodec.toProto(value.durability()))
         .setMode(value.mode())
-        .setExclusive(value.exclusive())
-        .setOverwrite(value.overwrite())
         .build();
   }
 
@@ -136,16 +134,13 @@ public final class SmallFilesCodec {
         from.getReplication(),
         from.getChunkBytes(),
         ProtoCodec.toModel(from.getDurability()),
-        from.getMode(),
-        from.getExclusive(),
-        from.getOverwrite());
+        from.getMode());
   }
 
   private static FileBatchProto.Close toProto(Close value) {
     var to =
         FileBatchProto.Close.newBuilder()
             .setFile(value.file().value())
-            .setExclusive(value.exclusive())
             .setOpenNumber(value.openNumber());
     value.content().ifPresent(content -> to.setContent(toProto(content)));
     value.publication().ifPresent(name -> to.setPublication(ProtoCodec.toProto(name)));
@@ -159,8 +154,7 @@ public final class SmallFilesCodec {
         from.hasContent() ? Optional.of(toModel(from.getContent())) : Optional.empty(),
         from.hasPublication()
             ? Optional.of(ProtoCodec.toModel(from.getPublication()))
-            : Optional.empty(),
-        from.getExclusive());
+            : Optional.empty());
   }
 
   private static FileBatchProto.Put toProto(Put value) {

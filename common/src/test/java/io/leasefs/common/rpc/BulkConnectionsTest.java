@@ -46,7 +46,7 @@ class BulkConnectionsTest {
     final EmbeddedChannel server = new EmbeddedChannel(http2(true));
 
     Link() {
-      bulk.watch(server, false);
+      bulk.watch(server);
       client.flush();
       deliver(client, server);
     }

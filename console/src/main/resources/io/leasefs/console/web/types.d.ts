@@ -5,8 +5,6 @@ export interface Overview {
   ttlMillis: number;
   heartbeatMillis: number;
   allowFaults: boolean;
-  /** Who is logged in; absent without TLS. */
-  user?: string;
   status: Status;
   nodes: Server[];
   lanes: Lane[];

@@ -315,8 +315,7 @@ public final class ChangeDriver {
 
   /**
    * Abandons a reopening that is stuck on a missing replica, because it blocks that replica's
-   * repair. Replicas may have started earlier attempts, but none was activated, so they still hold
-   * the seal.
+   * repair. This is safe: without a recovery source, no replica can have started the version.
    */
   private void abandonReopening(ChunkEntry entry, Waiting on, long now) {
     Reconfiguration change = moving.get(entry.handle());

@@ -73,9 +73,7 @@ public final class FileEdits {
       changes.requests().needPrimary(chunk.handle());
       return chunk.active().primary().isEmpty() || chunk.pending().isPresent();
     }
-    return offset < capacity
-        && context.read(view -> view.quotaErrorOnReopen(chunk)).isEmpty()
-        && reopen(chunk);
+    return offset < capacity && reopen(chunk);
   }
 
   private boolean reopen(ChunkEntry chunk) {

@@ -55,13 +55,9 @@ final class MembershipLog {
     return leavingBytes.getOrDefault(server, 0L);
   }
 
-  void addLearner(ChunkEntry entry, Placement place, Optional<ReplicaId> replaced) {
-    ChunkHandle chunk = entry.handle();
+  void addLearner(ChunkHandle chunk, Placement place, Optional<ReplicaId> replaced) {
     propose(
-        chunk,
-        new OrderReplica(context.role().term(), chunk, place, replaced, entry.isSealed()),
-        false,
-        () -> {});
+        chunk, new OrderReplica(context.role().term(), chunk, place, replaced), false, () -> {});
   }
 
   /** Makes a learner that has copied a sealed chunk a member. */

@@ -158,7 +158,7 @@ final class RequestHistory {
       client.endedMillis = source.number();
       client.floor = source.number();
       for (long results = source.number(); results > 0; results--) {
-        client.results.put(source.number(), readResult(source, false));
+        client.results.put(source.number(), readResult(source));
       }
       history.clients.put(id, client);
     }
@@ -222,11 +222,8 @@ final class RequestHistory {
     }
   }
 
-  private static OperationResult readResult(StateSource source, boolean inBatch) {
+  private static OperationResult readResult(StateSource source) {
     int kind = (int) source.number();
-    if (inBatch && kind == 9) {
-      throw new IllegalStateException("the result of a batch inside another");
-    }
     return switch (kind) {
       case 0 -> new Rejected(ErrorCode.valueOf(source.text()), source.text());
       case 1 -> new Applied(Done.DONE);
@@ -251,7 +248,7 @@ final class RequestHistory {
               new FilesWritten(
                   new SessionId(source.number()),
                   source.number(),
-                  ChunkEntryCodec.readList(source, from -> readResult(from, true))));
+                  ChunkEntryCodec.readList(source, RequestHistory::readResult)));
       default -> throw new IllegalStateException("unknown kind of result " + kind);
     };
   }

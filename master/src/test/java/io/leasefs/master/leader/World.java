@@ -169,8 +169,7 @@ final class World {
     operator =
         new AdminService(loop, new Layouts(Endpoints::internal), eventLog, this::after, () -> now);
     client =
-        new ClientService(
-            loop, settings, reads, clock::wallMillis, Endpoints::external, false, Optional.empty());
+        new ClientService(loop, settings, reads, clock::wallMillis, Endpoints::external, false);
   }
 
   private Scheduler.Cancellable after(long delayNanos, Runnable task) {

@@ -52,12 +52,10 @@ record Bootstrap(
                         lost.get() ? PeerStatus.Phase.LOST : PeerStatus.Phase.STARTING,
                         hasLog))
             .addTo(
-                RaftTls.server(
-                    NettyServerBuilder.forAddress(
-                        new InetSocketAddress(
-                            InetAddress.getAllByName(settings.listen().host())[0],
-                            settings.listen().port())),
-                    settings.tls()))
+                NettyServerBuilder.forAddress(
+                    new InetSocketAddress(
+                        InetAddress.getAllByName(settings.listen().host())[0],
+                        settings.listen().port())))
             .build()
             .start();
     try {
@@ -80,26 +78,15 @@ record Bootstrap(
         .forEach(
             (id, address) -> {
               if (!id.equals(settings.self())) {
-                links.put(id, new PeerLink(id, address, settings.tls()));
+                links.put(id, new PeerLink(id, address));
               }
             });
     Map<ServerId, PeerStatus> answers = new ConcurrentHashMap<>();
-    Map<PeerLink, String> failures = new ConcurrentHashMap<>();
     try {
       for (long polls = 1; ; polls++) {
         for (PeerLink link : links.values()) {
           link.expire();
-          var _ =
-              link.ask(true)
-                  .whenComplete(
-                      (status, failure) -> {
-                        if (failure == null) {
-                          answers.put(status.id(), status);
-                          failures.remove(link);
-                        } else {
-                          failures.put(link, String.valueOf(failure.getMessage()));
-                        }
-                      });
+          var _ = link.ask(true).thenAccept(status -> answers.put(status.id(), status));
         }
         Thread.sleep(POLL);
         List<PeerStatus> known = List.copyOf(answers.values());
@@ -123,10 +110,9 @@ record Bootstrap(
         }
         if (polls % POLLS_PER_WARNING == 0) {
           logger.warn(
-              "this master has no log; waiting for a leader, or for all peers of a new cluster peers={} answered={} failures={}",
+              "this master has no log; waiting for a leader, or for all peers of a new cluster peers={} answered={}",
               links.keySet(),
-              answers.keySet(),
-              failures.values());
+              answers.keySet());
         }
       }
     } finally {

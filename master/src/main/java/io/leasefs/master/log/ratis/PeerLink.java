@@ -3,12 +3,9 @@ package io.leasefs.master.log.ratis;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.common.rpc.tls.Tls;
-import io.leasefs.common.rpc.tls.TlsFailures;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.apache.ratis.thirdparty.com.google.protobuf.BoolValue;
@@ -18,6 +15,7 @@ import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.jspecify.annotations.Nullable;
 
 /** A status stream to one peer, reopened on demand. Thread-safe; never blocks. */
@@ -29,7 +27,6 @@ final class PeerLink implements AutoCloseable {
 
   private final ServerId peer;
   private final ServerAddress address;
-  private final @Nullable Tls tls;
   private final ManagedChannel channel;
 
   /** Serializes all state and calls without a lock, because gRPC calls back on any thread. */
@@ -38,12 +35,12 @@ final class PeerLink implements AutoCloseable {
   private final Deque<Pending> pending = new ArrayDeque<>();
   private @Nullable ClientCall<BoolValue, BytesValue> stream;
 
-  PeerLink(ServerId peer, ServerAddress address, Optional<Tls> tls) {
-    this.tls = tls.orElse(null);
+  PeerLink(ServerId peer, ServerAddress address) {
     this.peer = peer;
     this.address = address;
     this.channel =
-        RaftTls.channel(peer, address, tls)
+        NettyChannelBuilder.forAddress(address.host(), address.port())
+            .usePlaintext()
             .directExecutor()
             .disableRetry()
             .proxyDetector(_ -> null)
@@ -97,9 +94,7 @@ final class PeerLink implements AutoCloseable {
                     fail(
                         status.getCode() == Status.Code.UNIMPLEMENTED
                             ? "not the Raft port of a master"
-                            : TlsFailures.explain(tls, status.getDescription(), status.getCause())
-                                .map(Throwable::getMessage)
-                                .orElse("no connection")));
+                            : "no connection"));
           }
 
           private void ifCurrent(Runnable task) {

@@ -4,7 +4,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.common.security.Role;
 import io.leasefs.master.log.BarrierBatch;
 import io.leasefs.master.log.GroupCommit;
 import io.leasefs.master.log.Operation;
@@ -92,13 +91,7 @@ public final class RatisOperationLog implements OperationLog {
               settings.self(),
               _ -> PeerStatus.starting(settings.self(), PeerStatus.Phase.STARTING, hasLog));
       Parameters parameters = new Parameters();
-      RaftTls.configure(parameters, settings.tls());
-      GrpcConfigKeys.Server.setServicesCustomizer(
-          parameters,
-          (server, _) ->
-              service
-                  .addTo(RaftTls.server(server, settings.tls()))
-                  .intercept(new RevokedPeers(state)));
+      GrpcConfigKeys.Server.setServicesCustomizer(parameters, (server, _) -> service.addTo(server));
       raft =
           RaftServer.newBuilder()
               .setServerId(RaftPeerId.valueOf(settings.self().name()))
@@ -115,12 +108,7 @@ public final class RatisOperationLog implements OperationLog {
       raft.getServerRpc().addRaftPeers(LocalMember.raftPeers(bootstrap.addresses()));
       raft.start();
       LocalMember member =
-          new LocalMember(
-              settings.self(),
-              raft.getDivision(GROUP),
-              state,
-              bootstrap.rejoining(),
-              settings.tls());
+          new LocalMember(settings.self(), raft.getDivision(GROUP), state, bootstrap.rejoining());
       if (!bootstrap.rejoining()) {
         StartupChecks.checkPeers(settings, member.addresses());
       }

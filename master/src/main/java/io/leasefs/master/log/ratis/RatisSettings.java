@@ -4,11 +4,9 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.common.rpc.tls.Tls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -22,7 +20,6 @@ import java.util.TreeMap;
  * @param checkpointEvery ordinals between two checkpoints of a small state
  * @param listen where the Raft port is bound
  * @param electionTimeout the shortest silence of the leader after which an election starts
- * @param tls empty for plaintext
  */
 public record RatisSettings(
     ServerId self,
@@ -30,8 +27,7 @@ public record RatisSettings(
     SortedMap<ServerId, ServerAddress> peers,
     long checkpointEvery,
     ServerAddress listen,
-    Duration electionTimeout,
-    Optional<Tls> tls) {
+    Duration electionTimeout) {
   /**
    * Ratis needs up to four times this to notice a dead leader, and failover should take under 2 s.
    */
@@ -63,8 +59,7 @@ public record RatisSettings(
         peers,
         checkpointEvery,
         peers.getOrDefault(self, ANY_PORT),
-        DEFAULT_ELECTION_TIMEOUT,
-        Optional.empty());
+        DEFAULT_ELECTION_TIMEOUT);
   }
 
   /** A group of one, on a free port of the loopback. */
@@ -75,15 +70,11 @@ public record RatisSettings(
   }
 
   public RatisSettings listeningAt(ServerAddress address) {
-    return new RatisSettings(self, folder, peers, checkpointEvery, address, electionTimeout, tls);
+    return new RatisSettings(self, folder, peers, checkpointEvery, address, electionTimeout);
   }
 
   public RatisSettings withElectionTimeout(Duration timeout) {
-    return new RatisSettings(self, folder, peers, checkpointEvery, listen, timeout, tls);
-  }
-
-  public RatisSettings withTls(Optional<Tls> own) {
-    return new RatisSettings(self, folder, peers, checkpointEvery, listen, electionTimeout, own);
+    return new RatisSettings(self, folder, peers, checkpointEvery, listen, timeout);
   }
 
   boolean isAlone() {

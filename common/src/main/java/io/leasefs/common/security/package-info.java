@@ -1,5 +1,0 @@
-/** Identities, roles and credentials. */
-@NullMarked
-package io.leasefs.common.security;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Signs and verifies chunk access tokens. */
-@NullMarked
-package io.leasefs.common.token;
-
-import org.jspecify.annotations.NullMarked;
