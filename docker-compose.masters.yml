@@ -22,7 +22,7 @@ x-master: &master
   read_only: true
   tmpfs:
     - /tmp:size=64m,mode=1777
-    - /run/leasefs:exec,size=4m,mode=1777
+    - /run/leasefs:exec,size=16m,mode=1777
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   stop_grace_period: 20s
@@ -71,7 +71,7 @@ services:
   cs2: *client
   cs3: *client
   cs4: *client
-  cli: *chunkserver
+  cli: *client
 
 volumes:
   master2:

@@ -19,7 +19,7 @@ x-server: &server
   read_only: true
   tmpfs:
     - /tmp:size=64m,mode=1777
-    - /run/leasefs:exec,size=4m,mode=1777
+    - /run/leasefs:exec,size=16m,mode=1777
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   stop_grace_period: 20s

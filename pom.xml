@@ -20,6 +20,7 @@
     <module>simulator</module>
     <module>console</module>
     <module>testkit</module>
+    <module>hadoop</module>
     <module>cluster</module>
   </modules>
 
@@ -38,7 +39,7 @@
     <integration.tests.left.out>**/*ContainersIT.java,**/ReadmeIT.java</integration.tests.left.out>
     <!-- Tests with these tags run only in the profile of the same name. -->
     <groups/>
-    <excludedGroups>slow | planted | torture</excludedGroups>
+    <excludedGroups>slow | planted | torture | spark | distcp</excludedGroups>
     <test.jvm.args>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseParallelGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
 
     <gson.version>2.14.0</gson.version>
@@ -47,6 +48,9 @@
     <grpc.codegen.version>1.83.1</grpc.codegen.version>
     <!-- The one that this gRPC brings; named only for its native epoll. -->
     <netty.version>4.2.17.Final</netty.version>
+    <!-- The one in the BOM of this Netty. -->
+    <tcnative.version>2.0.81.Final</tcnative.version>
+    <bouncycastle.version>1.84</bouncycastle.version>
     <protobuf.version>4.36.2</protobuf.version>
     <guava.version>33.8.0-jre</guava.version>
     <ratis.version>3.3.0</ratis.version>
@@ -102,6 +106,8 @@
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-simulator</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version></dependency>
+      <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version></dependency>
@@ -296,6 +302,26 @@
       <properties>
         <groups>torture</groups>
         <excludedGroups/>
+      </properties>
+    </profile>
+    <!-- Spark on 1 GiB of Parquet while a primary is killed; -Dspark.mib=256 takes less. -->
+    <profile>
+      <id>spark</id>
+      <modules><module>hadoop/runtimes/spark</module></modules>
+      <properties>
+        <groups>spark</groups>
+        <excludedGroups/>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+      </properties>
+    </profile>
+    <!-- DistCp between HDFS and LeaseFS. -->
+    <profile>
+      <id>distcp</id>
+      <modules><module>hadoop/runtimes/hdfs</module></modules>
+      <properties>
+        <groups>distcp</groups>
+        <excludedGroups/>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
     </profile>
     <!-- google-java-format 1.35 needs Maven itself on a JDK that it knows: JAVA_HOME=<jdk 25> mvn verify checks, mvn spotless:apply formats. -->

@@ -28,6 +28,12 @@
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.commonmark</groupId><artifactId>commonmark</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
+    <!-- Only orders the build: the distribution ships the connector's shaded jar, outside lib/. -->
+    <dependency>
+      <groupId>io.leasefs</groupId><artifactId>leasefs-hadoop</artifactId><version>${project.version}</version>
+      <type>pom</type><scope>provided</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
   </dependencies>
 
   <build>

@@ -25,6 +25,12 @@
       <fileMode>0644</fileMode><directoryMode>0755</directoryMode>
     </fileSet>
   </fileSets>
+  <files>
+    <file>
+      <source>${project.basedir}/../hadoop/target/leasefs-hadoop-${project.version}-shaded.jar</source>
+      <outputDirectory>hadoop</outputDirectory><fileMode>0644</fileMode>
+    </file>
+  </files>
   <dependencySets>
     <dependencySet>
       <outputDirectory>lib</outputDirectory>

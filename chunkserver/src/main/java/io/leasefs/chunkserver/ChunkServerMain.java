@@ -3,6 +3,9 @@ package io.leasefs.chunkserver;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
 import io.leasefs.chunkserver.fault.Harm;
+import io.leasefs.chunkserver.session.ClusterConnector;
+import io.leasefs.chunkserver.session.KeyReceiver;
+import io.leasefs.chunkserver.session.RevocationUpdater;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.store.WholeFile;
@@ -31,6 +34,7 @@ import io.leasefs.common.rpc.RpcService;
 import io.leasefs.common.rpc.ServerIdentity;
 import io.leasefs.common.rpc.Servers;
 import io.leasefs.common.rpc.Traffic;
+import io.leasefs.common.token.TokenVerifier;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.clock.SystemClock;
@@ -158,6 +162,7 @@ public final class ChunkServerMain {
   private static void start(ServerProcess process) throws IOException {
     Config config = process.config();
     ServerId name = new ServerId(config.get(NAME));
+    process.checkTls(name, List.of(config.get(LISTEN)));
     Optional<Faults> faults =
         config.get(ServerKeys.ALLOW_FAULTS)
             ? Optional.of(new Faults(process.own().map(ToProcess::new)))
@@ -215,10 +220,12 @@ public final class ChunkServerMain {
             EventLog.DEFAULT_CAPACITY,
             new EventLines(eventFile));
 
-    Channels heartbeatChannels = new Channels("heartbeat", 1);
+    process.startAudit(stores.keySet().iterator().next().lock().path());
+    Channels heartbeatChannels = new Channels("heartbeat", 1).secure(process.tls().orElse(null));
     process.onStop("heartbeat channels", heartbeatChannels);
-    Channels peerChannels = new Channels(loops);
+    Channels peerChannels = new Channels(loops).secure(process.tls().orElse(null));
     process.onStop("peer channels", peerChannels);
+    Optional<TokenVerifier> tokens = process.tls().map(_ -> new TokenVerifier(clock::nanos));
     ChunkServer server =
         new ChunkServer(
             ChunkServerConfig.of(name, config.get(RACK), bootId, config.get(MASTER))
@@ -234,7 +241,7 @@ public final class ChunkServerMain {
                 (peer, address) ->
                     new RemoteChunkServer(
                         peerChannels, address, PEER_TIMEOUT_NANOS, peer, record.clusterId()),
-                master -> new RemoteMaster(heartbeatChannels, master, MASTER_TIMEOUT_NANOS),
+                masters(process, heartbeatChannels, clock, tokens),
                 PayloadPool::release),
             volumes,
             record,
@@ -246,7 +253,7 @@ public final class ChunkServerMain {
             loops, new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
     process.onStop("listeners", servers);
     process.instrument(servers);
-    RpcService endpoint = withDirectReads(process, server, new ChunkServerEndpoint(server));
+    RpcService endpoint = withDirectReads(process, server, new ChunkServerEndpoint(server, tokens));
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
     Optional<ServerAddress> boundExternal =
         config.find(ServerKeys.LISTEN_EXTERNAL).map(external -> servers.listen(external, endpoint));
@@ -274,13 +281,24 @@ public final class ChunkServerMain {
     process.ready(facts);
   }
 
+  private static ClusterConnector masters(
+      ServerProcess process, Channels channels, Clock clock, Optional<TokenVerifier> tokens) {
+    RevocationUpdater revocations = new RevocationUpdater(process.access(), clock);
+    return address -> {
+      RemoteMaster master = new RemoteMaster(channels, address, MASTER_TIMEOUT_NANOS);
+      return tokens.isPresent()
+          ? revocations.attach(new KeyReceiver(master, tokens.get()), master.identities())
+          : master;
+    };
+  }
+
   private static RpcService withDirectReads(
       ServerProcess process, ChunkServer server, RpcService endpoint) throws IOException {
     Config config = process.config();
     // Each connection takes two descriptors; half of those meant for connections stay with gRPC.
     int connections =
         Math.min(config.get(DIRECT_READ_CONNECTIONS).intValue(), DescriptorBudget.openFiles() / 4);
-    if (connections == 0) {
+    if (connections == 0 || process.tls().isPresent()) { // sendfile cannot encrypt
       return endpoint;
     }
     DirectReadServer direct =

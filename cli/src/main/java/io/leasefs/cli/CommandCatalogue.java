@@ -55,8 +55,10 @@ public final class CommandCatalogue {
             "namespace.Rmdir",
             "namespace.Touch",
             "namespace.Chmod",
+            "namespace.Chown",
             "namespace.Setrep",
             "namespace.Du",
+            "namespace.Quota",
             "admin.Df",
             "chunk.Checksum",
             "content.Md5sum",
@@ -67,6 +69,7 @@ public final class CommandCatalogue {
         Group.CLUSTER,
         List.of(
             "admin.Status",
+            "admin.Console",
             "admin.Events",
             "admin.Node",
             "admin.Rebalance",
@@ -74,6 +77,8 @@ public final class CommandCatalogue {
             "chunk.Fsck",
             "chunk.Quarantine",
             "admin.Masters",
+            "admin.Identity",
+            "admin.Whoami",
             "namespace.Trash",
             "admin.Wait"));
     catalogue.ours(

@@ -9,7 +9,7 @@ import io.leasefs.common.model.Durability;
  * @param replication the number of replicas; 0 for the cluster's default
  * @param chunkBytes the chunk size, 1 MiB to 1 GiB; 0 for the cluster's default
  * @param durability whether every write is fsynced before it is acknowledged
- * @param mode permission bits; stored but not enforced
+ * @param mode permission bits; enforced in secure mode
  */
 public record CreateOptions(
     boolean parents, int replication, long chunkBytes, Durability durability, int mode) {

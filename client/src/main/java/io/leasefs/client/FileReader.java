@@ -300,10 +300,18 @@ public final class FileReader implements AutoCloseable {
     }
   }
 
+  /**
+   * Releases the read-ahead buffers and the connection. The position stays, and reads still work.
+   */
+  public synchronized void unbuffer() {
+    direct.close();
+    dropAhead();
+    wantedParts = 1;
+  }
+
   @Override
   public synchronized void close() {
     closed = true;
-    direct.close();
-    dropAhead();
+    unbuffer();
   }
 }

@@ -42,6 +42,7 @@ public final class FileWriter extends OutputStream {
   private final int maxUnderWay;
   private final boolean sealsAtClose;
   private final boolean endsSession;
+  private volatile FileStatus status;
 
   private final ArrayDeque<UnderWay> underWay = new ArrayDeque<>();
   private @Nullable ByteBuffer current;
@@ -78,6 +79,7 @@ public final class FileWriter extends OutputStream {
       boolean sealsAtClose,
       boolean endsSession) {
     this.appender = appender;
+    this.status = appender.status();
     this.fileSync = fileSync;
     this.openWriters = openWriters;
     this.pool = pool;
@@ -88,7 +90,11 @@ public final class FileWriter extends OutputStream {
 
   /** Returns the file's status at the time it was opened. */
   public FileStatus status() {
-    return appender.status();
+    return status;
+  }
+
+  void setStatus(FileStatus exact) {
+    status = exact;
   }
 
   /** Returns the file's id, which does not change on rename. */

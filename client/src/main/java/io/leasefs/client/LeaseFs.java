@@ -20,6 +20,7 @@ import io.leasefs.client.meta.Patience;
 import io.leasefs.client.meta.RoutedAdmin;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.client.token.TokenNetwork;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -40,8 +41,12 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -92,13 +97,14 @@ public final class LeaseFs implements AutoCloseable {
   private LeaseFs(LeaseFsConfig config, Network network, RandomSource random) {
     this.config = config;
     this.scheduler = new ThreadScheduler();
-    this.edges = new ClientEdges(new NanoTimeClock(), scheduler, random, network);
+    ClientEdges plain = new ClientEdges(new NanoTimeClock(), scheduler, random, network);
     long timeoutNanos = config.timeoutNanos();
     // Drawn anew by each process: its requests and frames are numbered from 1, and with an identity
     // that had been used before they would be taken for repetitions.
     ClientId client = new ClientId(random.nextLong(), random.nextLong());
     this.router =
-        new MasterRouter(config.masters(), client, edges, RetryPolicy.DEFAULT, timeoutNanos);
+        new MasterRouter(config.masters(), client, plain, RetryPolicy.DEFAULT, timeoutNanos);
+    this.edges = config.credentials().isPresent() ? TokenNetwork.wrap(plain, router) : plain;
     this.session = new ClientSession(edges, router);
     WriteLimits limits =
         new WriteLimits(
@@ -123,7 +129,7 @@ public final class LeaseFs implements AutoCloseable {
   /** Creates a client. It connects on the first call that needs the cluster. */
   public static LeaseFs connect(LeaseFsConfig config) {
     long call = Math.min(config.timeoutNanos(), CALL_TIMEOUT_NANOS);
-    return connect(config, new RemoteNetwork(call));
+    return connect(config, new RemoteNetwork(call, false, config.credentials()));
   }
 
   /** Creates a client over a custom transport, which it closes when it is closed. */
@@ -202,8 +208,11 @@ public final class LeaseFs implements AutoCloseable {
     if (!greeting().smallFiles()) {
       return createWithChunk(path, options, endsSession);
     }
-    FileWriter writer =
-        writer(opened(smallFiles.create(batchedRequest(path, options))), true, endsSession);
+    return create(batchedRequest(path, options), endsSession);
+  }
+
+  private FileWriter create(SmallFiles.Create request, boolean endsSession) {
+    FileWriter writer = writer(opened(smallFiles.create(request)), true, endsSession);
     writer.allowSmall(smallFiles);
     return writer;
   }
@@ -220,6 +229,70 @@ public final class LeaseFs implements AutoCloseable {
 
   private FileWriter createWithChunk(FilePath path, CreateOptions options, boolean endsSession) {
     return writer(opened(openFiles.create(request(path, options, true))), true, endsSession);
+  }
+
+  /**
+   * Creates a file with an exclusive writer, as HDFS does. Other writers fail with FILE_IN_USE
+   * until this one closes, its session expires, or {@link #recoverLease} is called.
+   *
+   * @param overwrite whether an existing file is permanently deleted in the same step
+   */
+  public FileWriter createExclusive(String path, CreateOptions options, boolean overwrite) {
+    checkCluster();
+    return create(
+        batchedRequest(FilePath.parse(path), options).asExclusive(overwrite), config.shortLived());
+  }
+
+  /**
+   * Opens an existing file with an exclusive writer, whose status has the exact length. Fails with
+   * FILE_IN_USE if the file has a writer.
+   */
+  public FileWriter appendExclusive(String path) {
+    beforeRequest();
+    FileWriter writer =
+        writer(opened(openFiles.openExclusive(FilePath.parse(path))), true, config.shortLived());
+    try {
+      writer.setStatus(withFlushedLength(writer.status()));
+      return writer;
+    } catch (LeaseFsException failure) {
+      writer.abort();
+      throw failure;
+    }
+  }
+
+  /**
+   * Takes a file away from its exclusive writer, keeping all that was flushed. Once the file is
+   * closed, that writer can add nothing and fails with FENCED. Other kinds of writer are not
+   * affected.
+   *
+   * @return whether the file is closed; if not, poll {@link #isFileClosed}
+   */
+  public boolean recoverLease(String path) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    return Waits.change(
+        router.change(
+            "recover the lease of " + path, (master, id) -> master.recoverLease(id, parsed)));
+  }
+
+  /** Returns whether a file has no writer and its length is final. */
+  public boolean isFileClosed(String path) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    return Waits.join(router.ask("state of " + path, master -> master.isFileClosed(parsed)));
+  }
+
+  /**
+   * Atomically appends the sources to the target and removes them, without copying data. All files
+   * must be closed and have the same durability, and no source may have a larger chunk size than
+   * the target.
+   */
+  public FileStatus concat(String target, List<String> sources) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(target);
+    List<FilePath> parts = sources.stream().map(FilePath::parse).toList();
+    return Waits.change(
+        router.change("concat to " + target, (master, id) -> master.concat(id, parsed, parts)));
   }
 
   /** Returns a writer for many small files. Closing this client closes it too. */
@@ -516,32 +589,29 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Returns the status of a file or directory, or fails with NOT_FOUND. The length includes what
-   * open writers have flushed.
+   * open writers have flushed, if the caller may read or write the file.
    */
   public FileStatus stat(String path) {
-    FileStatus status = loggedStatus(path);
+    return withFlushedLength(loggedStatus(path));
+  }
+
+  private FileStatus withFlushedLength(FileStatus status) {
     if (status.folder() || status.openWriters() == 0 || status.chunkCount() == 0) {
       return status;
     }
-    long length = Waits.join(lengthOf(status));
-    return new FileStatus(
-        status.path(),
-        status.id(),
-        false,
-        length,
-        status.replication(),
-        status.chunkBytes(),
-        status.durability(),
-        status.mode(),
-        status.modifiedMillis(),
-        status.createdMillis(),
-        status.openWriters(),
-        status.chunkCount());
+    try {
+      return status.withLength(Waits.join(reader(status).length()));
+    } catch (LeaseFsException failure) {
+      if (failure.code() == ErrorCode.PERMISSION) {
+        return status;
+      }
+      throw failure;
+    }
   }
 
-  private CompletableFuture<Long> lengthOf(FileStatus status) {
+  private AsyncReader reader(FileStatus status) {
     ReadMode mode = config.readMode();
-    return new AsyncReader(status.id(), status.path(), source(mode), mode).length();
+    return new AsyncReader(status.id(), status.path(), source(mode), mode);
   }
 
   /** The master's view, without the bytes of an open last chunk. */
@@ -657,7 +727,7 @@ public final class LeaseFs implements AutoCloseable {
    * Creates a directory.
    *
    * @param parents whether to create missing parents and accept an existing directory
-   * @param mode permission bits; stored but not enforced
+   * @param mode permission bits; enforced in secure mode
    */
   public FileStatus mkdir(String path, boolean parents, int mode) {
     beforeRequest();
@@ -678,6 +748,15 @@ public final class LeaseFs implements AutoCloseable {
     return Waits.change(
         router.change(
             "rename " + from, (master, id) -> master.rename(id, source, target, replace)));
+  }
+
+  /** Moves a file or directory atomically, with one of HDFS's rules for an existing target. */
+  public FileStatus rename(String from, String to, RenameMode mode) {
+    beforeRequest();
+    FilePath source = FilePath.parse(from);
+    FilePath target = FilePath.parse(to);
+    return Waits.change(
+        router.change("rename " + from, (master, id) -> master.move(id, source, target, mode)));
   }
 
   /** Moves a file or an empty directory to the trash. */
@@ -718,6 +797,57 @@ public final class LeaseFs implements AutoCloseable {
         router.change(
             "set attributes of " + path,
             (master, id) -> master.setAttributes(id, parsed, attributes)));
+  }
+
+  /** Sets the permission bits, including {@link FileMode#STICKY}. */
+  public FileStatus setMode(String path, int mode) {
+    return setAttributes(
+        path, new Attributes(Optional.empty(), Optional.of(mode), Optional.empty()));
+  }
+
+  /**
+   * Sets the owner and the group; null leaves one unchanged. In secure mode only an administrator
+   * may change the owner, and the owner may choose among their own groups.
+   */
+  public FileStatus setOwner(String path, @Nullable String owner, @Nullable String group) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    return Waits.change(
+        router.change(
+            "set owner of " + path,
+            (master, id) ->
+                master.setOwner(
+                    id, parsed, Optional.ofNullable(owner), Optional.ofNullable(group))));
+  }
+
+  /**
+   * Fails with PERMISSION unless this client may access the path, or with NOT_FOUND.
+   *
+   * @param access a sum of {@link FileMode#READ}, {@link FileMode#WRITE} and {@link
+   *     FileMode#EXECUTE}
+   */
+  public void checkAccess(String path, int access) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    Waits.join(router.ask("check access to " + path, master -> master.checkAccess(parsed, access)));
+  }
+
+  /**
+   * Replaces a directory's quota; {@link Quota#NONE} removes it. Changes that would exceed it fail
+   * with QUOTA_EXCEEDED. In secure mode this needs an administrator.
+   */
+  public void setQuota(String path, Quota quota) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    Waits.change(
+        router.change("set quota of " + path, (master, id) -> master.setQuota(id, parsed, quota)));
+  }
+
+  /** Returns a directory's own quota and usage. Fails with NOT_A_DIRECTORY for a file. */
+  public QuotaUsage quota(String path) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    return Waits.join(router.ask("quota of " + path, master -> master.quota(parsed)));
   }
 
   /** Returns the totals of a file or directory tree. */
@@ -769,6 +899,26 @@ public final class LeaseFs implements AutoCloseable {
     String what = "layout of file " + file;
     return wholeLayout(
         what, Waits.join(router.ask(what, master -> master.layout(file, 0, LIST_PAGE))));
+  }
+
+  /** Returns the chunks that overlap a range of a file, including flushed bytes of an open one. */
+  public List<ChunkLocation> locations(String path, long offset, long length) {
+    FileLayout layout = layout(path);
+    return new FileExtents(layout, reader(layout.status())).locations(offset, length);
+  }
+
+  /** Returns the CRC32C of a file's content, which equals HDFS's COMPOSITE_CRC32C. */
+  public FileChecksum checksum(String path) {
+    return checksum(path, Long.MAX_VALUE);
+  }
+
+  /**
+   * Returns the CRC32C of at most the first {@code maxLength} bytes. Only chunks that are open or
+   * partly covered are read.
+   */
+  public FileChecksum checksum(String path, long maxLength) {
+    FileLayout layout = layout(path);
+    return new FileExtents(layout, reader(layout.status())).checksum(maxLength);
   }
 
   private FileLayout wholeLayout(String what, FileLayout first) {

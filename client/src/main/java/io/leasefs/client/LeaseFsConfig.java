@@ -2,6 +2,7 @@ package io.leasefs.client;
 
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -23,6 +24,7 @@ import java.util.Optional;
  * @param writesOn whether appends continue in a new chunk when the primary fails, instead of
  *     waiting for its lease to expire
  * @param cache the settings of the metadata cache; empty for none
+ * @param credentials the certificate for a secure cluster; empty for plaintext
  */
 public record LeaseFsConfig(
     List<ServerAddress> masters,
@@ -33,7 +35,8 @@ public record LeaseFsConfig(
     ReadMode readMode,
     boolean shortLived,
     boolean writesOn,
-    Optional<CacheOptions> cache) {
+    Optional<CacheOptions> cache,
+    Optional<Credentials> credentials) {
   public LeaseFsConfig {
     masters = List.copyOf(masters);
     check(!masters.isEmpty(), "no master address");
@@ -44,6 +47,30 @@ public record LeaseFsConfig(
     check(
         readAheadParts >= 0 && readAheadParts <= 64,
         "read-ahead must be 0 to 64 parts: " + readAheadParts);
+  }
+
+  /** Settings without credentials. */
+  public LeaseFsConfig(
+      List<ServerAddress> masters,
+      Optional<String> clusterId,
+      Duration timeout,
+      long writeWindowBytes,
+      int readAheadParts,
+      ReadMode readMode,
+      boolean shortLived,
+      boolean writesOn,
+      Optional<CacheOptions> cache) {
+    this(
+        masters,
+        clusterId,
+        timeout,
+        writeWindowBytes,
+        readAheadParts,
+        readMode,
+        shortLived,
+        writesOn,
+        cache,
+        Optional.empty());
   }
 
   /** Settings without a metadata cache. */
@@ -113,7 +140,23 @@ public record LeaseFsConfig(
         readMode,
         shortLived,
         writesOn,
-        cache);
+        cache,
+        credentials);
+  }
+
+  /** Returns a copy whose client uses mutual TLS and acts as the identity in the certificate. */
+  public LeaseFsConfig withCredentials(Credentials files) {
+    return new LeaseFsConfig(
+        masters,
+        clusterId,
+        timeout,
+        writeWindowBytes,
+        readAheadParts,
+        readMode,
+        shortLived,
+        writesOn,
+        cache,
+        Optional.of(files));
   }
 
   /** Returns a copy with this timeout. */
@@ -127,13 +170,23 @@ public record LeaseFsConfig(
         readMode,
         shortLived,
         writesOn,
-        cache);
+        cache,
+        credentials);
   }
 
   /** Returns a copy with this write window. */
   public LeaseFsConfig withWriteWindowBytes(long bytes) {
     return new LeaseFsConfig(
-        masters, clusterId, timeout, bytes, readAheadParts, readMode, shortLived, writesOn, cache);
+        masters,
+        clusterId,
+        timeout,
+        bytes,
+        readAheadParts,
+        readMode,
+        shortLived,
+        writesOn,
+        cache,
+        credentials);
   }
 
   /** Returns a copy that prefetches this many 1 MiB parts. */
@@ -147,7 +200,8 @@ public record LeaseFsConfig(
         readMode,
         shortLived,
         writesOn,
-        cache);
+        cache,
+        credentials);
   }
 
   /** Returns a copy with this read consistency. */
@@ -161,7 +215,8 @@ public record LeaseFsConfig(
         mode,
         shortLived,
         writesOn,
-        cache);
+        cache,
+        credentials);
   }
 
   /** Returns a copy with this value of {@link #writesOn()}. */
@@ -175,7 +230,8 @@ public record LeaseFsConfig(
         readMode,
         shortLived,
         goOn,
-        cache);
+        cache,
+        credentials);
   }
 
   /** Returns a copy with this value of {@link #shortLived()}. */
@@ -189,7 +245,8 @@ public record LeaseFsConfig(
         readMode,
         isShort,
         writesOn,
-        cache);
+        cache,
+        credentials);
   }
 
   /**
@@ -208,6 +265,7 @@ public record LeaseFsConfig(
         readMode,
         shortLived,
         writesOn,
-        Optional.of(options));
+        Optional.of(options),
+        credentials);
   }
 }

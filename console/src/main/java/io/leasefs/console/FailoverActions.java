@@ -65,7 +65,8 @@ final class FailoverActions implements AutoCloseable {
     }
     FilePath path = DIRECTORY.child(Long.toString(host.wallMillis().getAsLong(), 36) + ".log");
     LeaseFsConfig config =
-        LeaseFsConfig.of(leader.allMasters())
+        leader
+            .clientConfig()
             .withWritesOn(newChunk)
             .withTimeout(Duration.ofMinutes(1).plusNanos(2 * host.terms().ttlNanos()));
     SampleWriter started = new SampleWriter(path, host.wallMillis());

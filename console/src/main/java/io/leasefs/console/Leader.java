@@ -1,5 +1,6 @@
 package io.leasefs.console;
 
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.ChunkApi;
@@ -11,6 +12,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.Channels;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.server.admin.MasterPlugin.Host;
 import java.util.List;
 import java.util.Optional;
@@ -27,9 +29,11 @@ final class Leader implements AutoCloseable {
   private static final long TIMEOUT_NANOS = 3_000_000_000L;
 
   private final Host host;
+  private final Optional<Tls> tls;
   private @Nullable Channels channels;
 
-  Leader(Host host) {
+  Leader(Host host, Optional<Tls> tls) {
+    this.tls = tls;
     this.host = host;
   }
 
@@ -41,7 +45,13 @@ final class Leader implements AutoCloseable {
     return host.leading().getAsBoolean() ? host.files() : remote();
   }
 
-  List<ServerAddress> allMasters() {
+  /** For a client that acts as this master. */
+  LeaseFsConfig clientConfig() {
+    LeaseFsConfig config = LeaseFsConfig.of(allMasters());
+    return tls.map(Tls::credentials).map(config::withCredentials).orElse(config);
+  }
+
+  private List<ServerAddress> allMasters() {
     return await(host.masters().list()).stream()
         .flatMap(master -> master.address().stream())
         .toList();
@@ -95,7 +105,7 @@ final class Leader implements AutoCloseable {
 
   private synchronized Channels channels() {
     if (channels == null) {
-      channels = new Channels("console", 1);
+      channels = new Channels("console", 1).secure(tls.orElse(null));
     }
     return channels;
   }

@@ -11,6 +11,7 @@ import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.server.admin.AdminRequest;
 import io.leasefs.server.admin.MasterPlugin.Host;
 import java.util.Comparator;
@@ -38,7 +39,8 @@ final class Overview {
       List<Recorder.EventLine> events,
       Optional<SampleWriter.Progress> writer,
       List<LockApi.LockStatus> locks,
-      Rebalance.Report rebalance) {}
+      Rebalance.Report rebalance,
+      Optional<String> user) {}
 
   private final Host host;
   private final Leader leader;
@@ -81,7 +83,8 @@ final class Overview {
         recorder.events(),
         actions.progress(),
         await(leader.files().listLocks("", MAX_ROWS)),
-        await(admin.rebalance(Rebalance.Request.STATUS)));
+        await(admin.rebalance(Rebalance.Request.STATUS)),
+        request.caller().map(Identity::name));
   }
 
   /** Separate from {@link #get}, because it needs no leader. */

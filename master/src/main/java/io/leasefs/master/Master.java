@@ -4,13 +4,16 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.ClusterApi.HeartbeatStream;
 import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.token.TokenSigner;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.log.OperationLog;
@@ -18,6 +21,8 @@ import io.leasefs.master.placement.SpreadPlacement;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.AdminService;
 import io.leasefs.master.service.ClientService;
+import io.leasefs.master.service.IdentityService;
+import io.leasefs.master.service.KeySender;
 import io.leasefs.master.service.Layouts;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
@@ -43,8 +48,9 @@ public final class Master {
   private final Scheduler scheduler;
   private final EventLog events;
   private final ControlLoop loop;
+  private final Optional<TokenSigner> signer;
 
-  /** A master without a heap limit. */
+  /** A master without a heap limit or access tokens. */
   public Master(
       ControlSettings settings,
       Clock clock,
@@ -54,7 +60,17 @@ public final class Master {
       OperationLog log,
       ReplicatedState state,
       EventLog events) {
-    this(settings, clock, queue, scheduler, random, log, state, events, () -> false);
+    this(
+        settings,
+        clock,
+        queue,
+        scheduler,
+        random,
+        log,
+        state,
+        events,
+        () -> false,
+        Optional.empty());
   }
 
   /**
@@ -70,7 +86,9 @@ public final class Master {
       OperationLog log,
       ReplicatedState state,
       EventLog events,
-      BooleanSupplier heapNearlyFull) {
+      BooleanSupplier heapNearlyFull,
+      Optional<TokenSigner> signer) {
+    this.signer = signer;
     this.settings = settings;
     this.clock = clock;
     this.scheduler = scheduler;
@@ -103,12 +121,13 @@ public final class Master {
    * @param side which of a server's two addresses they are told
    */
   public MasterApi clients(Function<Endpoints, ServerAddress> side) {
-    return new ClientService(loop, settings, state, clock::wallMillis, side, false);
+    return new ClientService(loop, settings, state, clock::wallMillis, side, false, signer);
   }
 
   /** Like {@link #clients}, but lookups use the local state whether or not this master leads. */
   public MasterApi staleReaders(Function<Endpoints, ServerAddress> side) {
-    return new ClientService(loop, settings, state, clock::wallMillis, side, true);
+    return new ClientService(
+        loop, settings, state, clock::wallMillis, side, true, Optional.empty());
   }
 
   /** What operators of one listener ask. */
@@ -116,20 +135,27 @@ public final class Master {
     return new AdminService(loop, new Layouts(side), events, scheduler, clock::nanos);
   }
 
+  /** Requests about identities. The members of {@code group} cannot be revoked. */
+  public IdentityApi identities(MastersApi group) {
+    return new IdentityService(loop, state, group);
+  }
+
   /** What chunkservers ask. */
   public ClusterApi chunkservers() {
-    return new ClusterApi() {
-      @Override
-      public CompletableFuture<Registration.Response> register(Registration.Request request) {
-        return loop.register(request);
-      }
+    ClusterApi api =
+        new ClusterApi() {
+          @Override
+          public CompletableFuture<Registration.Response> register(Registration.Request request) {
+            return loop.register(request);
+          }
 
-      @Override
-      public HeartbeatStream heartbeat(
-          Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
-        return loop.heartbeat(responses, broken);
-      }
-    };
+          @Override
+          public HeartbeatStream heartbeat(
+              Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
+            return loop.heartbeat(responses, broken);
+          }
+        };
+    return signer.isPresent() ? new KeySender(api, signer.get()) : api;
   }
 
   /** Describes the log rollback that keeps this master read-only, if any. */

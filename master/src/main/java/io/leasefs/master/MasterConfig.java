@@ -41,6 +41,10 @@ record MasterConfig(
   static final ConfigKey<Duration> QUARANTINE_EXPIRY =
       ConfigKey.duration("quarantine.expiry", "how long replicas of unknown chunks are kept")
           .withDefault("24h");
+  static final ConfigKey<Duration> TOKEN_TTL =
+      ConfigKey.duration("token.ttl", "lifetime of chunk access tokens in secure mode, 1s to 24h")
+          .withDefault("5m");
+
   static final ConfigKey<String> PEERS =
       ConfigKey.text("peers", "Raft addresses of all masters: 1=HOST:PORT,2=HOST:PORT").optional();
 
@@ -72,6 +76,7 @@ record MasterConfig(
         REPLICATION,
         TRASH_EXPIRY,
         QUARANTINE_EXPIRY,
+        TOKEN_TTL,
         PEERS,
         LISTEN_RAFT,
         ELECTION_TIMEOUT,
@@ -89,6 +94,13 @@ record MasterConfig(
           ErrorCode.INVALID_ARGUMENT,
           "--chunk-size " + chunkBytes + " is not between 1 MiB and 1 GiB",
           "64MiB suits most");
+    }
+    long tokenMillis = config.get(TOKEN_TTL).toMillis();
+    if (tokenMillis < 1000 || tokenMillis > Duration.ofHours(24).toMillis()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "--token-ttl " + tokenMillis + "ms is not between 1s and 24h",
+          "choose several times the lease TTL");
     }
     long electionMillis = config.get(ELECTION_TIMEOUT).toMillis();
     if (electionMillis < 200 || electionMillis > 10_000) {

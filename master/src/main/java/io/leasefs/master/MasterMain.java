@@ -11,6 +11,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.MasterGroupServer;
 import io.leasefs.common.rpc.MasterServer;
 import io.leasefs.common.rpc.Servers;
+import io.leasefs.common.token.TokenSigner;
 import io.leasefs.master.cache.CacheMetrics;
 import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.lock.LockMetrics;
@@ -20,6 +21,7 @@ import io.leasefs.master.log.ratis.MasterGroup;
 import io.leasefs.master.log.ratis.RatisOperationLog;
 import io.leasefs.master.log.ratis.RatisSettings;
 import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.service.IdentityService;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
@@ -82,16 +84,19 @@ public final class MasterMain {
     Config config = process.config();
     MasterConfig mine = MasterConfig.of(config);
     Path data = config.get(ServerKeys.DATA);
+    Path logFolder = data.resolve("log");
+    RatisSettings raft = ratis(config, mine, logFolder).withTls(process.tls());
+    process.checkTls(mine.self(), List.of(config.get(MasterConfig.LISTEN), raft.listen()));
     DataFolder folder =
         DataFolder.open(data, "master", mine.self().name(), config.find(ServerKeys.CLUSTER_ID));
     process.onStop("folder", folder);
-    Path logFolder = data.resolve("log");
+
     Optional<Path> backup = config.find(MasterConfig.RESTORE).map(Path::of);
     if (backup.isPresent()) {
       Backups.restore(backup.get(), mine.self(), logFolder);
     }
     checkLogIsThere(folder, logFolder);
-    RatisOperationLog.cutTornTail(ratis(config, mine, logFolder));
+    RatisOperationLog.cutTornTail(raft);
     // Used only if this master becomes the first leader of a new cluster.
     String proposedCluster = folder.cluster().orElseGet(DataFolder::newClusterId);
 
@@ -108,12 +113,13 @@ public final class MasterMain {
     events.restore(earlier);
 
     ReplicatedState state = new ReplicatedState();
+    process.startAudit(data);
+    IdentityService.enforceRevocations(state, process.access());
     Supplier<String> cluster =
         () ->
             state.read(
                 view -> view.clusterId().orElse(mine.peers().isEmpty() ? proposedCluster : ""));
-    RatisOperationLog log =
-        RatisOperationLog.open(ratis(config, mine, logFolder), state, process::halt);
+    RatisOperationLog log = RatisOperationLog.open(raft, state, process::halt);
     process.onStop("log", log);
     MasterGroup group = log.group();
     TimerThread timers = new TimerThread("timers");
@@ -145,7 +151,15 @@ public final class MasterMain {
             log,
             state,
             events,
-            heap::isReached);
+            heap::isReached,
+            process
+                .tls()
+                .map(
+                    _ ->
+                        new TokenSigner(
+                            config.get(MasterConfig.TOKEN_TTL).toNanos(),
+                            new SecureChance(),
+                            clock::nanos)));
 
     Servers servers = new Servers("master", NETWORK_THREADS);
     process.onStop("listeners", () -> servers.closeGracefully(STOP_NANOS));
@@ -241,6 +255,7 @@ public final class MasterMain {
     return new MasterGroupServer(
         new MasterServer(master.clients(side), operators, master.chunkservers()),
         group.api(side),
+        master.identities(group.api(side)),
         master.staleReaders(side),
         () -> group.redirect(side));
   }

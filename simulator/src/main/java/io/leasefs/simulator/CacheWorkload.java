@@ -37,6 +37,7 @@ final class CacheWorkload {
   private final Swarm swarm;
   private final CacheRules rules;
   private final Random random;
+  private final List<MasterApi> masters;
   private boolean changing;
   private int lookups;
 
@@ -59,6 +60,7 @@ final class CacheWorkload {
           }
         };
     ClientEdges edges = new ClientEdges(clock, life, life, world.network(life));
+    masters = world.masters().stream().map(edges.network()::master).toList();
     router =
         new MasterRouter(
             world.masters(),
@@ -78,6 +80,10 @@ final class CacheWorkload {
     if (!changing && random.nextInt(4) == 0) {
       changing = true;
       Futures.ignore(change(pick(CHANGED), pick(CHANGED)).whenComplete((_, _) -> changing = false));
+    }
+    if (masters.size() > 1) {
+      // Any master, so that deposed leaders are asked too.
+      Futures.ignore(masters.get(random.nextInt(masters.size())).stat(new FilePath("/")));
     }
     for (int i = 0; i < 2 && lookups < 4; i++) {
       lookUp(pick(READ));

@@ -49,7 +49,7 @@ final class Checks implements Watch {
   Checks(EventLoop loop, LeaseTerms terms, int minReplicas, boolean clocksInBound) {
     this.loop = loop;
     this.seeds = new SeedRules(loop);
-    this.sessions = new SessionRules(loop, terms);
+    this.sessions = new SessionRules(loop, terms, clocksInBound);
     this.reads = new ReadRules(loop, clocksInBound);
     this.seals = new SealRules(loop);
     this.forces = new ForceRules(loop);

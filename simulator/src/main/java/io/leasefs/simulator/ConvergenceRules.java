@@ -47,14 +47,11 @@ final class ConvergenceRules {
     return null;
   }
 
-  /**
-   * A copy that is no member's is deleted only while enough members are known to be good. Of a
-   * sealed chunk one may not be, for long: it had started a reopening that was given up.
-   */
+  /** A copy that is no member's is deleted only while enough members are known to be good. */
   private boolean areAllActive(ChunkEntry entry) {
     return entry.active().members().stream()
         .map(member -> cluster.report(member, entry.handle()))
-        .allMatch(report -> report != null && report.accepted() == entry.active().version());
+        .allMatch(report -> report != null && report.accepted() >= entry.active().version());
   }
 
   /** Whether a member of the chunk runs that is neither damaged nor uncertain. */

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -76,7 +77,13 @@ final class FarMaster implements ClusterApi {
                     Object target =
                         api.equals(MasterApi.class) ? services.clients() : services.operators();
                     try {
-                      return answer(method.invoke(target, given));
+                      long term = watch.sessions().newestServingTerm();
+                      CompletableFuture<Object> answer = answer(method.invoke(target, given));
+                      if (method.getName().equals("stat")
+                          && answer.state() == Future.State.SUCCESS) {
+                        watch.sessions().answeredUnderLease(new ServerId(address.host()), term);
+                      }
+                      return answer;
                     } catch (InvocationTargetException e) {
                       if (e.getCause() instanceof LeaseFsException refused) {
                         throw refused;

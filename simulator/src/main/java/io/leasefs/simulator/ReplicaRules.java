@@ -10,6 +10,7 @@ import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.ChunkEntry;
 import io.leasefs.master.state.ServerEntry;
 import io.leasefs.simulator.ClusterView.ServerVersion;
 import io.leasefs.simulator.ClusterView.Version;
@@ -244,6 +245,11 @@ final class ReplicaRules {
     if (report.state() == Heartbeat.ReplicaState.SEALED
         && core.leads(requireNonNull(cluster.hosts.get(id)).nanos())) {
       loop.violated("I2", name + " has sealed and leads all the same");
+    }
+    if (report.seal().isPresent()
+        && !core.holdsAcknowledged(report.accepted(), report.seal())
+        && cluster.logged(report.spec().handle()).flatMap(ChunkEntry::seal).equals(report.seal())) {
+      loop.violated("I19", name + " reports the logged seal but would not serve it");
     }
     try {
       core.invariant();

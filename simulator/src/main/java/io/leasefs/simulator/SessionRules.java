@@ -46,7 +46,11 @@ final class SessionRules {
   /** T_G in true time, for the master whose clock is fastest. */
   private long promisedNanos = Long.MAX_VALUE;
 
-  SessionRules(EventLoop loop, LeaseTerms terms) {
+  private final boolean clocksInBound;
+  private long newestServingTerm;
+
+  SessionRules(EventLoop loop, LeaseTerms terms, boolean clocksInBound) {
+    this.clocksInBound = clocksInBound;
     this.loop = loop;
     this.terms = terms;
   }
@@ -122,8 +126,21 @@ final class SessionRules {
     }
   }
 
+  /** A master has answered a lookup without a barrier. */
+  void answeredUnderLease(ServerId master, long newestTermAtArrival) {
+    if (clocksInBound && readyIn.getOrDefault(master, 0L) < newestTermAtArrival) {
+      loop.violated(
+          "I14", master + " answers a lookup after term " + newestTermAtArrival + " began");
+    }
+  }
+
+  long newestServingTerm() {
+    return newestServingTerm;
+  }
+
   /** A master takes over the sessions that its state has. */
   void leads(ServerId master, long term) {
+    newestServingTerm = Math.max(newestServingTerm, term);
     if (readyIn.getOrDefault(master, 0L) < term) {
       loop.violated("E3", master + " leads in term " + term + " before its log is ready");
     }

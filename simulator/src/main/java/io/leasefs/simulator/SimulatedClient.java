@@ -108,6 +108,7 @@ final class SimulatedClient {
   private final ClientSession session;
   private @Nullable SmallFileWorkload smallFiles;
   private @Nullable EditWorkload edits;
+  private @Nullable ExclusiveWorkload exclusive;
   private @Nullable RawWriter rawWriter;
   private @Nullable RawReader rawReader;
 
@@ -281,6 +282,14 @@ final class SimulatedClient {
   void edit(EditWorkload.Shared shared, Random random) {
     edits = new EditWorkload(life, swarm, shared, source, openFiles, this, random);
     edits.begin(new SmallFileClient(edges, router, session, openFiles, WriteLimits.DEFAULT));
+  }
+
+  /** Also competes for a file with an exclusive writer from now on. */
+  void writeExclusively(ExclusiveWorkload.Shared shared, Random random) {
+    var files = new SmallFileClient(edges, router, session, openFiles, WriteLimits.DEFAULT);
+    exclusive = new ExclusiveWorkload(life, swarm, shared, router, openFiles, files, this, random);
+    exclusive.addWriter();
+    exclusive.addWriter();
   }
 
   void auditEdits(Runnable done) {
@@ -465,6 +474,9 @@ final class SimulatedClient {
     if (edits != null) {
       edits.finish();
     }
+    if (exclusive != null) {
+      exclusive.finish();
+    }
     if (spares != null) {
       spares.finish();
     }
@@ -553,6 +565,7 @@ final class SimulatedClient {
         && (spares == null || spares.isDone())
         && (smallFiles == null || smallFiles.isDone())
         && (edits == null || edits.isDone())
+        && (exclusive == null || exclusive.isDone())
         && (rawWriter == null || rawWriter.isDone());
   }
 
@@ -574,6 +587,9 @@ final class SimulatedClient {
     }
     if (edits != null && !edits.isDone()) {
       text.append("edits; ");
+    }
+    if (exclusive != null && !exclusive.isDone()) {
+      text.append("exclusive writers; ");
     }
     if (rawWriter != null && !rawWriter.isDone()) {
       text.append(rawWriter);

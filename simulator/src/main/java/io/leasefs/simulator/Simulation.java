@@ -86,6 +86,8 @@ public final class Simulation {
   /** Two clients cache metadata in every seed that is a multiple of this. */
   private static final int CACHE_ONE_IN = 8;
 
+  private static final int EXCLUSIVE_ONE_IN = 23;
+
   /** An operator keeps rebalancing in every seed that is a multiple of this. */
   private static final int REBALANCE_ONE_IN = 12;
 
@@ -126,6 +128,7 @@ public final class Simulation {
   private final Random raw;
 
   private final EditWorkload.@Nullable Shared edited;
+  private final ExclusiveWorkload.Shared exclusive = new ExclusiveWorkload.Shared();
   private int writers;
   private boolean finishing;
 
@@ -488,6 +491,9 @@ public final class Simulation {
       client.edit(edited, new Chance(new Chance(seed ^ EDITS ^ writers).nextLong()));
     }
     int position = world.clientHosts().indexOf(host);
+    if (seed % EXCLUSIVE_ONE_IN == 0 && position < 2) {
+      client.writeExclusively(exclusive, new Chance(~seed * 1_000 + writers));
+    }
     if (seed % CACHE_ONE_IN == 0 && position < 2) {
       new CacheWorkload(
               world, life, swarm, position == 0 ? 100 : 4, new Chance(-seed * 1_000 - writers))

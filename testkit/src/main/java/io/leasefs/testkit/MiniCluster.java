@@ -6,9 +6,12 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.api.MastersApi.MasterStatus;
+import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.security.Identity;
+import io.leasefs.server.certs.CertificateAuthority;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -81,6 +84,9 @@ public final class MiniCluster implements AutoCloseable {
 
   private static MiniCluster startWith(MiniConfig config, int count) throws IOException {
     Files.createDirectories(config.folder().resolve("log"));
+    if (config.secure()) {
+      MiniCertificates.issueAll(config);
+    }
     List<ServerChild> chunkServers = new ArrayList<>();
     for (int i = 1; i <= count; i++) {
       String name = "cs" + i;
@@ -88,6 +94,7 @@ public final class MiniCluster implements AutoCloseable {
       flags.addAll(List.of("--name", name, "--rack", "r" + (i + 1) / 2));
       flags.addAll(List.of("--data", config.folder().resolve(name).toString()));
       flags.addAll(List.of("--admin", ANY_PORT));
+      flags.addAll(MiniCertificates.flags(config, name));
       flags.addAll(config.chunkServerFlags());
       flags.addAll(config.ownFlags().getOrDefault(name, List.of()));
       chunkServers.add(child(config, name, CHUNKSERVER_MAIN, flags));
@@ -122,6 +129,7 @@ public final class MiniCluster implements AutoCloseable {
       List<String> flags =
           new ArrayList<>(List.of("--id", Integer.toString(i), "--admin", ANY_PORT));
       flags.addAll(List.of("--data", config.folder().resolve(name).toString()));
+      flags.addAll(MiniCertificates.flags(config, MASTER + i));
       flags.addAll(config.masterFlags());
       flags.addAll(config.ownFlags().getOrDefault(name, List.of()));
       if (config.masters() > 1 && !flags.contains("--peers")) {
@@ -235,7 +243,33 @@ public final class MiniCluster implements AutoCloseable {
 
   /** Opens a new client of this cluster. The caller closes it. */
   public LeaseFs connect() {
-    return LeaseFs.connect(LeaseFsConfig.of(masterAddresses()));
+    return LeaseFs.connect(clientConfig());
+  }
+
+  /** Opens a new client of a secure cluster with this identity. The caller closes it. */
+  public LeaseFs connect(Identity identity) {
+    return LeaseFs.connect(clientConfig().withCredentials(authority().issue(identity)));
+  }
+
+  /** Client settings for this cluster; in secure mode, those of the administrator "admin". */
+  public LeaseFsConfig clientConfig() {
+    LeaseFsConfig plain = LeaseFsConfig.of(masterAddresses());
+    return config.secure() ? plain.withCredentials(MiniCertificates.admin(config)) : plain;
+  }
+
+  /** The CA of a secure cluster. */
+  public CertificateAuthority authority() {
+    return MiniCertificates.authority(config);
+  }
+
+  /** A certificate of this cluster's CA that expired yesterday. */
+  public Credentials issueExpired(Identity identity) {
+    return MiniCertificates.expired(config, identity);
+  }
+
+  /** A certificate of another CA, for a client that still trusts this cluster's. */
+  public Credentials issueForeign(Identity identity) {
+    return MiniCertificates.foreign(config, identity);
   }
 
   /** The masters, followed by the chunkservers. */

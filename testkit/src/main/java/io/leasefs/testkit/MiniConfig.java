@@ -22,6 +22,7 @@ import java.util.stream.IntStream;
  * @param ownFlags more flags of single servers, by name: master, master2, cs1
  * @param jvmFlags more flags of each JVM
  * @param masters how many, 1 to 5, named master, master2 ...
+ * @param secure whether it uses mutual TLS, with its own CA in the subdirectory certs
  */
 public record MiniConfig(
     Path folder,
@@ -31,7 +32,8 @@ public record MiniConfig(
     List<String> chunkServerFlags,
     Map<String, List<String>> ownFlags,
     List<String> jvmFlags,
-    int masters) {
+    int masters,
+    boolean secure) {
   private static final int MOST = 32;
   private static final int MOST_MASTERS = 5;
 
@@ -55,6 +57,28 @@ public record MiniConfig(
     chunkServerFlags = List.copyOf(chunkServerFlags);
     ownFlags = Map.copyOf(ownFlags);
     jvmFlags = List.copyOf(jvmFlags);
+  }
+
+  /** Without TLS. */
+  public MiniConfig(
+      Path folder,
+      boolean temporary,
+      int chunkServers,
+      List<String> masterFlags,
+      List<String> chunkServerFlags,
+      Map<String, List<String>> ownFlags,
+      List<String> jvmFlags,
+      int masters) {
+    this(
+        folder,
+        temporary,
+        chunkServers,
+        masterFlags,
+        chunkServerFlags,
+        ownFlags,
+        jvmFlags,
+        masters,
+        false);
   }
 
   /** With one master. */
@@ -124,19 +148,50 @@ public record MiniConfig(
         chunkServerFlags,
         ownFlags,
         List.of(flags),
-        masters);
+        masters,
+        secure);
   }
 
   /** The same with more flags of single servers. */
   public MiniConfig withOwnFlags(Map<String, List<String>> flags) {
     return new MiniConfig(
-        folder, temporary, chunkServers, masterFlags, chunkServerFlags, flags, jvmFlags, masters);
+        folder,
+        temporary,
+        chunkServers,
+        masterFlags,
+        chunkServerFlags,
+        flags,
+        jvmFlags,
+        masters,
+        secure);
   }
 
   /** The same with this many masters. An existing cluster with fewer is grown. */
   public MiniConfig withMasters(int count) {
     return new MiniConfig(
-        folder, temporary, chunkServers, masterFlags, chunkServerFlags, ownFlags, jvmFlags, count);
+        folder,
+        temporary,
+        chunkServers,
+        masterFlags,
+        chunkServerFlags,
+        ownFlags,
+        jvmFlags,
+        count,
+        secure);
+  }
+
+  /** The same with or without mutual TLS. */
+  public MiniConfig withSecure(boolean tls) {
+    return new MiniConfig(
+        folder,
+        temporary,
+        chunkServers,
+        masterFlags,
+        chunkServerFlags,
+        ownFlags,
+        jvmFlags,
+        masters,
+        tls);
   }
 
   public List<String> masterNames() {

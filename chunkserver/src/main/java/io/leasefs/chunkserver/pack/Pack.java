@@ -40,6 +40,9 @@ final class Pack {
   /** Index entries that are read or written at once. */
   private static final int RUN_SLOTS = 2048;
 
+  /** A longer read is checked against the file's size before its buffer is allocated. */
+  private static final int UNCHECKED_READ_BYTES = 1 << 20;
+
   final int number;
   private final Disk disk;
   private final DiskFile data;
@@ -157,7 +160,7 @@ final class Pack {
         offset + ENTRY_BYTES > size
             ? null
             : PackCodec.decode(read(offset, ENTRY_BYTES), number, slot);
-    if (header == null) {
+    if (header == null || header.entry().offset() != offset) {
       return null;
     }
     PackEntry entry = header.entry();
@@ -284,6 +287,9 @@ final class Pack {
   }
 
   ByteBuffer read(long position, int length) throws IOException {
+    if (length > UNCHECKED_READ_BYTES && position + length > data.size()) {
+      throw new EOFException(data + " ends before byte " + (position + length));
+    }
     ByteBuffer bytes = ByteBuffer.allocate(length);
     read(bytes, position);
     return bytes.flip();

@@ -76,6 +76,24 @@ final class PackCodec {
     if (from.getInt() != pack || from.getInt() != slot) {
       return null;
     }
+    try {
+      PackEntry entry = readEntry(from, flags, pack, slot);
+      return hasPossibleSizes(entry) ? new Slot(entry, (flags & DELETED) != 0) : null;
+    } catch (IllegalArgumentException impossibleValue) {
+      return null;
+    }
+  }
+
+  private static boolean hasPossibleSizes(PackEntry entry) {
+    long length = entry.summary().seal().lengthBytes();
+    return entry.offset() >= 0
+        && entry.stateBytes() >= Integer.BYTES
+        && length >= 0
+        && length <= ChunkSpec.MAX_CAPACITY
+        && length + entry.stateBytes() + ENTRY_BYTES <= Integer.MAX_VALUE;
+  }
+
+  private static PackEntry readEntry(ByteBuffer from, int flags, int pack, int slot) {
     int offset = from.getInt();
     int stateBytes = from.getInt();
     SealedSummary summary =
@@ -92,7 +110,7 @@ final class PackCodec {
             new ChunkSeal(from.getLong(), from.getLong(), from.getInt()),
             isUncertain(flags),
             isPacked(flags));
-    return new Slot(new PackEntry(summary, pack, slot, offset, stateBytes), (flags & DELETED) != 0);
+    return new PackEntry(summary, pack, slot, offset, stateBytes);
   }
 
   /** Whether the last four bytes are the checksum of the others. */

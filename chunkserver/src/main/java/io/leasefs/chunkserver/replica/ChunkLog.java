@@ -34,6 +34,7 @@ final class ChunkLog {
   private long lastLength;
   private long fence;
   private @Nullable SealPoint seal;
+  private @Nullable SealPoint heldSeal;
   private long pendingBytes;
 
   ChunkLog(ReplicaImage image) {
@@ -47,6 +48,7 @@ final class ChunkLog {
     lastLength = committedLength;
     fence = committedFence;
     seal = committedSeal;
+    heldSeal = committedSeal;
     image.tail().forEach(this::append);
     commit(image.committedSerial());
   }
@@ -84,6 +86,14 @@ final class ChunkLog {
   /** The seal in force, pending included. */
   @Nullable SealPoint seal() {
     return seal;
+  }
+
+  /**
+   * The seal that still describes the content: the one in force, or one followed only by a
+   * reopening that is neither committed nor written to. The master may yet abandon that reopening.
+   */
+  @Nullable SealPoint heldSeal() {
+    return heldSeal;
   }
 
   /** The seal in force as far as is committed. */
@@ -135,8 +145,15 @@ final class ChunkLog {
       history.add(new VersionStart(mutation.version(), mutation.serial()));
       fence = Math.max(fence, mutation.detail());
     }
-    seal = sealAfter(seal, mutation);
+    advanceSeals(mutation);
     table.append(mutation);
+  }
+
+  private void advanceSeals(Mutation mutation) {
+    seal = sealAfter(seal, mutation);
+    if (seal != null || mutation.kind() != MutationKind.VERSION_START) {
+      heldSeal = seal;
+    }
   }
 
   private static @Nullable SealPoint sealAfter(@Nullable SealPoint before, Mutation mutation) {
@@ -174,8 +191,10 @@ final class ChunkLog {
         committedFence = Math.max(committedFence, mutation.detail());
       }
       committedSeal = sealAfter(committedSeal, mutation);
-      if (seal != null && committedSeal != null && seal.serial() == committedSeal.serial()) {
-        committedSeal = seal;
+      if (heldSeal != null && heldSeal.serial() == committedSerial) {
+        committedSeal = heldSeal;
+      } else if (heldSeal != null && heldSeal.serial() < committedSerial && mutation.reopens()) {
+        heldSeal = null;
       }
       table.commit(mutation);
     }
@@ -186,7 +205,7 @@ final class ChunkLog {
     if (serial < committedSerial) {
       throw new IllegalStateException("cut to " + serial + " below committed " + committedSerial);
     }
-    SealPoint before = seal;
+    SealPoint before = heldSeal;
     while (lastSerial() > serial) {
       size--;
       int at = (head + size) & (ring.length - 1);
@@ -197,6 +216,7 @@ final class ChunkLog {
     history.removeIf(start -> start.firstSerial() > serial);
     fence = committedFence;
     seal = committedSeal;
+    heldSeal = committedSeal;
     List<Mutation> remaining = new ArrayList<>(size);
     for (long s = committedSerial + 1; s <= serial; s++) {
       Mutation mutation = pending(s);
@@ -204,20 +224,23 @@ final class ChunkLog {
       if (mutation.kind() == MutationKind.VERSION_START) {
         fence = Math.max(fence, mutation.detail());
       }
-      seal = sealAfter(seal, mutation);
+      advanceSeals(mutation);
     }
-    if (seal != null && before != null && seal.serial() == before.serial()) {
-      seal = before;
+    if (before != null && before.checksum().isPresent()) {
+      sealChecksum(before.serial(), before.checksum().get());
     }
     table.cut(serial, remaining);
   }
 
   /** The checksum of the sealed content is known. */
   void sealChecksum(long serial, int checksum) {
-    if (seal != null && seal.serial() == serial) {
-      seal = new SealPoint(serial, seal.lengthBytes(), Optional.of(checksum));
+    if (heldSeal != null && heldSeal.serial() == serial) {
+      heldSeal = new SealPoint(serial, heldSeal.lengthBytes(), Optional.of(checksum));
+      if (seal != null) {
+        seal = heldSeal;
+      }
       if (committedSeal != null && committedSeal.serial() == serial) {
-        committedSeal = seal;
+        committedSeal = heldSeal;
       }
     }
   }

@@ -16,10 +16,15 @@ final class FrameChecks {
   private FrameChecks() {}
 
   /** What is wrong with the frame, whatever the state; null where nothing is. */
-  static @Nullable String flawOf(ChunkSpec spec, Frame frame) {
-    if (!frame.file().equals(spec.file())) {
+  static @Nullable String flawOf(ChunkSpec granted, Frame frame) {
+    // Concat moves chunks between files, so only a lease grant names the current one.
+    if (!frame.file().equals(granted.file())) {
       return "chunk " + frame.chunk() + " does not belong to file " + frame.file();
     }
+    return flawOf(frame);
+  }
+
+  private static @Nullable String flawOf(Frame frame) {
     if (frame.session().value() == 0 || frame.sequence() < 1) {
       return "a frame needs a session and a sequence from 1";
     }
@@ -61,7 +66,7 @@ final class FrameChecks {
    * What a sealed chunk says to a frame at any member: its table never changes again, so it needs
    * neither primary nor lease. The seal is committed and its checksum known.
    */
-  static FrameAnswer answerSealed(ChunkLog log, ChunkSpec spec, Frame frame, SealPoint seal) {
+  static FrameAnswer answerSealed(ChunkLog log, Frame frame, SealPoint seal) {
     if (frame.token() < log.fence()) {
       return new Refused(ErrorCode.FENCED, "a newer token is in force: " + log.fence());
     }
@@ -69,7 +74,7 @@ final class FrameChecks {
     if (table.forgotten(frame.session())) {
       return new Refused(ErrorCode.OUTCOME_UNKNOWN, "the session is forgotten");
     }
-    String flaw = flawOf(spec, frame);
+    String flaw = flawOf(frame);
     if (flaw != null) {
       return new Refused(ErrorCode.INVALID_ARGUMENT, flaw);
     }

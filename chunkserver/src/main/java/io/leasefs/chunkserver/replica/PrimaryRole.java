@@ -129,7 +129,7 @@ final class PrimaryRole {
       refuse(ticket, ErrorCode.OUTCOME_UNKNOWN, "the session is forgotten");
       return;
     }
-    String flaw = FrameChecks.flawOf(replica.spec, frame);
+    String flaw = FrameChecks.flawOf(grant.spec(), frame);
     if (flaw != null) {
       refuse(ticket, ErrorCode.INVALID_ARGUMENT, flaw);
       return;

@@ -73,7 +73,7 @@ final class ReadQueue {
 
   /** Its bytes never change: any holder of this very seal may serve it, whatever was promised. */
   private void readSealed(long ticket, ChunkSeal wanted) {
-    SealPoint seal = replica.log.seal();
+    SealPoint seal = replica.log.heldSeal();
     if (seal == null || !same(seal, wanted)) {
       refuse(ticket, ErrorCode.STALE_VERSION, "does not hold the seal at " + wanted.serial());
       return;

@@ -298,7 +298,7 @@ final class Replica {
 
   /** A restart found a seal whose checksum was never computed. */
   void completeSeal() {
-    SealPoint seal = log.seal();
+    SealPoint seal = log.heldSeal();
     if (seal != null && seal.checksum().isEmpty() && checksumId == 0 && sound()) {
       checksumSerial = seal.serial();
       // Version starts may be committed behind it; they leave the content as it is, and the store

@@ -161,7 +161,7 @@ public final class ReplicaCore {
         && replica.sound()
         && replica.log.endOf(frame.version()) >= seal.serial()
         && replica.log.sealed()) {
-      FrameAnswer answer = FrameChecks.answerSealed(replica.log, replica.spec, frame, seal);
+      FrameAnswer answer = FrameChecks.answerSealed(replica.log, frame, seal);
       replica.emit(new ReplicaAction.Answer(ticket, answer));
     } else if (primary != null && frame.version() == primary.version()) {
       primary.frame(ticket, frame);
@@ -414,7 +414,7 @@ public final class ReplicaCore {
   /** The master has logged it: of what that version's order is here, this much is committed. */
   private void settled(long version, long serial) {
     long end = replica.log.endOf(version);
-    boolean sealed = replica.log.seal() != null;
+    boolean sealed = replica.log.heldSeal() != null;
     if (end < 0 || (replica.promised() > version && !sealed)) {
       return;
     }
@@ -714,7 +714,7 @@ public final class ReplicaCore {
     if (seal.isEmpty()) {
       return replica.actsIn(version);
     }
-    SealPoint own = replica.log.seal();
+    SealPoint own = replica.log.heldSeal();
     return replica.sound() && own != null && own.seal().equals(seal);
   }
 

@@ -90,6 +90,7 @@ public final class ActionQueue {
 
   private final ChunkFile file;
   private final Executor executor;
+  private final Executor blocking;
   private final ForceQueue forces;
   private final Scheduler scheduler;
   private final Clock clock;
@@ -140,6 +141,7 @@ public final class ActionQueue {
   ActionQueue(
       ChunkFile file,
       Executor executor,
+      Executor blocking,
       ForceQueue forces,
       Scheduler scheduler,
       Clock clock,
@@ -148,6 +150,7 @@ public final class ActionQueue {
       Runnable distrust) {
     this.file = file;
     this.executor = executor;
+    this.blocking = blocking;
     this.forces = forces;
     this.scheduler = scheduler;
     this.clock = clock;
@@ -376,6 +379,7 @@ public final class ActionQueue {
 
   private void run() {
     List<Runnable> letters;
+    boolean compacts = false;
     List<DiskAction> batch = new ArrayList<>();
     synchronized (this) {
       letters = new ArrayList<>(mail);
@@ -384,9 +388,19 @@ public final class ActionQueue {
       while (!actions.isEmpty() && batch.size() < MAX_BATCH && bytes < MAX_BATCH_BYTES) {
         DiskAction action = actions.remove();
         bytes += bytes(action);
+        compacts |= action instanceof Compact;
         batch.add(action);
       }
     }
+    // A compaction fsyncs the whole chunk, which would stall the event loop at every seal.
+    if (compacts && !blocking.equals(executor)) {
+      blocking.execute(() -> run(letters, batch));
+    } else {
+      run(letters, batch);
+    }
+  }
+
+  private void run(List<Runnable> letters, List<DiskAction> batch) {
     try {
       for (Runnable letter : letters) {
         letter.run();

@@ -462,10 +462,13 @@ final class ChunkFile {
     return records;
   }
 
-  /** True where a later record has changed bytes of this one's payload, or cut them off. */
+  /**
+   * True where a later record has changed bytes of this one's payload, or cut them off. Only
+   * committed records do that to the data file.
+   */
   private boolean isOverwritten(Mutation mutation) throws IOException {
     long end = mutation.offset() + mutation.payloadBytes();
-    for (long serial = mutation.serial() + 1; serial <= lastSerial; serial++) {
+    for (long serial = mutation.serial() + 1; serial <= content.serial(); serial++) {
       Mutated entry = readRecord(serial);
       Mutation later = entry.mutation();
       boolean cuts = later.kind() == MutationKind.TRUNCATE && later.chunkLength() < end;

@@ -3,6 +3,7 @@ package io.leasefs.chunkserver.store;
 import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Mutation;
+import io.leasefs.common.model.ChunkSpec;
 
 /** One record of a chunk's journal. */
 sealed interface JournalRecord {
@@ -56,4 +57,23 @@ sealed interface JournalRecord {
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Checkpoint(ReplicaImage.Snapshot snapshot, int[] blockCrcs) implements JournalRecord {}
+
+  /** Whether the lengths and offsets from which recovery sizes its tables fit in a chunk. */
+  default boolean isWithinLimits() {
+    return switch (this) {
+      case Mutated mutated ->
+          fitsChunk(mutated.mutation().chunkLength())
+              && (!ChunkContent.changes(mutated.mutation().kind())
+                  || fitsChunk(mutated.mutation().offset() + mutated.mutation().payloadBytes()));
+      case Checkpoint checkpoint ->
+          fitsChunk(checkpoint.snapshot().lengthBytes())
+              && checkpoint.blockCrcs().length
+                  == BlockTable.blocks(checkpoint.snapshot().lengthBytes());
+      case Promised _, Cut _, Applied _, Standing _ -> true;
+    };
+  }
+
+  private static boolean fitsChunk(long bytes) {
+    return bytes >= 0 && bytes <= ChunkSpec.MAX_CAPACITY;
+  }
 }

@@ -213,6 +213,11 @@ final class Recovery {
   }
 
   private void accept(JournalRecord record) throws CorruptBlockException {
+    if (!record.isWithinLimits()) {
+      // Its checksum matches, so no power cut explains it.
+      damage("the record at " + end + " has an impossible length or offset");
+      throw new CorruptBlockException("an impossible length or offset");
+    }
     switch (record) {
       case Mutated mutated -> accept(mutated);
       case Promised promise -> promised = Math.max(promised, promise.version());
@@ -373,7 +378,17 @@ final class Recovery {
 
   // ---------------------------------------------------------------- going on
 
+  /** Records that contradict each other cost this replica, and do not stop the server's start. */
   private Recovered goOn(DiskFile data, DiskFile journalFile) throws IOException {
+    try {
+      return replay(data, journalFile);
+    } catch (IllegalArgumentException | IllegalStateException | IndexOutOfBoundsException e) {
+      damage("the journal cannot be replayed: " + e);
+      return asDamaged(data, journalFile);
+    }
+  }
+
+  private Recovered replay(DiskFile data, DiskFile journalFile) throws IOException {
     Journal journal = new Journal(journalFile, end, watermark);
     Standing stands = decideStanding();
     boolean changed = brokenTail;

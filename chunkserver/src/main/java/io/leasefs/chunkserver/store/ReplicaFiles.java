@@ -171,6 +171,7 @@ final class ReplicaFiles {
         new ActionQueue(
             file,
             with.queues(),
+            with.executor(),
             forces,
             with.scheduler(),
             with.clock(),

@@ -379,6 +379,18 @@ class ActionQueueTest {
   }
 
   @Test
+  void uncommittedOverwriteDoesNotHideACorruptPayload() throws IOException {
+    StoredChunk chunk = create(Durability.REPLICATED);
+    fixture.submit(chunk, append(1, 100, false), write(2, 50, 10));
+    fixture.runAll();
+    fixture.disk.flipBit(DATA, 55, 3);
+    fixture.submit(chunk, new ReadBack(3, 1, 1 << 20));
+    fixture.runAll();
+    assertThat(fixture.events).noneMatch(ReplicaEvent.RecordsRead.class::isInstance);
+    assertThat(fixture.events).anyMatch(ReplicaEvent.DiskFailed.class::isInstance);
+  }
+
+  @Test
   void readBackOfALostPayloadIsDamage() throws IOException {
     StoredChunk chunk = create(Durability.REPLICATED);
     fixture.disk.loseWrites(DATA, 1);

@@ -177,7 +177,8 @@ public abstract class BaseCommand implements Callable<Integer> {
   /** Where each setting comes from. */
   protected Settings settings() {
     if (settings == null) {
-      settings = new Settings(options(), streams().environment(), this::warn);
+      settings =
+          new Settings(options(), streams().environment(), streams().directory(), this::warn);
     }
     return settings;
   }

@@ -1,5 +1,6 @@
 package io.leasefs.cli.command;
 
+
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.common.error.ErrorCode;
@@ -97,6 +98,9 @@ public final class ErrorReport {
           ? "patterns are not expanded; use 'leasefs find --name PATTERN'"
           : "see 'leasefs ls " + Printable.shellWord(folder) + "'";
     }
+    if (error.code() == ErrorCode.PERMISSION && message.contains("needs -w- on / (")) {
+      return "an administrator can give you a directory: 'leasefs mkdir -p --owner NAME /user/NAME'";
+    }
     return error.hint() == null ? usualHint(error.code()) : error.hint();
   }
 
@@ -112,6 +116,7 @@ public final class ErrorReport {
     return switch (code) {
       case FENCED -> "acquire the file's lock and pass its token with --token";
       case NO_SPACE -> "free some space or add chunkservers; see 'leasefs node ls'";
+      case QUOTA_EXCEEDED -> "delete files or raise the limit; see 'leasefs quota --help'";
       case TOO_FEW_SERVERS -> "start more chunkservers; see 'leasefs node ls'";
       case CORRUPT -> "see which replicas are bad with 'leasefs fsck'";
       case LOG_SHORT ->
@@ -133,6 +138,7 @@ public final class ErrorReport {
           NOT_A_DIRECTORY,
           IS_A_DIRECTORY,
           NOT_EMPTY,
+          FILE_IN_USE,
           INTERNAL ->
           null;
     };

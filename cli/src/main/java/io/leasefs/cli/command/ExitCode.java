@@ -34,7 +34,7 @@ public final class ExitCode {
           "6:cluster unreachable or timed out: safe to retry",
           "7:data is corrupt or lost",
           "8:lock lost, or fenced by a writer with a newer token",
-          "9:no space or too few servers",
+          "9:no space, quota exceeded or too few servers",
           "10:a test or check was negative",
           "130:interrupted",
           "141:pipe closed",

@@ -26,6 +26,27 @@ public final class GlobalOptions {
   @Nullable String context;
 
   @Option(
+      names = "--tls-cert",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "Your certificate (PEM), for a secure cluster.")
+  @Nullable String tlsCert;
+
+  @Option(
+      names = "--tls-key",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "Its private key (PEM).")
+  @Nullable String tlsKey;
+
+  @Option(
+      names = "--tls-ca",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "The cluster's CA certificate (PEM).")
+  @Nullable String tlsCa;
+
+  @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
       scope = ScopeType.INHERIT,

@@ -6,6 +6,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.edge.RemoteNetwork;
+import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -33,20 +34,30 @@ public final class Settings {
   static final String TIMEOUT = "timeout";
   static final String DEADLINE = "deadline";
   static final String OUTPUT = "output";
+  private static final String TLS_CERT = "tls-cert";
+  private static final String TLS_KEY = "tls-key";
+  private static final String TLS_CA = "tls-ca";
 
   /** All, in the order that {@code config view} prints. */
-  public static final List<String> KEYS = List.of(MASTER, CONTEXT, TIMEOUT, DEADLINE, OUTPUT);
+  public static final List<String> KEYS =
+      List.of(MASTER, CONTEXT, TIMEOUT, DEADLINE, OUTPUT, TLS_CERT, TLS_KEY, TLS_CA);
 
   private static final Map<String, String> DEFAULTS =
       Map.of(TIMEOUT, "30s", DEADLINE, "0", OUTPUT, "table", CONTEXT, "", MASTER, "");
 
   private final GlobalOptions options;
   private final Map<String, String> environment;
+  private final Path directory;
   private final Consumer<String> warnings;
   private @Nullable ContextFile snapshot;
   private boolean fileIgnored;
 
-  Settings(GlobalOptions options, Map<String, String> environment, Consumer<String> warnings) {
+  Settings(
+      GlobalOptions options,
+      Map<String, String> environment,
+      Path directory,
+      Consumer<String> warnings) {
+    this.directory = directory;
     this.warnings = warnings;
     this.options = options;
     this.environment = environment;
@@ -60,7 +71,7 @@ public final class Settings {
     if (flag != null) {
       return new Sourced(flag, "flag");
     }
-    String variable = "LEASEFS_" + key.toUpperCase(Locale.ROOT);
+    String variable = "LEASEFS_" + key.toUpperCase(Locale.ROOT).replace('-', '_');
     String set = environment.get(variable);
     if (set != null && !set.isEmpty()) {
       return new Sourced(set, variable);
@@ -77,6 +88,9 @@ public final class Settings {
         return new Sourced(
             String.join(",", context(name.text()).masters()), "context " + name.text());
       }
+    }
+    if (key.startsWith("tls-")) {
+      return contextCredential(key);
     }
     if (fileSuppliesDefaults()) {
       ContextFile.Setting setting = snapshot().settings().get(key);
@@ -124,6 +138,46 @@ public final class Settings {
     return byContext() ? context(value(CONTEXT).text()).cluster() : Optional.empty();
   }
 
+  /** Other masters than a context's get its credentials only if --context names it. */
+  private Sourced contextCredential(String key) {
+    String name = byContext() || options.context != null ? value(CONTEXT).text() : "";
+    Credentials files = name.isEmpty() ? null : context(name).credentials().orElse(null);
+    if (files == null) {
+      return new Sourced("", "default");
+    }
+    Path file =
+        switch (key) {
+          case TLS_CERT -> files.cert();
+          case TLS_KEY -> files.key();
+          default -> files.ca();
+        };
+    Path resolved =
+        file.startsWith("~")
+            ? Path.of(environment.getOrDefault("HOME", "."), file.toString().substring(1))
+            : snapshot().path().resolveSibling(file);
+    return new Sourced(resolved.toString(), "context " + name);
+  }
+
+  /** The credentials that flags give, with absolute paths. */
+  public Optional<Credentials> credentialFlags() {
+    return Credentials.of(file(options.tlsCert), file(options.tlsKey), file(options.tlsCa));
+  }
+
+  private Optional<Path> file(@Nullable String text) {
+    return text == null || text.isEmpty()
+        ? Optional.empty()
+        : Optional.of(directory.resolve(text).toAbsolutePath());
+  }
+
+  /** The masters and credentials, with the library's defaults for the rest. */
+  public LeaseFsConfig clientConfig() {
+    LeaseFsConfig plain = LeaseFsConfig.of(masters());
+    Optional<Credentials> files =
+        Credentials.of(
+            file(value(TLS_CERT).text()), file(value(TLS_KEY).text()), file(value(TLS_CA).text()));
+    return files.isPresent() ? plain.withCredentials(files.get()) : plain;
+  }
+
   private boolean byContext() {
     return value(MASTER).source().startsWith("context ");
   }
@@ -152,6 +206,9 @@ public final class Settings {
     return switch (key) {
       case MASTER -> options.masters.isEmpty() ? null : String.join(",", options.masters);
       case CONTEXT -> options.context;
+      case TLS_CERT -> options.tlsCert;
+      case TLS_KEY -> options.tlsKey;
+      case TLS_CA -> options.tlsCa;
       case TIMEOUT -> options.timeout;
       case DEADLINE -> options.deadline;
       case OUTPUT -> options.output == null ? null : options.output.name();
@@ -253,15 +310,17 @@ public final class Settings {
 
   LeaseFs connect(UnaryOperator<LeaseFsConfig> adjust, Consumer<String> note, boolean staleOk) {
     long timeout = timeoutNanos();
-    List<ServerAddress> masters = masters();
     LeaseFsConfig config =
-        LeaseFsConfig.of(masters)
+        clientConfig()
             .withTimeout(timeout == 0 ? Duration.ofDays(365) : Duration.ofNanos(timeout))
             .withShortLived(true);
     config = adjust.apply(cluster().map(config::withClusterId).orElse(config));
     return staleOk
         ? LeaseFs.connect(
-            config, new RemoteNetwork(config.timeout().toNanos(), /* staleLookups= */ true))
-        : LeaseFs.connect(config, new MasterWait(masters, contextHint().orElse(null), note));
+            config,
+            new RemoteNetwork(
+                config.timeout().toNanos(), /* staleLookups= */ true, config.credentials()))
+        : LeaseFs.connect(
+            config, new MasterWait(config.masters(), contextHint().orElse(null), note));
   }
 }

@@ -8,9 +8,11 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.Tls;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,6 +83,7 @@ final class ContextCommand extends CommandGroup {
           """
 
           The cluster is not contacted. The first context becomes the current one.
+          The paths given with --tls-cert, --tls-key and --tls-ca are saved with it.
 
           Examples:
             leasefs context add compose 127.0.0.1:9800 --use
@@ -130,8 +133,13 @@ final class ContextCommand extends CommandGroup {
             "context '" + name + "' exists already",
             "replace it with -f");
       }
+      Optional<Credentials> credentials = settings().credentialFlags();
+      credentials.ifPresent(files -> Tls.load(files)); // refuses unusable files
       String current = use ? name : file.inUse().orElse(name);
-      file.with(name, new ContextFile.Context(addresses, "", Optional.ofNullable(clusterId)), false)
+      file.with(
+              name,
+              new ContextFile.Context(addresses, "", Optional.ofNullable(clusterId), credentials),
+              false)
           .using(current)
           .write();
       out().answer(Json.object("added", name, "masters", addresses, "current", current), "");

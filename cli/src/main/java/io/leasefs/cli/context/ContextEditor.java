@@ -103,6 +103,14 @@ final class ContextEditor {
       fields.put("folder", context.folder());
     }
     context.cluster().ifPresent(id -> fields.put("cluster", id));
+    context
+        .credentials()
+        .ifPresent(
+            files -> {
+              fields.put("tls-cert", files.cert().toString());
+              fields.put("tls-key", files.key().toString());
+              fields.put("tls-ca", files.ca().toString());
+            });
     String block = dump(name, fields);
     NodeTuple all = top(CONTEXTS).orElse(null);
     if (all == null) {

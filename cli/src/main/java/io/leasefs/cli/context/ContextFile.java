@@ -1,5 +1,6 @@
 package io.leasefs.cli.context;
 
+import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
@@ -37,8 +38,17 @@ public record ContextFile(
    * @param masters addresses
    * @param folder of a mini-cluster: its data; empty else
    * @param cluster id of the cluster, where known: another one at these addresses is refused
+   * @param credentials as written in the file; relative paths start at its directory
    */
-  public record Context(List<String> masters, String folder, Optional<String> cluster) {}
+  public record Context(
+      List<String> masters,
+      String folder,
+      Optional<String> cluster,
+      Optional<Credentials> credentials) {
+    public Context(List<String> masters, String folder, Optional<String> cluster) {
+      this(masters, folder, cluster, Optional.empty());
+    }
+  }
 
   public ContextFile {
     contexts = Collections.unmodifiableMap(new TreeMap<>(contexts));

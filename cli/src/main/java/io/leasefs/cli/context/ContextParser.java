@@ -2,6 +2,7 @@ package io.leasefs.cli.context;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
@@ -35,7 +36,8 @@ final class ContextParser {
   private static final List<String> SETTINGS = List.of("timeout", "deadline", "output");
   private static final List<String> TOP_KEYS =
       List.of("current", "previous", "contexts", "timeout", "deadline", "output");
-  private static final List<String> CONTEXT_KEYS = List.of("masters", "cluster", "folder");
+  private static final List<String> CONTEXT_KEYS =
+      List.of("masters", "cluster", "folder", "tls-cert", "tls-key", "tls-ca");
 
   private final Path path;
 
@@ -121,7 +123,29 @@ final class ContextParser {
       throw error(line(node), "context '" + name + "' has no masters", "add 'masters: HOST:PORT'");
     }
     return new ContextFile.Context(
-        masters, scalar(keys.get("folder")).orElse(""), scalar(keys.get("cluster")));
+        masters,
+        scalar(keys.get("folder")).orElse(""),
+        scalar(keys.get("cluster")),
+        credentials(name, node, keys));
+  }
+
+  private Optional<Credentials> credentials(String name, Node node, Map<String, Node> keys) {
+    List<Path> files = new ArrayList<>();
+    for (String key : List.of("tls-cert", "tls-key", "tls-ca")) {
+      String file = scalar(keys.get(key)).orElse("");
+      if (!file.isEmpty() && !file.contains("\0")) {
+        files.add(Path.of(file));
+      }
+    }
+    return switch (files.size()) {
+      case 0 -> Optional.empty();
+      case 3 -> Optional.of(new Credentials(files.get(0), files.get(1), files.get(2)));
+      default ->
+          throw error(
+              line(node),
+              "context '" + name + "' has incomplete credentials",
+              "set all of tls-cert, tls-key and tls-ca");
+    };
   }
 
   /** The entries of a mapping; any key is allowed if {@code known} is empty. */

@@ -1,6 +1,5 @@
 package io.leasefs.cli.namespace;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
@@ -25,7 +24,7 @@ import picocli.CommandLine.Parameters;
           leasefs du -h /
           leasefs du -s -h /
         """)
-final class DuCommand extends BaseCommand {
+final class DuCommand extends WalkingCommand {
   @Option(names = "-s", description = "Only the total of each path.")
   private boolean summary;
 
@@ -36,7 +35,7 @@ final class DuCommand extends BaseCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  protected int run() throws Exception {
+  int walk() throws Exception {
     Listing listing = out().listing(">BYTES", ">STORED", ">FILES", "PATH");
     int exit =
         each(
@@ -46,7 +45,9 @@ final class DuCommand extends BaseCommand {
               if (summary || !status.folder()) {
                 add(listing, path);
               } else {
-                client().list(path.text()).forEachRemaining(entry -> add(listing, entry.path()));
+                client()
+                    .list(path.text())
+                    .forEachRemaining(entry -> skipIfDenied(() -> add(listing, entry.path())));
               }
             });
     listing.finish();

@@ -2,7 +2,6 @@ package io.leasefs.cli.namespace;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
@@ -38,7 +37,7 @@ import picocli.CommandLine.Parameters;
           leasefs find / --name '*.txt'
           leasefs find / --type f --min-size 100MiB --min-age 7d
         """)
-final class FindCommand extends BaseCommand {
+final class FindCommand extends WalkingCommand {
   @Option(
       names = {"-name", "--name"},
       paramLabel = "GLOB",
@@ -96,7 +95,7 @@ final class FindCommand extends BaseCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  protected int run() throws Exception {
+  int walk() throws Exception {
     if (maxDepth < 0) {
       throw invalid("--max-depth: " + maxDepth + " is below 0");
     }
@@ -109,7 +108,7 @@ final class FindCommand extends BaseCommand {
                 TreeWalk.walk(
                     client().stat(path.text()),
                     maxDepth,
-                    client()::list,
+                    this::listOrSkip,
                     (entry, _, _) -> {
                       if (wanted.test(entry)) {
                         print(listing, entry);

@@ -1,6 +1,5 @@
 package io.leasefs.cli.namespace;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
@@ -29,7 +28,7 @@ import picocli.CommandLine.Parameters;
           leasefs ls -h -t /logs     # newest first, with readable sizes
           leasefs ls -R -1 /         # every path, one per line
         """)
-final class LsCommand extends BaseCommand {
+final class LsCommand extends WalkingCommand {
   @Option(names = "-d", description = "List directories themselves, not their contents.")
   private boolean itself;
 
@@ -39,7 +38,9 @@ final class LsCommand extends BaseCommand {
   @Option(names = "-R", description = "List subdirectories recursively.")
   private boolean recursive;
 
-  @Option(names = "-l", description = "Also show the number of chunks or entries, and the id.")
+  @Option(
+      names = "-l",
+      description = "Also show owner, group, number of chunks or entries, and id.")
   private boolean wide;
 
   @Option(names = "-1", description = "Print only paths, one per line.")
@@ -62,9 +63,9 @@ final class LsCommand extends BaseCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  protected int run() throws Exception {
+  int walk() throws Exception {
     Output out = names ? out().names() : wide ? out().wide() : out();
-    Listing listing = out.listing("", ">", "", ">", "", "+>", "+", "").withoutHeader();
+    Listing listing = out.listing("", ">", "+", "+", "", ">", "", "+>", "+", "").withoutHeader();
     int exit =
         each(
             paths,
@@ -84,7 +85,7 @@ final class LsCommand extends BaseCommand {
   }
 
   private Iterator<FileStatus> list(String directory) {
-    Iterator<FileStatus> entries = client().list(directory);
+    Iterator<FileStatus> entries = listOrSkip(directory);
     if (!byTime && !bySize && !reverse) {
       return entries;
     }
@@ -111,6 +112,8 @@ final class LsCommand extends BaseCommand {
         FileRows.json(status),
         FileRows.mode(status),
         status.folder() ? "-" : Integer.toString(status.replication()),
+        FileStatus.displayName(status.owner()),
+        FileStatus.displayName(status.group()),
         status.openWriters() > 0 ? "open" : "",
         FileRows.size(status, human),
         Quantities.minute(status.modifiedMillis()),

@@ -1,13 +1,10 @@
 package io.leasefs.cli.namespace;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.cli.output.FileRows;
-import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
@@ -29,7 +26,7 @@ import picocli.CommandLine.Parameters;
           leasefs setrep 2 /logs/old.log
           leasefs setrep -R -w 3 /logs
         """)
-final class SetrepCommand extends BaseCommand {
+final class SetrepCommand extends WalkingCommand {
   @Option(names = "-R", description = "Change all files in directories, recursively.")
   private boolean recursive;
 
@@ -43,7 +40,7 @@ final class SetrepCommand extends BaseCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  protected int run() throws Exception {
+  int walk() throws Exception {
     List<FileStatus> changed = new ArrayList<>();
     int exit =
         each(
@@ -56,7 +53,7 @@ final class SetrepCommand extends BaseCommand {
                     path + ": is a directory",
                     "change the files in it with -R");
               }
-              eachFile(top, this::set);
+              eachFile(top, file -> skipIfDenied(() -> set(file)));
               changed.add(top);
             });
     if (!changed.isEmpty() && copies > 1) {
@@ -80,7 +77,7 @@ final class SetrepCommand extends BaseCommand {
     TreeWalk.walk(
         top,
         Integer.MAX_VALUE,
-        client()::list,
+        this::listOrSkip,
         (entry, _, _) -> {
           if (!entry.folder()) {
             action.accept(entry);
@@ -100,12 +97,9 @@ final class SetrepCommand extends BaseCommand {
 
   private void awaitCopies(FilePath path) {
     Waiting waiting = waiting(path + ": " + copies + " replicas of every chunk");
-    for (ChunkLayout chunk : client().layout(path.text()).chunks()) {
-      waiting.until(
-          () -> {
-            AdminApi.ChunkStatus status = await(client().admin().chunk(chunk.handle()));
-            return status.layout().configuration().members().size() == copies;
-          });
-    }
+    waiting.until(
+        () ->
+            client().layout(path.text()).chunks().stream()
+                .allMatch(chunk -> chunk.configuration().members().size() == copies));
   }
 }

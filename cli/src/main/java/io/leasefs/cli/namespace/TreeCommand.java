@@ -2,7 +2,6 @@ package io.leasefs.cli.namespace;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Json;
@@ -25,7 +24,7 @@ import picocli.CommandLine.Parameters;
           leasefs tree /
           leasefs tree -L 1 -h /logs
         """)
-final class TreeCommand extends BaseCommand {
+final class TreeCommand extends WalkingCommand {
   @Option(names = "-L", paramLabel = "DEPTH", description = "Descend at most this many levels.")
   private int depth = Integer.MAX_VALUE;
 
@@ -42,14 +41,14 @@ final class TreeCommand extends BaseCommand {
   private boolean firstChild = true;
 
   @Override
-  protected int run() {
+  int walk() {
     FileStatus top = client().stat(path);
     if (out().isJson()) {
-      TreeWalk.walk(top, depth, client()::list, this::printJson);
+      TreeWalk.walk(top, depth, this::listOrSkip, this::printJson);
       out().line("]}".repeat(openDirectories));
       return ExitCode.DONE;
     }
-    TreeWalk.walk(top, depth, client()::list, this::print);
+    TreeWalk.walk(top, depth, this::listOrSkip, this::print);
     out().flush();
     note(
         Quantities.count(folders, "directory", "directories")

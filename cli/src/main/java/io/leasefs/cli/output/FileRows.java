@@ -1,5 +1,6 @@
 package io.leasefs.cli.output;
 
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
 import java.util.Locale;
 import java.util.Map;
@@ -26,6 +27,10 @@ public final class FileRows {
         status.folder() ? null : status.durability().name().toLowerCase(Locale.ROOT),
         "mode",
         String.format("%04o", status.mode()),
+        "owner",
+        FileStatus.displayName(status.owner()),
+        "group",
+        FileStatus.displayName(status.group()),
         "modified",
         Quantities.instant(status.modifiedMillis()),
         "created",
@@ -38,12 +43,7 @@ public final class FileRows {
 
   /** {@code -rw-r--r--}. */
   public static String mode(FileStatus status) {
-    StringBuilder text = new StringBuilder(status.folder() ? "d" : "-");
-    String letters = "rwxrwxrwx";
-    for (int bit = 8; bit >= 0; bit--) {
-      text.append((status.mode() >> bit & 1) != 0 ? letters.charAt(8 - bit) : '-');
-    }
-    return text.toString();
+    return (status.folder() ? "d" : "-") + FileMode.format(status.mode());
   }
 
   public static String size(FileStatus status, boolean human) {

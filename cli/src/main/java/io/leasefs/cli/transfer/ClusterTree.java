@@ -30,6 +30,8 @@ final class ClusterTree implements FileTree<FilePath> {
   /** After this time, a partial file is left for the master to drop when the session ends. */
   private static final Duration CLEANUP_LIMIT = Duration.ofSeconds(2);
 
+  private static final int OWNER_ALL = 0700;
+
   enum WriteMode {
     /** Atomic; fails if the file exists. */
     CREATE,
@@ -201,7 +203,16 @@ final class ClusterTree implements FileTree<FilePath> {
 
   @Override
   public void createDirectory(FilePath path, int mode) {
-    FileStatus _ = client.mkdir(path.text(), settings.apply(CreateOptions.DEFAULT).parents(), mode);
+    FileStatus _ =
+        client.mkdir(
+            path.text(), settings.apply(CreateOptions.DEFAULT).parents(), mode | OWNER_ALL);
+  }
+
+  @Override
+  public void allowWrites(TreeEntry<FilePath> directory) {
+    if ((directory.mode() & OWNER_ALL) != OWNER_ALL) {
+      FileStatus _ = client.setMode(directory.path().text(), directory.mode() | OWNER_ALL);
+    }
   }
 
   @Override

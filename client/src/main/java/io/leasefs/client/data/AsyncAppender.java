@@ -96,6 +96,11 @@ public final class AsyncAppender {
     return owner.close(status, toClose, seal, publication, endSession);
   }
 
+  /** Whether this opening keeps other writers out. */
+  public boolean isExclusive() {
+    return writes.isExclusive();
+  }
+
   /** Identifies this opening at the master. */
   public long openNumber() {
     return openNumber;

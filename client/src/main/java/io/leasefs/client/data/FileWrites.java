@@ -30,6 +30,10 @@ import org.jspecify.annotations.Nullable;
 final class FileWrites
     implements WriteAction.Carrier<CompletableFuture<Written>>, ChunkWrites.Listener {
   private final FileStatus opened;
+
+  /** The number of the exclusive opening; 0 if the openings are shared. */
+  private final long exclusiveOpening;
+
   private final ClientEdges edges;
   private final MasterRouter router;
   private final ChunkWrites streams;
@@ -42,6 +46,7 @@ final class FileWrites
   private Scheduler.@Nullable Cancellable timer;
   private long timerAt = WriteCore.NEVER;
   private boolean closed;
+  private boolean fenced;
 
   /** The numbers of the openings that share this; guarded by the owner. */
   final TreeSet<Long> openings = new TreeSet<>();
@@ -55,6 +60,7 @@ final class FileWrites
   FileWrites(
       FileStatus opened,
       long token,
+      long exclusiveOpening,
       ClientEdges edges,
       MasterRouter router,
       ChunkWrites streams,
@@ -62,6 +68,7 @@ final class FileWrites
       WriteCore<CompletableFuture<Written>> core) {
     this.opened = opened;
     this.token = token;
+    this.exclusiveOpening = exclusiveOpening;
     this.edges = edges;
     this.router = router;
     this.streams = streams;
@@ -72,6 +79,10 @@ final class FileWrites
   /** Which file it is. */
   FileId file() {
     return opened.id();
+  }
+
+  boolean isExclusive() {
+    return exclusiveOpening != 0;
   }
 
   private FilePath path() {
@@ -150,7 +161,37 @@ final class FileWrites
         });
   }
 
+  /** Ends this in favour of a newer opening; completes when its sequences are no longer in use. */
+  CompletableFuture<Boolean> fence() {
+    mailbox.execute(() -> fenced = true);
+    end();
+    return CompletableFuture.supplyAsync(() -> true, mailbox);
+  }
+
+  LeaseFsException fencedFailure() {
+    return new LeaseFsException(
+        ErrorCode.FENCED, path() + ": another writer has taken over the file");
+  }
+
+  /**
+   * An exclusive writer uses a layout only if its opening still exists afterwards. It therefore
+   * never writes in a version that began after it lost its lease (protocol, section 8).
+   */
+  private <T> CompletableFuture<T> confirmed(CompletableFuture<T> layout) {
+    return isExclusive()
+        ? layout.thenCompose(value -> currentOpening().thenApply(open -> value))
+        : layout;
+  }
+
+  private CompletableFuture<OpenFile> currentOpening() {
+    return router.ask(
+        path() + ": lease check", master -> master.getOpening(file(), exclusiveOpening));
+  }
+
   private LeaseFsException closedFailure() {
+    if (fenced) {
+      return fencedFailure();
+    }
     return new LeaseFsException(
         ErrorCode.INVALID_ARGUMENT, path() + ": closed for writing", "open it again");
   }
@@ -210,11 +251,12 @@ final class FileWrites
   @Override
   public void fetchLayout(WriteAction.FetchLayout<CompletableFuture<Written>> action) {
     Futures.onDone(
-        router.ask(
-            path() + ": layout of chunk " + action.chunk(),
-            action.waitNanos(),
-            master ->
-                master.chunkLayout(action.chunk(), action.knownVersion(), action.waitNanos())),
+        confirmed(
+            router.ask(
+                path() + ": layout of chunk " + action.chunk(),
+                action.waitNanos(),
+                master ->
+                    master.chunkLayout(action.chunk(), action.knownVersion(), action.waitNanos()))),
         layout -> mailbox.execute(() -> carryOut(core.layoutArrived(layout, now()))),
         failure -> mailbox.execute(() -> carryOut(core.layoutFailed(failure, now()))));
   }
@@ -223,9 +265,11 @@ final class FileWrites
   public void addChunk(WriteAction.AddChunk<CompletableFuture<Written>> action) {
     Optional<ChunkHandle> left = core.chunkNow();
     Futures.onDone(
-        router.change(
-            path() + ": next chunk",
-            (master, id) -> master.addChunk(id, opened.id(), action.afterIndex(), action.seal())),
+        confirmed(
+            router.change(
+                path() + ": next chunk",
+                (master, id) ->
+                    master.addChunk(id, opened.id(), action.afterIndex(), action.seal()))),
         added ->
             mailbox.execute(
                 () -> {
@@ -247,9 +291,11 @@ final class FileWrites
   @Override
   public void reopen(WriteAction.Reopen<CompletableFuture<Written>> action) {
     Futures.onDone(
-        router.change(
-            path() + ": opening it in a new session",
-            (master, id) -> master.openForWrite(id, path(), token)),
+        isExclusive()
+            ? currentOpening()
+            : router.change(
+                path() + ": opening it in a new session",
+                (master, id) -> master.openForWrite(id, path(), token)),
         open ->
             mailbox.execute(
                 () -> {

@@ -134,9 +134,11 @@ final class FrameAnswerHandler<T> {
           WRONG_CLUSTER,
           OLD_IMAGE,
           NAME_IN_USE,
+          QUOTA_EXCEEDED,
           NOT_A_DIRECTORY,
           IS_A_DIRECTORY,
           NOT_EMPTY,
+          FILE_IN_USE,
           LOG_SHORT,
           INTERNAL ->
           window.fail(write, new LeaseFsException(refused.code(), refused.message()));

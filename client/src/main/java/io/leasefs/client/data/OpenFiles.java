@@ -48,7 +48,7 @@ public final class OpenFiles {
   public CompletableFuture<AsyncAppender> create(CreateFile request) {
     return router
         .change("create " + request.path(), (master, id) -> master.create(id, request))
-        .thenApply(open -> opened(open, 0));
+        .thenCompose(open -> opened(open, 0, false));
   }
 
   /**
@@ -59,7 +59,14 @@ public final class OpenFiles {
   public CompletableFuture<AsyncAppender> openForWrite(FilePath path, long token) {
     return router
         .change("open " + path, (master, id) -> master.openForWrite(id, path, token))
-        .thenApply(open -> opened(open, token));
+        .thenCompose(open -> opened(open, token, false));
+  }
+
+  /** Opens a file to append to it as its only writer. */
+  public CompletableFuture<AsyncAppender> openExclusive(FilePath path) {
+    return router
+        .change("open " + path, (master, id) -> master.openExclusive(id, path))
+        .thenCompose(open -> opened(open, 0, true));
   }
 
   /** How many files are open. */
@@ -79,27 +86,35 @@ public final class OpenFiles {
   }
 
   /** Registers an opening that the master has granted. */
-  public AsyncAppender opened(OpenFile open, long token) {
+  public CompletableFuture<AsyncAppender> opened(OpenFile open, long token, boolean exclusive) {
     session.seen(open.session());
     FileWrites writes;
-    FileWrites shared;
+    boolean existed;
+    boolean conflicts;
     synchronized (this) {
-      shared = files.get(open.status().id());
-      if (shared != null) {
-        writes = shared;
+      existed = files.containsKey(open.status().id());
+      writes = files.computeIfAbsent(open.status().id(), id -> newWrites(open, token, exclusive));
+      conflicts = existed && (exclusive || writes.isExclusive());
+      // The master granted both openings, so the older one has ended.
+      if (!conflicts) {
+        writes.openings.add(open.openNumber());
+      } else if (writes.openings.higher(open.openNumber()) != null) {
+        return CompletableFuture.failedFuture(writes.fencedFailure());
       } else {
-        writes = newWrites(open, token);
-        files.put(open.status().id(), writes);
+        writes.openings.clear();
       }
-      writes.openings.add(open.openNumber());
     }
-    if (shared != null) {
-      shared.openedAgain(token);
+    if (conflicts) {
+      return writes.fence().thenCompose(ended -> opened(open, token, exclusive));
     }
-    return new AsyncAppender(this, writes, open.status(), open.openNumber(), token);
+    if (existed) {
+      writes.openedAgain(token);
+    }
+    return CompletableFuture.completedFuture(
+        new AsyncAppender(this, writes, open.status(), open.openNumber(), token));
   }
 
-  private FileWrites newWrites(OpenFile open, long token) {
+  private FileWrites newWrites(OpenFile open, long token, boolean exclusive) {
     WriteCore<CompletableFuture<Written>> core =
         new WriteCore<>(
             open.status().id(),
@@ -110,7 +125,15 @@ public final class OpenFiles {
             open.last(),
             open.birth(),
             edges.clock().nanos());
-    return new FileWrites(open.status(), token, edges, router, streams, this, core);
+    return new FileWrites(
+        open.status(),
+        token,
+        exclusive ? open.openNumber() : 0,
+        edges,
+        router,
+        streams,
+        this,
+        core);
   }
 
   CompletableFuture<FileStatus> close(

@@ -4,22 +4,26 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.config.Credentials;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.Channels;
 import io.leasefs.common.rpc.DirectReadClient;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.common.rpc.tls.Tls;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /** The real network: a connection per address, all carried by two threads. Any thread. */
 public final class RemoteNetwork implements Network {
-  private final Channels channels = new Channels("leasefs-client", 2);
+  private final Channels channels;
   private final Map<ServerAddress, RemoteMaster> masters = new ConcurrentHashMap<>();
   private final Map<ServerAddress, RemoteChunkServer> chunkServers = new ConcurrentHashMap<>();
   private final Map<ServerAddress, RemoteChunkServer> unchecked = new ConcurrentHashMap<>();
-  private final DirectReadClient directReads =
-      new DirectReadClient(channels, this::remoteChunkServer);
+  private final DirectReadClient directReads;
+  private final @Nullable Tls tls;
   private final long callTimeoutNanos;
   private final boolean staleLookups;
 
@@ -33,6 +37,16 @@ public final class RemoteNetwork implements Network {
 
   /** With {@code staleLookups}, any master may answer lookups. */
   public RemoteNetwork(long callTimeoutNanos, boolean staleLookups) {
+    this(callTimeoutNanos, staleLookups, Optional.empty());
+  }
+
+  /** With credentials, all connections use mutual TLS. Unusable files are INVALID_ARGUMENT. */
+  public RemoteNetwork(
+      long callTimeoutNanos, boolean staleLookups, Optional<Credentials> credentials) {
+
+    this.tls = credentials.isPresent() ? Tls.load(credentials.get()) : null;
+    this.channels = new Channels("leasefs-client", 2).secure(tls);
+    this.directReads = new DirectReadClient(channels, this::remoteChunkServer);
     this.staleLookups = staleLookups;
     this.callTimeoutNanos = callTimeoutNanos;
   }
@@ -54,7 +68,7 @@ public final class RemoteNetwork implements Network {
 
   @Override
   public DirectReads directReads() {
-    return directReads;
+    return tls != null ? DirectReads.NONE : directReads;
   }
 
   @Override
@@ -77,5 +91,8 @@ public final class RemoteNetwork implements Network {
   public void close() {
     directReads.close();
     channels.close();
+    if (tls != null) {
+      tls.stopReloading();
+    }
   }
 }

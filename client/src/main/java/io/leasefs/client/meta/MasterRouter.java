@@ -53,6 +53,7 @@ public final class MasterRouter {
   private final RequestIds ids;
   private volatile ServerAddress current;
   private volatile boolean closed;
+  private volatile boolean everAnswered;
   private volatile @Nullable MasterRouter parent;
   private volatile Patience patience = Patience.UNTIL_THE_LIMIT;
   private @Nullable CompletableFuture<Greeting> greeting;
@@ -87,6 +88,7 @@ public final class MasterRouter {
     MasterRouter child = new MasterRouter(masters, other, edges, policy, timeoutNanos);
     child.current = current;
     child.patience = patience;
+    child.everAnswered = everAnswered;
     child.parent = this;
     return child;
   }
@@ -241,6 +243,7 @@ public final class MasterRouter {
     private final long deadline;
     private int failures;
     private int refusals;
+    private int tlsFailures;
 
     /** Answers of masters that do not lead, in a row. */
     private int followers;
@@ -277,6 +280,7 @@ public final class MasterRouter {
       }
       if (answer.isDone() && !answer.isCompletedExceptionally()) {
         current = asked;
+        everAnswered = true;
         result.complete(answer.join());
         return;
       }
@@ -300,6 +304,7 @@ public final class MasterRouter {
           value -> {
             timer.cancel();
             current = asked;
+            everAnswered = true;
             result.complete(value);
           },
           failure -> {
@@ -313,6 +318,16 @@ public final class MasterRouter {
       if (isClosed()) {
         result.completeExceptionally(closedFailure());
         return;
+      }
+      if (failure.code() == ErrorCode.UNREACHABLE
+          && failure.getCause() instanceof LeaseFsException tls
+          && tls.code() == ErrorCode.PERMISSION) {
+        tlsFailures++;
+        // A client that has worked before keeps trying, because a certificate may be renewed.
+        if (!everAnswered && noLeader == null && tlsFailures >= masters.size()) {
+          result.completeExceptionally(tls.saying(asked + ": " + tls.getMessage()));
+          return;
+        }
       }
       boolean elsewhere = failure.code().reaction() == ErrorCode.Reaction.RETRY;
       if (!elsewhere) {

@@ -3,6 +3,7 @@ package io.leasefs.client.meta;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
@@ -42,6 +43,11 @@ public final class RoutedAdmin implements AdminApi {
   @Override
   public MastersApi masters() {
     return new RoutedMasters(router, callbacks);
+  }
+
+  @Override
+  public IdentityApi identities() {
+    return new RoutedIdentities(router, callbacks);
   }
 
   @Override

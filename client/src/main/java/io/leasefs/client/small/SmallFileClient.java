@@ -75,7 +75,7 @@ public final class SmallFileClient {
   public CompletableFuture<AsyncAppender> create(Create request) {
     return new Write(request.path(), Optional.empty(), none -> request, false)
         .start()
-        .thenApply(
+        .thenCompose(
             answer ->
                 openFiles.opened(
                     new OpenFile(
@@ -84,7 +84,8 @@ public final class SmallFileClient {
                         answer.openNumber(),
                         Optional.empty(),
                         Optional.empty()),
-                    0));
+                    0,
+                    request.exclusive()));
   }
 
   /**
@@ -111,7 +112,8 @@ public final class SmallFileClient {
     Function<Optional<Content>, Change> change =
         stored -> {
           committing.run();
-          return new Close(file.id(), appender.openNumber(), stored, publication);
+          return new Close(
+              file.id(), appender.openNumber(), stored, publication, appender.isExclusive());
         };
     return new Write(file.path(), upload, change, endSession)
         .start()

@@ -9,10 +9,10 @@ import io.leasefs.cluster.bench.Bench;
 import io.leasefs.cluster.bench.MastersBench;
 import io.leasefs.cluster.bench.ScaleBench;
 import io.leasefs.cluster.bench.SyntheticCluster;
+import io.leasefs.cluster.bench.TlsBench;
 import io.leasefs.cluster.bench.TtlTable;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ServerAddress;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
@@ -37,6 +37,7 @@ import picocli.CommandLine.Parameters;
       "",
       "These workloads run alone, on temporary clusters:",
       "masters  warm stat and create rates of one master and of three.",
+      "tls    streaming writes and reads with TLS, as ratios to plaintext.",
       "ttl    lease renewals and failover gaps for each of --ttls.",
       "scale  memory, write rate, idle CPU and restart time with --files files of 4 KiB, then one",
       "       master with synthetic chunkservers. The defaults need 14 GB of disk and 8 GB of RAM.",
@@ -51,6 +52,8 @@ public final class BenchCommand extends BaseCommand {
   private static final String TTL = "ttl";
   private static final String SCALE = "scale";
   private static final String MASTERS = "masters";
+  private static final String TLS = "tls";
+  private static final List<String> ALONE = List.of(TTL, SCALE, MASTERS, TLS);
   private static final int NODES = 4;
 
   @Option(
@@ -112,7 +115,7 @@ public final class BenchCommand extends BaseCommand {
   @Override
   protected int run() throws Exception {
     for (String workload : workloads) {
-      boolean alone = workload.equals(TTL) || workload.equals(SCALE) || workload.equals(MASTERS);
+      boolean alone = ALONE.contains(workload);
       if (alone && workloads.size() > 1) {
         throw new LeaseFsException(
             ErrorCode.INVALID_ARGUMENT,
@@ -123,7 +126,7 @@ public final class BenchCommand extends BaseCommand {
         throw new LeaseFsException(
             ErrorCode.INVALID_ARGUMENT,
             "no workload named '" + workload + "'",
-            "one of: " + String.join(" ", Bench.ALL) + " " + TTL + " " + SCALE + " " + MASTERS);
+            "one of: " + String.join(" ", Bench.ALL) + " " + String.join(" ", ALONE));
       }
     }
     atLeastOne("--operations", operations);
@@ -140,16 +143,20 @@ public final class BenchCommand extends BaseCommand {
       new MastersBench(files.orElse(10_000), out()::event).run();
       return ExitCode.DONE;
     }
+    if (workloads.contains(TLS)) {
+      TlsBench.run((int) (Quantities.parseSize(size) >> 20), replication, out()::event);
+      return ExitCode.DONE;
+    }
     if (workloads.contains(SCALE)) {
       return scale();
     }
     if (!mini) {
-      return measure(settings().masters(), () -> -1);
+      return measure(settings().clientConfig(), () -> -1);
     }
     try (MiniCluster own =
         MiniCluster.start(
             MiniConfig.inNewFolder("leasefs-bench-", false, NODES, List.of(), List.of()))) {
-      return measure(List.of(own.masterAddress()), Bench.ServerHeap.of(own));
+      return measure(own.clientConfig(), Bench.ServerHeap.of(own));
     }
   }
 
@@ -189,10 +196,10 @@ public final class BenchCommand extends BaseCommand {
     return passed ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }
 
-  private int measure(List<ServerAddress> masters, Bench.ServerHeap serverHeap)
+  private int measure(LeaseFsConfig config, Bench.ServerHeap serverHeap)
       throws InterruptedException {
     int mebibytes = (int) (Quantities.parseSize(size) >> 20);
-    try (LeaseFs cluster = LeaseFs.connect(LeaseFsConfig.of(masters))) {
+    try (LeaseFs cluster = LeaseFs.connect(config)) {
       new Bench(cluster, mebibytes, operations, files.orElse(10_000), replication, serverHeap)
           .runAll(
               workloads.isEmpty() ? Bench.ALL : workloads,

@@ -6,7 +6,6 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.bench.CacheBench;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ServerAddress;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
@@ -36,17 +35,17 @@ final class CacheBenchCommand extends BaseCommand {
           ErrorCode.INVALID_ARGUMENT, "--operations must be at least 1, not " + operations);
     }
     if (!mini) {
-      return measure(settings().masters());
+      return measure(settings().clientConfig());
     }
     try (MiniCluster cluster =
         MiniCluster.start(
             MiniConfig.inNewFolder("leasefs-bench-", false, 2, List.of(), List.of()))) {
-      return measure(List.of(cluster.masterAddress()));
+      return measure(cluster.clientConfig());
     }
   }
 
-  private int measure(List<ServerAddress> masters) {
-    CacheBench.run(LeaseFsConfig.of(masters), operations, out()::event);
+  private int measure(LeaseFsConfig config) {
+    CacheBench.run(config, operations, out()::event);
     return ExitCode.DONE;
   }
 }

@@ -86,7 +86,8 @@ public final class DemoCommand extends CommandGroup {
                     : evidence);
         Verdict verdict =
             here
-                ? demos.onRunning(kind, settings().masters(), settings().miniFolder().map(Path::of))
+                ? demos.onRunning(
+                    kind, settings().clientConfig(), settings().miniFolder().map(Path::of))
                 : onOwnCluster(demos, kind);
         print(this, kind.name().toLowerCase(Locale.ROOT), verdict);
         passed &= verdict.passed();

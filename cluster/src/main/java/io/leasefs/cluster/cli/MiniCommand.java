@@ -66,6 +66,9 @@ public final class MiniCommand extends BaseCommand {
   @Option(names = "--keep", description = "Do not remove the temporary directory at the end.")
   private boolean keep;
 
+  @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")
+  private boolean secure;
+
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
@@ -96,7 +99,7 @@ public final class MiniCommand extends BaseCommand {
   @Override
   protected int run() throws Exception {
     long begun = System.nanoTime();
-    try (MiniCluster cluster = MiniCluster.start(config().withMasters(masters));
+    try (MiniCluster cluster = MiniCluster.start(config().withMasters(masters).withSecure(secure));
         var _ = MiniProcess.register(cluster.folder())) {
       String context = writeContext(cluster);
       Thread forget = new Thread(() -> forget(context, cluster), "forget the context");
@@ -134,7 +137,9 @@ public final class MiniCommand extends BaseCommand {
               server.pid()));
     }
     List<String> consoles =
-        cluster.masters().stream().map(master -> "http://" + master.fact("admin") + "/").toList();
+        cluster.masters().stream()
+            .map(master -> (secure ? "https://" : "http://") + master.fact("admin") + "/")
+            .toList();
     out()
         .event(
             Json.object(
@@ -174,7 +179,8 @@ public final class MiniCommand extends BaseCommand {
                 "cluster ready: %s (%s), %d chunkservers, in %s%n"
                     + "context '%s' is in use: try 'leasefs status' in another terminal%n"
                     + "console: %s%n"
-                    + "master metrics: http://%s/metrics%n"
+                    + "master metrics: %smetrics%n"
+                    + "%s"
                     + "stop it with Ctrl-C or 'leasefs mini stop'",
                 Quantities.count(masters, "master", "masters"),
                 Joiner.on(',').join(cluster.masterAddresses()),
@@ -182,7 +188,12 @@ public final class MiniCommand extends BaseCommand {
                 cluster.folder(),
                 context,
                 String.join(" ", consoles),
-                cluster.master().fact("admin")));
+                consoles.getFirst(),
+                secure
+                    ? "you are 'admin'; log in to the console with 'leasefs console'\nthe CA is in "
+                        + cluster.folder().resolve("certs")
+                        + "\n"
+                    : ""));
   }
 
   private int watch(MiniCluster cluster) throws Exception {
@@ -235,7 +246,8 @@ public final class MiniCommand extends BaseCommand {
             new ContextFile.Context(
                 cluster.masterAddresses().stream().map(Object::toString).toList(),
                 cluster.folder().toString(),
-                Optional.of(cluster.id())),
+                Optional.of(cluster.id()),
+                cluster.clientConfig().credentials()),
             true)
         .write();
     return chosen;

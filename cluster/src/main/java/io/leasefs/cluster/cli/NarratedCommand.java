@@ -19,6 +19,9 @@ abstract class NarratedCommand extends BaseCommand {
   @Option(names = "--keep", description = "Keep the cluster's directory.")
   private boolean keep;
 
+  @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")
+  private boolean secure;
+
   private final long beganNanos = System.nanoTime();
 
   /** Adjusts the demo's own cluster before it starts. */
@@ -28,7 +31,8 @@ abstract class NarratedCommand extends BaseCommand {
 
   final DemoStage startStage() throws IOException, InterruptedException {
     long ttlNanos = LeaseTimes.parse("--ttl", ttl);
-    return new DemoStage(configure(DemoStage.config(ttlNanos, keep)), ttlNanos, this::say);
+    return new DemoStage(
+        configure(DemoStage.config(ttlNanos, keep).withSecure(secure)), ttlNanos, this::say);
   }
 
   final synchronized void say(String sentence) {

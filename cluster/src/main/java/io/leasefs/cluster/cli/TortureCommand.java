@@ -71,6 +71,9 @@ public final class TortureCommand extends BaseCommand {
   @Option(names = "--keep", description = "Keep the cluster's directory.")
   private boolean keep;
 
+  @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")
+  private boolean secure;
+
   @Override
   protected int run() throws Exception {
     List<String> chosen =
@@ -115,7 +118,7 @@ public final class TortureCommand extends BaseCommand {
                 streams().err().println(line);
               }
             });
-    TortureVerdict verdict = torture.run(keep);
+    TortureVerdict verdict = torture.run(keep, secure);
     out().event(json(verdict), text(verdict));
     return verdict.passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }

@@ -6,7 +6,6 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.demo.Evidence.Acknowledged;
 import io.leasefs.cluster.demo.Evidence.Copy;
 import io.leasefs.cluster.demo.Evidence.Facts;
@@ -86,7 +85,7 @@ public final class Demo {
   Demo(Kind kind, DemoCluster cluster, Consumer<String> lines, @Nullable Path file) {
     this.kind = kind;
     this.cluster = cluster;
-    this.client = LeaseFs.connect(LeaseFsConfig.of(cluster.masters()));
+    this.client = LeaseFs.connect(cluster.clientConfig());
     this.back = new ReadBack(client);
     this.lines = lines;
     this.file = file;
@@ -115,7 +114,7 @@ public final class Demo {
     Optional<DemoCluster.Rehearsal> rehearsal = cluster.rehearsal();
     if (rehearsal.isPresent()) {
       tell("Warming up the servers.");
-      new WarmUp(cluster.masters(), client, directory + "/warm-up")
+      new WarmUp(cluster.clientConfig(), client, directory + "/warm-up")
           .run(Bounds.of(kind, terms), rehearsal.get());
     }
     byte[] content = writeRealFile();
@@ -123,9 +122,10 @@ public final class Demo {
     String chunk = lease.chunk().toString();
     String appendsChunk = lastChunk(appendsFile()).handle().toString();
     Writers appends =
-        new Writers(cluster.masters(), appendsFile(), APPEND_CLIENTS, true, false, REST_NANOS);
+        new Writers(cluster.clientConfig(), appendsFile(), APPEND_CLIENTS, true, false, REST_NANOS);
     Writers staying =
-        new Writers(cluster.masters(), stayingFile(), STAYING_CLIENTS, false, false, REST_NANOS);
+        new Writers(
+            cluster.clientConfig(), stayingFile(), STAYING_CLIENTS, false, false, REST_NANOS);
     try (Story _ = new Story(client, Set.of(chunk, appendsChunk), lines)) {
       tell(
           String.format(

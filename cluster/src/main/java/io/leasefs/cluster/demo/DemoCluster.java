@@ -1,15 +1,15 @@
 package io.leasefs.cluster.demo;
 
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
-import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
 /** The cluster that a demo acts on. Any thread. */
 interface DemoCluster extends AutoCloseable {
-  List<ServerAddress> masters();
+  LeaseFsConfig clientConfig();
 
   /**
    * Makes sure that harm can be done at all, before anything is written.

@@ -1,7 +1,6 @@
 package io.leasefs.cluster.demo;
 
 import io.leasefs.client.LeaseFs;
-import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
@@ -53,7 +52,7 @@ public final class DemoStage implements AutoCloseable {
 
   /** A new client, which is closed with the stage. */
   public LeaseFs connect() {
-    LeaseFs client = LeaseFs.connect(LeaseFsConfig.of(new MiniDemoCluster(cluster).masters()));
+    LeaseFs client = cluster.connect();
     clients.add(client);
     return client;
   }

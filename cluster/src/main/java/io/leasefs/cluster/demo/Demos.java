@@ -1,9 +1,8 @@
 package io.leasefs.cluster.demo;
 
-import io.leasefs.common.model.ServerAddress;
+import io.leasefs.client.LeaseFsConfig;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,9 +41,9 @@ public final class Demos {
   }
 
   /** On a cluster that runs already. */
-  public Verdict onRunning(Demo.Kind kind, List<ServerAddress> masters, Optional<Path> folder)
+  public Verdict onRunning(Demo.Kind kind, LeaseFsConfig config, Optional<Path> folder)
       throws IOException, InterruptedException {
-    try (RunningDemoCluster cluster = new RunningDemoCluster(masters, folder, lines)) {
+    try (RunningDemoCluster cluster = new RunningDemoCluster(config, folder, lines)) {
       return run(new Demo(kind, cluster, lines, file));
     }
   }

@@ -253,7 +253,7 @@ final class Harms {
   /** False where it could not be told. The master is not needed for this: it may be away. */
   private boolean order(String name, String command, List<String> arguments) {
     ServerChild server = cluster.chunkServer(name).orElseThrow();
-    LeaseFsConfig config = LeaseFsConfig.of(List.of(cluster.masterAddress()));
+    LeaseFsConfig config = cluster.clientConfig();
     try (LeaseFs client = LeaseFs.connect(config.withTimeout(ORDER_TIMEOUT))) {
       List<String> _ = LeaseFs.join(client.chunkServer(server.address()).fault(command, arguments));
       return true;

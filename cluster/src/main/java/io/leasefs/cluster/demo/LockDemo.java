@@ -126,7 +126,13 @@ public final class LockDemo {
             stage.cluster().masterAddress().toString(),
             LOCK,
             FILE,
-            ttl.toString())
+            ttl.toString(),
+            stage
+                .cluster()
+                .clientConfig()
+                .credentials()
+                .map(files -> String.valueOf(files.ca().getParent()))
+                .orElse(""))
         .redirectError(stage.cluster().folder().resolve("log/holder.log").toFile())
         .start();
   }

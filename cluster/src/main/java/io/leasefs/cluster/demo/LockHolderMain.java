@@ -5,25 +5,30 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.LockOptions;
 import io.leasefs.client.RecordAppender;
+import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ServerAddress;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 
 /**
- * The process that {@code demo lock} freezes. Arguments: master address, lock name, path and TTL.
- * It prints its token, then appends each input line without checking the lock, and prints the
- * result. At the end of the input it prints whether it holds the lock.
+ * The process that {@code demo lock} freezes. Arguments: master address, lock name, path, TTL, and
+ * the directory of admin's certificate (empty for plaintext). It prints its token, then appends
+ * each input line without checking the lock, and prints the result. At the end of the input it
+ * prints whether it holds the lock.
  */
 public final class LockHolderMain {
   private LockHolderMain() {}
 
   public static void main(String[] arguments) throws IOException {
-    LeaseFs client = LeaseFs.connect(LeaseFsConfig.of(List.of(ServerAddress.parse(arguments[0]))));
+    LeaseFsConfig config = LeaseFsConfig.of(arguments[0]);
+    if (!arguments[4].isEmpty()) {
+      config = config.withCredentials(Credentials.in(Path.of(arguments[4]), "admin"));
+    }
+    LeaseFs client = LeaseFs.connect(config);
     var _ = client.greeting();
     FencedLock lock =
         client

@@ -40,7 +40,7 @@ public final class MasterDemo {
     client.create(FILE).close();
     client.mkdir(DIRECTORY);
     Writers writers =
-        new Writers(stage.cluster().masterAddresses(), FILE, WRITERS, true, false, REST.toNanos());
+        new Writers(stage.cluster().clientConfig(), FILE, WRITERS, true, false, REST.toNanos());
     CompletableFuture<List<Long>> created =
         CompletableFuture.supplyAsync(this::createDirectories, Thread::startVirtualThread);
     long killed;

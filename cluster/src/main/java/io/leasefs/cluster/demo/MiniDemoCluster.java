@@ -1,9 +1,9 @@
 package io.leasefs.cluster.demo;
 
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
-import io.leasefs.common.model.ServerAddress;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.ServerChild;
 import java.io.IOException;
@@ -23,8 +23,8 @@ final class MiniDemoCluster implements DemoCluster {
   }
 
   @Override
-  public List<ServerAddress> masters() {
-    return cluster.masterAddresses();
+  public LeaseFsConfig clientConfig() {
+    return cluster.clientConfig();
   }
 
   private ServerChild server(String name) {

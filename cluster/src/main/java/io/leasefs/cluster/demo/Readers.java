@@ -4,7 +4,6 @@ import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ServerAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,8 +50,8 @@ final class Readers {
    * @param restNanos from an answer to the next read, in the middle of many
    * @param seed of where they look again
    */
-  Readers(List<ServerAddress> masters, SeenFile seen, long restNanos, long seed) {
-    this.config = LeaseFsConfig.of(masters).withTimeout(TIMEOUT);
+  Readers(LeaseFsConfig config, SeenFile seen, long restNanos, long seed) {
+    this.config = config.withTimeout(TIMEOUT);
     this.seen = seen;
     this.restNanos = restNanos;
     Random seeds = new Random(seed);

@@ -7,7 +7,6 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
-import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,7 +29,7 @@ final class RunningDemoCluster implements DemoCluster {
   private static final long THAW_NANOS = 30_000_000_000L;
   private static final long LOOK_NANOS = 100_000_000;
 
-  private final List<ServerAddress> masters;
+  private final LeaseFsConfig config;
   private final Optional<Path> folder;
   private final LeaseFs client;
   private final Consumer<String> lines;
@@ -39,16 +38,16 @@ final class RunningDemoCluster implements DemoCluster {
   /** Records seen so far, by server; those of a server about to be killed are fetched first. */
   private final Map<String, List<ClusterEvent>> fetched = new TreeMap<>();
 
-  RunningDemoCluster(List<ServerAddress> masters, Optional<Path> folder, Consumer<String> lines) {
+  RunningDemoCluster(LeaseFsConfig config, Optional<Path> folder, Consumer<String> lines) {
     this.lines = lines;
-    this.masters = masters;
+    this.config = config;
     this.folder = folder;
-    this.client = LeaseFs.connect(LeaseFsConfig.of(masters));
+    this.client = LeaseFs.connect(config);
   }
 
   @Override
-  public List<ServerAddress> masters() {
-    return masters;
+  public LeaseFsConfig clientConfig() {
+    return config;
   }
 
   private ChunkApi server(String name) {

@@ -4,6 +4,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.cluster.demo.Evidence.Acknowledged;
 import io.leasefs.cluster.demo.Evidence.Copy;
 import io.leasefs.cluster.demo.Evidence.Found;
@@ -11,7 +12,6 @@ import io.leasefs.cluster.demo.Evidence.Refused;
 import io.leasefs.cluster.demo.Evidence.Unanswered;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
-import io.leasefs.common.model.ServerAddress;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.RaftLinks;
@@ -114,8 +114,9 @@ public final class Torture {
    * Runs it.
    *
    * @param keep whether the cluster's folder stays
+   * @param secure whether it uses mutual TLS
    */
-  public TortureVerdict run(boolean keep) throws IOException, InterruptedException {
+  public TortureVerdict run(boolean keep, boolean secure) throws IOException, InterruptedException {
     MiniConfig config =
         MiniConfig.inNewFolder(
                 "leasefs-torture-",
@@ -127,6 +128,7 @@ public final class Torture {
                 List.of("--allow-faults"))
             .withJvmFlags("-XX:TieredStopAtLevel=1")
             .withMasters(masterCount)
+            .withSecure(secure)
             .withOwnFlags(clocks.flags());
     tell(
         "starting "
@@ -206,11 +208,11 @@ public final class Torture {
       String file,
       List<Writers> writers,
       List<Readers> readers) {
-    List<ServerAddress> masters = cluster.masterAddresses();
+    LeaseFsConfig config = cluster.clientConfig();
     create(client, file);
     writers.add(
         new Writers(
-            masters,
+            config,
             file,
             CLIENTS_PER_FILE,
             Boolean.TRUE.equals(FILES.get(file)),
@@ -218,7 +220,7 @@ public final class Torture {
             restNanos(durationNanos)));
     readers.add(
         new Readers(
-            masters,
+            config,
             new SeenFile(file, Writers.RECORD_BYTES),
             readerRestNanos(durationNanos),
             seed));

@@ -3,12 +3,12 @@ package io.leasefs.cluster.demo;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.Member;
-import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
 import java.util.Optional;
@@ -24,12 +24,12 @@ final class WarmUp {
   private static final int RECORDS_PER_PRIMARY = 100;
   private static final int DRAINS = 3;
 
-  private final List<ServerAddress> masters;
+  private final LeaseFsConfig config;
   private final LeaseFs client;
   private final String path;
 
-  WarmUp(List<ServerAddress> masters, LeaseFs client, String path) {
-    this.masters = masters;
+  WarmUp(LeaseFsConfig config, LeaseFs client, String path) {
+    this.config = config;
     this.client = client;
     this.path = path;
   }
@@ -45,7 +45,7 @@ final class WarmUp {
             ? CreateOptions.DEFAULT
             : CreateOptions.DEFAULT.withReplication(LeaseFs.join(client.admin().nodes()).size());
     FileWriter open = client.createWithChunk(path, options);
-    Writers writers = new Writers(masters, path, CLIENTS, false, false, 0);
+    Writers writers = new Writers(config, path, CLIENTS, false, false, 0);
     try {
       awaitRecords(writers, 0);
       if (needsFullSpeed(bounds)) {

@@ -10,7 +10,6 @@ import io.leasefs.cluster.demo.Evidence.Unanswered;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
-import io.leasefs.common.model.ServerAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -57,7 +56,7 @@ final class Writers {
    * @param restNanos from an answer to the next record
    */
   Writers(
-      List<ServerAddress> masters,
+      LeaseFsConfig config,
       String file,
       int clients,
       boolean writesOn,
@@ -70,26 +69,26 @@ final class Writers {
     for (int i = 0; i < clients; i++) {
       int client = i;
       Thread thread =
-          new Thread(() -> write(masters, client, writesOn), "writer " + i + " of " + file);
+          new Thread(() -> write(config, client, writesOn), "writer " + i + " of " + file);
       thread.start();
       threads.add(thread);
     }
   }
 
-  private void write(List<ServerAddress> masters, int first, boolean writesOn) {
-    run(masters, first, writesOn);
+  private void write(LeaseFsConfig config, int first, boolean writesOn) {
+    run(config, first, writesOn);
     while (carriesOn && stopping.getCount() > 0) {
       int next = nextClient.getAndIncrement();
       if (next > MAX_CLIENT) {
         failures.add(file + ": more than " + MAX_CLIENT + " clients have failed");
         return;
       }
-      run(masters, next, writesOn);
+      run(config, next, writesOn);
     }
   }
 
-  private void run(List<ServerAddress> masters, int client, boolean writesOn) {
-    try (LeaseFs files = LeaseFs.connect(LeaseFsConfig.of(masters).withWritesOn(writesOn));
+  private void run(LeaseFsConfig config, int client, boolean writesOn) {
+    try (LeaseFs files = LeaseFs.connect(config.withWritesOn(writesOn));
         RecordAppender appender = files.recordAppender(file)) {
       boolean stopped = false;
       String chunk = ""; // one text for all records of a chunk: an hour of them has to fit

@@ -26,6 +26,11 @@ public interface AdminApi {
     throw new UnsupportedOperationException("masters");
   }
 
+  /** The caller's identity, and revocation. */
+  default IdentityApi identities() {
+    throw new UnsupportedOperationException("identities");
+  }
+
   /**
    * The whole cluster in one look.
    *

@@ -35,6 +35,11 @@ public interface ChunkApi {
     /** Sends; never blocks; dropped where the stream is broken. */
     void send(Frame frame);
 
+    /** Sends with an access token; see {@link ChunkTokens}. */
+    default void send(Frame frame, String accessToken) {
+      send(frame);
+    }
+
     /** True while more may be sent without growing an unbounded queue. */
     boolean isReady();
 
@@ -189,5 +194,10 @@ public interface ChunkApi {
    */
   default CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
     return SmallFiles.unsupported();
+  }
+
+  /** Returns a view whose calls carry this access token; see {@link ChunkTokens}. */
+  default ChunkApi withAccessToken(String token) {
+    return this;
   }
 }

@@ -238,7 +238,64 @@ public final class Heartbeat {
       long deadWatermark,
       List<SessionId> deadExceptions,
       long appliedOrdinal,
-      Optional<PageRequest> pageRequest) {
+      Optional<PageRequest> pageRequest,
+      List<ChunkTokens.SigningKey> tokenKeys) {
+    /** A response without token keys. */
+    public Response(
+        String clusterId,
+        long term,
+        ServerId leader,
+        long number,
+        long answersSequence,
+        Status status,
+        Optional<ServerAddress> leaderHint,
+        long ttlNanos,
+        List<LeaseGrant> grants,
+        List<LeaseName> revocations,
+        List<Command> commands,
+        long deadWatermark,
+        List<SessionId> deadExceptions,
+        long appliedOrdinal,
+        Optional<PageRequest> pageRequest) {
+      this(
+          clusterId,
+          term,
+          leader,
+          number,
+          answersSequence,
+          status,
+          leaderHint,
+          ttlNanos,
+          grants,
+          revocations,
+          commands,
+          deadWatermark,
+          deadExceptions,
+          appliedOrdinal,
+          pageRequest,
+          List.of());
+    }
+
+    public Response withTokenKeys(List<ChunkTokens.SigningKey> keys) {
+      return new Response(
+          clusterId,
+          term,
+          leader,
+          number,
+          answersSequence,
+          status,
+          leaderHint,
+          ttlNanos,
+          grants,
+          revocations,
+          commands,
+          deadWatermark,
+          deadExceptions,
+          appliedOrdinal,
+          pageRequest,
+          keys);
+    }
+
     /** A response that requests no report page. */
     public Response(
         String clusterId,

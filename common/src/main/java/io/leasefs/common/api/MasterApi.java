@@ -12,6 +12,9 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
@@ -156,6 +159,14 @@ public interface MasterApi extends LockApi {
   CompletableFuture<ChunkLayout> chunkLayout(ChunkHandle chunk, long knownVersion, long waitNanos);
 
   /**
+   * Returns an access token in secure mode. Fails with PERMISSION unless the caller has the access.
+   */
+  default CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "this master issues no access tokens"));
+  }
+
+  /**
    * The file is written on while its primary is silent: the writer's evidence for an early seal.
    */
   CompletableFuture<Void> reportSilent(ChunkHandle chunk, long version, boolean connectionReset);
@@ -230,6 +241,45 @@ public interface MasterApi extends LockApi {
     return SmallFiles.unsupported();
   }
 
+  /** Opens a file for appending and keeps other writers out. FILE_IN_USE if it has a writer. */
+  default CompletableFuture<OpenFile> openExclusive(RequestId id, FilePath path) {
+    return unsupported("openExclusive");
+  }
+
+  /** Returns the current state of an opening, or fails with FENCED if it has ended. */
+  default CompletableFuture<OpenFile> getOpening(FileId file, long openNumber) {
+    return unsupported("getOpening");
+  }
+
+  /**
+   * Ends the opening of the file's exclusive writer, and returns whether the file is now closed.
+   */
+  default CompletableFuture<Boolean> recoverLease(RequestId id, FilePath path) {
+    return unsupported("recoverLease");
+  }
+
+  /** Whether the file has no writer and its length is final. */
+  default CompletableFuture<Boolean> isFileClosed(FilePath path) {
+    return unsupported("isFileClosed");
+  }
+
+  /** Moves the chunks of the sources to the end of the target and removes the sources. */
+  default CompletableFuture<FileStatus> concat(
+      RequestId id, FilePath target, List<FilePath> sources) {
+    return unsupported("concat");
+  }
+
+  /** Renames with a rule for an existing target. */
+  default CompletableFuture<FileStatus> move(
+      RequestId id, FilePath from, FilePath to, RenameMode mode) {
+    return unsupported("move");
+  }
+
+  private static <T> CompletableFuture<T> unsupported(String method) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support " + method));
+  }
+
   /** Creates, closes and puts files with one log entry. */
   default CompletableFuture<SmallFiles.BatchResult> writeFiles(
       RequestId id, SmallFiles.Batch batch) {
@@ -285,5 +335,30 @@ public interface MasterApi extends LockApi {
   default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
     return CompletableFuture.failedFuture(
         new LeaseFsException(ErrorCode.INTERNAL, "this master does not support truncate"));
+  }
+
+  /** Changes the owner and the group, where present. */
+  default CompletableFuture<FileStatus> setOwner(
+      RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support owners"));
+  }
+
+  /** Fails with PERMISSION unless the caller has this access, a sum of {@code FileMode} bits. */
+  default CompletableFuture<Void> checkAccess(FilePath path, int access) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support permissions"));
+  }
+
+  /** Replaces a directory's quota. */
+  default CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support quotas"));
+  }
+
+  /** Returns a directory's quota and usage. */
+  default CompletableFuture<QuotaUsage> quota(FilePath path) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support quotas"));
   }
 }

@@ -102,6 +102,9 @@ public final class SmallFiles {
   /**
    * Creates a file without a chunk and opens it. A replication or chunk size of 0 means the
    * cluster's default.
+   *
+   * @param exclusive keeps other writers out; ignored in a {@link Put}
+   * @param overwrite permanently deletes an existing file; ignored in a {@link Put}
    */
   public record Create(
       FilePath path,
@@ -109,8 +112,27 @@ public final class SmallFiles {
       int replication,
       long chunkBytes,
       Durability durability,
-      int mode)
+      int mode,
+      boolean exclusive,
+      boolean overwrite)
       implements Change {
+    /** Creates a file that must not exist and may have several writers. */
+    public Create(
+        FilePath path,
+        boolean parents,
+        int replication,
+        long chunkBytes,
+        Durability durability,
+        int mode) {
+      this(path, parents, replication, chunkBytes, durability, mode, false, false);
+    }
+
+    /** Returns a copy for an exclusive writer. */
+    public Create asExclusive(boolean overwriting) {
+      return new Create(
+          path, parents, replication, chunkBytes, durability, mode, true, overwriting);
+    }
+
     public Create withDefaults(int defaultReplication, long defaultChunkBytes) {
       return new Create(
           path,
@@ -118,7 +140,9 @@ public final class SmallFiles {
           replication == 0 ? defaultReplication : replication,
           chunkBytes == 0 ? defaultChunkBytes : chunkBytes,
           durability,
-          mode);
+          mode,
+          exclusive,
+          overwrite);
     }
 
     @Override
@@ -129,14 +153,24 @@ public final class SmallFiles {
 
   /**
    * Closes a file. The content becomes its first chunk, which fails if the file has had another
-   * writer.
+   * writer, or if the opening was exclusive and has ended.
    */
   public record Close(
       FileId file,
       long openNumber,
       Optional<Content> content,
-      Optional<MasterApi.Publication> publication)
+      Optional<MasterApi.Publication> publication,
+      boolean exclusive)
       implements Change {
+    /** Closes an opening that is not exclusive. */
+    public Close(
+        FileId file,
+        long openNumber,
+        Optional<Content> content,
+        Optional<MasterApi.Publication> publication) {
+      this(file, openNumber, content, publication, false);
+    }
+
     @Override
     public int pathChars() {
       return publication.map(to -> to.target().text().length()).orElse(0);

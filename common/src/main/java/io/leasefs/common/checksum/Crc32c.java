@@ -43,7 +43,7 @@ public final class Crc32c {
     int k = 3;
     for (long n = bytes; n != 0; n >>>= 1, k++) {
       if ((n & 1) != 0) {
-        product = multiply(POWERS[k & 31], product);
+        product = multiply(POWERS[k], product);
       }
     }
     return product;
@@ -61,7 +61,7 @@ public final class Crc32c {
   }
 
   private static int[] powers() {
-    int[] powers = new int[32];
+    int[] powers = new int[3 + Long.SIZE];
     int power = 1 << 30;
     for (int k = 0; k < powers.length; k++) {
       powers[k] = power;

@@ -34,7 +34,11 @@ public enum ErrorCode {
   OLD_IMAGE(Reaction.TELL, 7),
   /** Another process is at work under a chunkserver's name. */
   NAME_IN_USE(Reaction.TELL, 2),
-  INTERNAL(Reaction.TELL, 1);
+  /** The file has a writer that conflicts with the request. */
+  FILE_IN_USE(Reaction.TELL, 4),
+  INTERNAL(Reaction.TELL, 1),
+  /** A directory's limit on bytes or files would be exceeded. */
+  QUOTA_EXCEEDED(Reaction.TELL, 9);
 
   /** What a client does with an error. */
   public enum Reaction {

@@ -4,7 +4,7 @@ package io.leasefs.common.model;
  * What never changes about a chunk.
  *
  * @param handle its name
- * @param file the file it belongs to
+ * @param file the file it belongs to; after a concat, a replica may still name a former one
  * @param capacityBytes most bytes it may hold, 1 MiB to 1 GiB
  * @param durability what an acknowledgement stands for
  */

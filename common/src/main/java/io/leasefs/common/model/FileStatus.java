@@ -10,11 +10,13 @@ package io.leasefs.common.model;
  * @param replication goal: copies wanted
  * @param chunkBytes capacity of its chunks
  * @param durability of its mutations
- * @param mode permission bits, as of chmod; kept, not enforced
+ * @param mode permission bits, as of chmod; enforced in secure mode
  * @param modifiedMillis wall time
  * @param createdMillis wall time
  * @param openWriters sessions that have it open for writing
  * @param chunkCount of a file; of a folder: the number of entries
+ * @param owner empty if it belongs to the administrators, like everything created without TLS
+ * @param group empty if it belongs to the administrators
  */
 public record FileStatus(
     FilePath path,
@@ -28,4 +30,62 @@ public record FileStatus(
     long modifiedMillis,
     long createdMillis,
     int openWriters,
-    int chunkCount) {}
+    int chunkCount,
+    String owner,
+    String group) {
+
+  /** The status of a file or directory that belongs to the administrators. */
+  public FileStatus(
+      FilePath path,
+      FileId id,
+      boolean folder,
+      long lengthBytes,
+      int replication,
+      long chunkBytes,
+      Durability durability,
+      int mode,
+      long modifiedMillis,
+      long createdMillis,
+      int openWriters,
+      int chunkCount) {
+    this(
+        path,
+        id,
+        folder,
+        lengthBytes,
+        replication,
+        chunkBytes,
+        durability,
+        mode,
+        modifiedMillis,
+        createdMillis,
+        openWriters,
+        chunkCount,
+        "",
+        "");
+  }
+
+  /** Returns a copy with this length. */
+  public FileStatus withLength(long bytes) {
+    return new FileStatus(
+        path,
+        id,
+        folder,
+        bytes,
+        replication,
+        chunkBytes,
+        durability,
+        mode,
+        modifiedMillis,
+        createdMillis,
+        openWriters,
+        chunkCount,
+        owner,
+        group);
+  }
+
+  /** An owner or group as it is shown to users. No identity can be named like the default. */
+  public static String displayName(String ownerOrGroup) {
+    return ownerOrGroup.isEmpty() ? "(admin)" : ownerOrGroup;
+  }
+}

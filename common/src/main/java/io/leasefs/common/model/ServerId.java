@@ -2,19 +2,29 @@ package io.leasefs.common.model;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import java.util.regex.Pattern;
 
 /** The name of a chunkserver or master, as its operator chose it: {@code cs1}. */
 public record ServerId(String name) implements Comparable<ServerId> {
-  private static final Pattern FORM = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
-
   public ServerId {
-    if (!FORM.matcher(name).matches()) {
+    if (!isValid(name)) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           "not a server name: '" + name + "'",
           "use 1 to 64 letters, digits, '.', '_' or '-', a letter or digit first");
     }
+  }
+
+  /** No regular expression, because every message between chunkservers carries several names. */
+  private static boolean isValid(String name) {
+    for (int i = 0; i < name.length(); i++) {
+      char c = name.charAt(i);
+      boolean alphanumeric =
+          (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+      if (!alphanumeric && (i == 0 || ".-_".indexOf(c) < 0)) {
+        return false;
+      }
+    }
+    return !name.isEmpty() && name.length() <= 64;
   }
 
   @Override

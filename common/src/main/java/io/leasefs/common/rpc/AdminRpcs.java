@@ -4,6 +4,7 @@ import static io.leasefs.common.rpc.ProtoCodec.each;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
@@ -50,6 +51,11 @@ interface AdminRpcs extends AdminApi {
   @Override
   default MastersApi masters() {
     return new MastersRpcs(calls());
+  }
+
+  @Override
+  default IdentityApi identities() {
+    return new IdentityRpcs(calls());
   }
 
   Rpc<StatusRequest, ClusterStatus> STATUS =

@@ -166,7 +166,7 @@ final class BatchClient {
         Metadata trailers = Objects.requireNonNull(error.getTrailers());
         if (StatusMapper.suggestsWrongServer(error.getStatus(), trailers)) {
           retire();
-          calls.channels().to(calls.address()).resolveAgain();
+          calls.connection().resolveAgain();
         }
         answered.listener().onClose(error.getStatus(), trailers);
       } catch (InvalidProtocolBufferException | IllegalArgumentException e) {

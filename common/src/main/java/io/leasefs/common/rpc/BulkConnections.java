@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc;
 
+import io.leasefs.common.rpc.tls.PlaintextRefusal;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
@@ -34,7 +35,7 @@ final class BulkConnections {
   }
 
   /** Creates listening channels whose connections are watched. */
-  ChannelFactory<ServerChannel> listeners(Class<? extends ServerChannel> type) {
+  ChannelFactory<ServerChannel> listeners(Class<? extends ServerChannel> type, boolean tls) {
     return () -> {
       ServerChannel listener = new ReflectiveChannelFactory<>(type).newChannel();
       listener
@@ -43,7 +44,7 @@ final class BulkConnections {
               new ChannelInboundHandlerAdapter() {
                 @Override
                 public void channelRead(ChannelHandlerContext context, Object accepted) {
-                  watch((Channel) accepted);
+                  watch((Channel) accepted, tls);
                   context.fireChannelRead(accepted);
                 }
               });
@@ -51,12 +52,12 @@ final class BulkConnections {
     };
   }
 
-  void watch(Channel connection) {
+  void watch(Channel connection, boolean tls) {
 
     connection
         .config()
         .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(2048, 2048, MAX_READ_BYTES));
-    connection.pipeline().addFirst(new Meter(), new FrameSplitter());
+    connection.pipeline().addFirst(new Meter(), tls ? new PlaintextRefusal() : new FrameSplitter());
   }
 
   private final class Meter extends ChannelInboundHandlerAdapter {

@@ -4,6 +4,8 @@ import com.google.common.net.InetAddresses;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.ExpectedPeer;
+import io.leasefs.common.rpc.tls.Tls;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import java.net.InetSocketAddress;
@@ -14,6 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connections to other processes: one per address, made when first used, and the threads that carry
@@ -45,7 +48,8 @@ public final class Channels implements AutoCloseable {
   private final EventLoops loops;
   private final boolean ownsLoops;
   private final Traffic traffic = new Traffic();
-  private final Map<ServerAddress, Connection> channels = new HashMap<>();
+  private final Map<Target, Connection> channels = new HashMap<>();
+  private volatile @Nullable Tls tls;
   private boolean closed;
 
   /** Starts its threads with the first connection. */
@@ -63,14 +67,28 @@ public final class Channels implements AutoCloseable {
     this.ownsLoops = ownsLoops;
   }
 
-  synchronized Connection to(ServerAddress address) {
-    Connection connection = channels.get(address);
+  /** Makes all connections use TLS, unless it is null. Call it before the first one. */
+  public Channels secure(@Nullable Tls tls) {
+    this.tls = tls;
+    return this;
+  }
+
+  /** A TLS connection is shared only by callers that expect the same certificate. */
+  private record Target(ServerAddress address, @Nullable ExpectedPeer server) {}
+
+  Connection to(ServerAddress address) {
+    return to(address, ExpectedPeer.ANY);
+  }
+
+  synchronized Connection to(ServerAddress address, ExpectedPeer server) {
+    Target target = new Target(address, tls == null ? null : server);
+    Connection connection = channels.get(target);
     if (connection == null) {
       if (channels.size() >= MAX_ADDRESSES) {
         forgetDisconnected();
       }
-      connection = new Connection(address, () -> open(address));
-      channels.put(address, connection);
+      connection = new Connection(address, tls, () -> open(address, server));
+      channels.put(target, connection);
       if (closed) {
         connection.close();
       }
@@ -81,26 +99,32 @@ public final class Channels implements AutoCloseable {
   private void forgetDisconnected() {
     Map.copyOf(channels)
         .forEach(
-            (address, connection) -> {
+            (target, connection) -> {
               if (connection.isDisconnected()) {
-                channels.remove(address);
+                channels.remove(target);
                 connection.close();
               }
             });
   }
 
   @SuppressWarnings("deprecation") // the alternative is a registry shared with the application
-  private ManagedChannel open(ServerAddress address) {
+  private ManagedChannel open(ServerAddress address, ExpectedPeer server) {
     NettyChannelBuilder builder =
         InetAddresses.isInetAddress(address.host())
             ? NettyChannelBuilder.forAddress(
                 new InetSocketAddress(InetAddresses.forString(address.host()), address.port()))
             : NettyChannelBuilder.forTarget(HostResolver.TARGET)
                 .nameResolverFactory(HostResolver.factory(address));
+    if (tls == null) {
+      builder.usePlaintext();
+    } else {
+      builder.sslContext(tls.clientContext(server));
+    }
     return builder
-        .usePlaintext()
         .intercept(traffic.counting())
         .directExecutor()
+        // Automatic sizing adds a ping and its answer to every few small messages.
+        .flowControlWindow(BulkConnections.WINDOW_BYTES)
         .disableRetry()
         .disableServiceConfigLookUp()
         .proxyDetector(target -> null)

@@ -89,8 +89,13 @@ final class ChunkCodec {
   }
 
   static Envelope<FrameHeaderProto> toProto(Frame value) {
+    return toProto(value, "");
+  }
+
+  static Envelope<FrameHeaderProto> toProto(Frame value, String accessToken) {
     FrameHeaderProto.Builder builder =
         FrameHeaderProto.newBuilder()
+            .setAccessToken(accessToken)
             .setFile(value.file().value())
             .setChunk(value.chunk().value())
             .setVersion(value.version())
@@ -201,8 +206,13 @@ final class ChunkCodec {
   }
 
   static ReadRequestProto toProto(ChunkApi.ReadRequest value) {
+    return toProto(value, "");
+  }
+
+  static ReadRequestProto toProto(ChunkApi.ReadRequest value, String accessToken) {
     ReadRequestProto.Builder builder =
         ReadRequestProto.newBuilder()
+            .setAccessToken(accessToken)
             .setChunk(value.chunk().value())
             .setVersion(value.version())
             .setOffset(value.offset())

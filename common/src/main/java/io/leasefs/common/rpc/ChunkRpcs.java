@@ -30,6 +30,9 @@ interface ChunkRpcs extends ChunkApi {
 
   RemoteCalls calls();
 
+  /** Empty if calls carry none. */
+  String accessToken();
+
   long VERIFY_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   Rpc<SyncRequest, Void> SYNC =
@@ -48,7 +51,10 @@ interface ChunkRpcs extends ChunkApi {
   @Override
   default CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
     SyncRequest.Builder request =
-        SyncRequest.newBuilder().setChunk(chunk.value()).setVersion(version);
+        SyncRequest.newBuilder()
+            .setAccessToken(accessToken())
+            .setChunk(chunk.value())
+            .setVersion(version);
     seal.ifPresent(known -> request.setSeal(ProtoCodec.toProto(known)));
     return SYNC.call(calls(), request.build());
   }
@@ -65,7 +71,11 @@ interface ChunkRpcs extends ChunkApi {
   default CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
     return INSPECT.call(
         calls(),
-        InspectRequest.newBuilder().setChunk(chunk.value()).setVerify(verify).build(),
+        InspectRequest.newBuilder()
+            .setAccessToken(accessToken())
+            .setChunk(chunk.value())
+            .setVerify(verify)
+            .build(),
         verify ? VERIFY_NANOS : 0);
   }
 
@@ -112,6 +122,7 @@ interface ChunkRpcs extends ChunkApi {
     return STORE_CHUNKS.call(
         calls(),
         StoreChunksRequest.newBuilder()
+            .setAccessToken(accessToken())
             .setDisk(disk.text())
             .addAllChunks(each(chunks, SmallFilesCodec::toProto))
             .build());

@@ -3,8 +3,12 @@ package io.leasefs.common.rpc;
 import io.grpc.ServerServiceDefinition;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.token.TokenVerifier;
 import io.leasefs.proto.v1.CopyHeaderProto;
 import io.leasefs.proto.v1.CopyRequestProto;
 import io.leasefs.proto.v1.FrameHeaderProto;
@@ -16,7 +20,9 @@ import io.leasefs.proto.v1.ReadRequestProto;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * A chunkserver's service. The Api is called on the listener's threads and must return at once;
@@ -33,9 +39,16 @@ public final class ChunkServerEndpoint extends RpcService {
   private static final int MIN_FRAME_BYTES = 1 << 10; // what a frame without payload counts as
 
   private final ChunkApi chunks;
+  private final Consumer<Object> tokenCheck;
   private final AtomicLong unansweredBytes = new AtomicLong();
 
   public ChunkServerEndpoint(ChunkApi chunks) {
+    this(chunks, Optional.empty());
+  }
+
+  /** With a verifier, clients need access tokens. */
+  public ChunkServerEndpoint(ChunkApi chunks, Optional<TokenVerifier> tokens) {
+    this.tokenCheck = tokens.isPresent() ? new TokenCheck(tokens.get()) : request -> {};
     this.chunks = chunks;
   }
 
@@ -48,7 +61,7 @@ public final class ChunkServerEndpoint extends RpcService {
   List<ServerServiceDefinition> services() {
     return List.of(
         ChunkRpcs.TABLE
-            .bind(chunks)
+            .bind(chunks, tokenCheck)
             .addMethod(
                 ChunkMethods.MUTATE,
                 new ServerStream.Handler<Envelope<FrameHeaderProto>, NamedAnswerProto>(
@@ -62,7 +75,10 @@ public final class ChunkServerEndpoint extends RpcService {
                 new ServedRead.Kind<
                     ReadRequestProto, ChunkApi.ReadPart, ChunkApi.ReadEnd, ReadHeaderProto>(
                     "Read",
-                    (request, sink) -> chunks.read(ChunkCodec.toModel(request), sink),
+                    (request, sink) -> {
+                      tokenCheck.accept(request);
+                      return chunks.read(ChunkCodec.toModel(request), sink);
+                    },
                     ChunkCodec::toProto,
                     ChunkCodec::toProto))
             .addMethod(
@@ -95,6 +111,9 @@ public final class ChunkServerEndpoint extends RpcService {
 
     @Override
     public void accept(Envelope<FrameHeaderProto> message) {
+      if (!admit(message)) {
+        return;
+      }
       Frame frame = ChunkCodec.toModelFrame(message);
       long bytes = Math.max(MIN_FRAME_BYTES, frame.payload().remaining());
       synchronized (unanswered) {
@@ -107,6 +126,28 @@ public final class ChunkServerEndpoint extends RpcService {
       }
       unansweredBytes.addAndGet(bytes);
       frames.send(frame);
+    }
+
+    /** A stale token refuses one frame. An invalid one ends the stream, which is audited. */
+    private boolean admit(Envelope<FrameHeaderProto> message) {
+      FrameHeaderProto header = message.header();
+      try {
+        tokenCheck.accept(header);
+        return true;
+      } catch (LeaseFsException e) {
+        PayloadPool.release(message.payload());
+        if (e.code() == ErrorCode.PERMISSION) {
+          throw e;
+        }
+        stream.send(
+            ChunkCodec.toProto(
+                new ChunkApi.NamedAnswer(
+                    new ChunkHandle(header.getChunk()),
+                    header.getSession(),
+                    header.getSequence(),
+                    new FrameAnswer.Refused(e.code(), String.valueOf(e.getMessage())))));
+        return false;
+      }
     }
 
     private void answer(ChunkApi.NamedAnswer answer) {
@@ -158,6 +199,7 @@ public final class ChunkServerEndpoint extends RpcService {
     public void accept(Envelope<PeerHeaderProto> message) {
       if (message.header().hasIntroduction()) {
         IntroductionProto introduction = message.header().getIntroduction();
+        AccessPolicy.checkSender(introduction.getFrom());
         messages.introduce(
             new ServerId(introduction.getFrom()), ChunkCodec.listening(introduction));
       } else {

@@ -93,6 +93,7 @@ final class ClusterCodec {
         .setReadingErrorNanos(value.readingErrorNanos())
         .setGuardNanos(value.guardNanos())
         .setStallNanos(value.stallNanos())
+        .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
         .build();
   }
 
@@ -108,7 +109,8 @@ final class ClusterCodec {
         value.getDriftPpm(),
         value.getReadingErrorNanos(),
         value.getGuardNanos(),
-        value.getStallNanos());
+        value.getStallNanos(),
+        each(value.getTokenKeysList(), TokenCodec::toModel));
   }
 
   static HeartbeatRequest toProto(Heartbeat.Request value) {
@@ -355,6 +357,7 @@ final class ClusterCodec {
             .addAllRevocations(each(value.revocations(), ClusterCodec::toProto))
             .addAllCommands(each(value.commands(), ClusterCodec::toProto))
             .setDeadWatermark(value.deadWatermark())
+            .addAllTokenKeys(each(value.tokenKeys(), TokenCodec::toProto))
             .addAllDeadExceptions(each(value.deadExceptions(), SessionId::value))
             .setAppliedOrdinal(value.appliedOrdinal());
     value.pageRequest().ifPresent(page -> builder.setPageRequest(ReportPageCodec.toProto(page)));
@@ -382,7 +385,8 @@ final class ClusterCodec {
         value.getAppliedOrdinal(),
         value.hasPageRequest()
             ? Optional.of(ReportPageCodec.toModel(value.getPageRequest()))
-            : Optional.empty());
+            : Optional.empty(),
+        each(value.getTokenKeysList(), TokenCodec::toModel));
   }
 
   static CommandProto toProto(Heartbeat.Command value) {

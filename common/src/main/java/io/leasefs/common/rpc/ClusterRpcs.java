@@ -17,7 +17,10 @@ interface ClusterRpcs extends ClusterApi {
   Rpc<RegisterRequest, Registration.Response> REGISTER =
       TABLE.add(
           ClusterServiceGrpc.getRegisterMethod(),
-          (cluster, request) -> cluster.register(ClusterCodec.toModel(request)),
+          (cluster, request) -> {
+            AccessPolicy.checkSender(request.getServer());
+            return cluster.register(ClusterCodec.toModel(request));
+          },
           ClusterCodec::toProto,
           ClusterCodec::toModel);
 

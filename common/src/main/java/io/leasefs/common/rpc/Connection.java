@@ -11,19 +11,24 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.rpc.tls.TlsFailures;
 import io.leasefs.proto.v1.BatchServiceGrpc;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The channel to one address. It is replaced, and its host name resolved again, after a failed
- * attempt, a lost connection or an answer from the wrong server. Thread-safe; never blocks.
+ * attempt, a lost connection, a new certificate or an answer from the wrong server. Thread-safe;
+ * never blocks.
  */
 final class Connection extends Channel {
   /** Headers that say which server a call is meant for; see {@link ServerIdentity}. */
@@ -37,6 +42,7 @@ final class Connection extends Channel {
 
   private final ServerAddress address;
   private final boolean byName;
+  private final @Nullable Tls tls;
   private final Supplier<ManagedChannel> opener;
   private final AtomicBoolean warned = new AtomicBoolean();
 
@@ -45,11 +51,14 @@ final class Connection extends Channel {
 
   // Guarded by this.
   private ManagedChannel channel;
+  private long tlsVersion;
   private boolean used;
   private boolean stale;
   private boolean closed;
 
-  Connection(ServerAddress address, Supplier<ManagedChannel> opener) {
+  Connection(ServerAddress address, @Nullable Tls tls, Supplier<ManagedChannel> opener) {
+    this.tls = tls;
+    this.tlsVersion = tls == null ? 0 : tls.version();
     this.address = address;
     this.byName = !InetAddresses.isInetAddress(address.host());
     this.opener = opener;
@@ -85,12 +94,15 @@ final class Connection extends Channel {
     synchronized (this) {
       ConnectivityState state = channel.getState(false);
       boolean moved = byName && (stale || (used && state == ConnectivityState.IDLE));
-      if (closed || !(moved || state == ConnectivityState.TRANSIENT_FAILURE)) {
+      long newestTls = tls == null ? 0 : tls.version();
+      if (closed
+          || !(moved || newestTls != tlsVersion || state == ConnectivityState.TRANSIENT_FAILURE)) {
         return channel;
       }
       old = channel;
       fresh = opener.get();
       channel = fresh;
+      tlsVersion = newestTls;
       used = false;
       stale = false;
     }
@@ -150,6 +162,16 @@ final class Connection extends Channel {
       if (status.getCode() == Status.Code.UNIMPLEMENTED && OPTIONAL_SERVICES.contains(service)) {
         callEnded(on, false);
         super.onClose(status, trailers);
+        return;
+      }
+      LeaseFsException refusal =
+          status.isOk() || !trailers.keys().isEmpty()
+              ? null
+              : TlsFailures.explain(tls, status.getDescription(), status.getCause()).orElse(null);
+      if (refusal != null) {
+        // Not final: another master or replica may have a valid certificate.
+        callEnded(on, true);
+        super.onClose(Status.UNAVAILABLE.withCause(refusal), trailers);
         return;
       }
       boolean misdirected = trailers.containsKey(ServerIdentity.MISDIRECTED);

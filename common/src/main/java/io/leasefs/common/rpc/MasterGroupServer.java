@@ -10,6 +10,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
+import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.error.LeaseFsException;
@@ -29,10 +30,11 @@ public final class MasterGroupServer extends RpcService {
       Metadata.Key.of("leasefs-stale-ok", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final Set<String> FOLLOWER_READS =
-      Set.of("Greet", "Stat", "List", "Usage", "Layout", "Trash", "ListTrash");
+      Set.of("Greet", "Stat", "List", "Usage", "GetQuota", "Layout", "Trash", "ListTrash");
 
   private final MasterServer master;
   private final MastersApi group;
+  private final IdentityApi identities;
   private final ServerServiceDefinition staleReads;
   private final Supplier<LeaseFsException> notLeader;
 
@@ -45,10 +47,12 @@ public final class MasterGroupServer extends RpcService {
   public MasterGroupServer(
       MasterServer master,
       MastersApi group,
+      IdentityApi identities,
       MasterApi staleReads,
       Supplier<LeaseFsException> notLeader) {
     this.master = master;
     this.group = group;
+    this.identities = identities;
     this.staleReads = MasterRpcs.TABLE.bind(staleReads).build();
     this.notLeader = notLeader;
   }
@@ -62,7 +66,9 @@ public final class MasterGroupServer extends RpcService {
   List<ServerServiceDefinition> services() {
     ServerInterceptor routing = this::route;
     return Stream.concat(
-            master.services().stream(), Stream.of(MastersRpcs.TABLE.bind(group).build()))
+            master.services().stream(),
+            Stream.of(
+                MastersRpcs.TABLE.bind(group).build(), IdentityRpcs.TABLE.bind(identities).build()))
         .map(service -> ServerInterceptors.intercept(service, routing))
         .toList();
   }

@@ -3,6 +3,7 @@ package io.leasefs.common.rpc;
 import static io.leasefs.common.rpc.ProtoCodec.each;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
@@ -13,6 +14,9 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
@@ -21,13 +25,19 @@ import io.leasefs.common.rpc.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
 import io.leasefs.proto.v1.CacheLookupRequest;
 import io.leasefs.proto.v1.CacheSessionProto;
+import io.leasefs.proto.v1.CheckAccessRequest;
 import io.leasefs.proto.v1.ChunkLayoutRequest;
 import io.leasefs.proto.v1.ChunkSealProto;
+import io.leasefs.proto.v1.ChunkTokenRequest;
 import io.leasefs.proto.v1.CloseRequest;
+import io.leasefs.proto.v1.ConcatRequest;
 import io.leasefs.proto.v1.CreateRequest;
 import io.leasefs.proto.v1.DeleteRequest;
 import io.leasefs.proto.v1.EmptyTrashRequest;
 import io.leasefs.proto.v1.EmptyTrashResponse;
+import io.leasefs.proto.v1.FileClosedResponse;
+import io.leasefs.proto.v1.GetOpeningRequest;
+import io.leasefs.proto.v1.GetQuotaRequest;
 import io.leasefs.proto.v1.GreetRequest;
 import io.leasefs.proto.v1.LayoutRequest;
 import io.leasefs.proto.v1.ListRequest;
@@ -37,8 +47,11 @@ import io.leasefs.proto.v1.ListTrashResponse;
 import io.leasefs.proto.v1.LocateWriteRequest;
 import io.leasefs.proto.v1.MasterServiceGrpc;
 import io.leasefs.proto.v1.MkdirRequest;
+import io.leasefs.proto.v1.MoveRequest;
 import io.leasefs.proto.v1.OpenCacheSessionRequest;
 import io.leasefs.proto.v1.OpenForWriteRequest;
+import io.leasefs.proto.v1.PathChangeRequest;
+import io.leasefs.proto.v1.QuotaUsageProto;
 import io.leasefs.proto.v1.RenameRequest;
 import io.leasefs.proto.v1.RenewCacheSessionRequest;
 import io.leasefs.proto.v1.RenewRequest;
@@ -48,6 +61,8 @@ import io.leasefs.proto.v1.ReportSilentRequest;
 import io.leasefs.proto.v1.ReserveChunksRequest;
 import io.leasefs.proto.v1.RestoreRequest;
 import io.leasefs.proto.v1.SetAttributesRequest;
+import io.leasefs.proto.v1.SetOwnerRequest;
+import io.leasefs.proto.v1.SetQuotaRequest;
 import io.leasefs.proto.v1.StatRequest;
 import io.leasefs.proto.v1.TrashRequest;
 import io.leasefs.proto.v1.TrashResponse;
@@ -269,6 +284,18 @@ interface MasterRpcs extends MasterApi {
             .setWaitNanos(waitNanos)
             .build(),
         waitNanos);
+  }
+
+  Rpc<ChunkTokenRequest, ChunkTokens.Token> GET_CHUNK_TOKEN =
+      TABLE.add(
+          MasterServiceGrpc.getGetChunkTokenMethod(),
+          (master, request) -> master.chunkToken(TokenCodec.toModel(request)),
+          TokenCodec::toProto,
+          TokenCodec::toModel);
+
+  @Override
+  default CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
+    return GET_CHUNK_TOKEN.call(calls(), TokenCodec.toProto(request));
   }
 
   Rpc<ReportSilentRequest, Void> REPORT_SILENT =
@@ -514,6 +541,113 @@ interface MasterRpcs extends MasterApi {
             .build());
   }
 
+  Rpc<PathChangeRequest, OpenFile> OPEN_EXCLUSIVE =
+      TABLE.add(
+          MasterServiceGrpc.getOpenExclusiveMethod(),
+          (master, request) ->
+              master.openExclusive(
+                  ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<OpenFile> openExclusive(RequestId id, FilePath path) {
+    return OPEN_EXCLUSIVE.call(
+        calls(),
+        PathChangeRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<GetOpeningRequest, OpenFile> GET_OPENING =
+      TABLE.add(
+          MasterServiceGrpc.getGetOpeningMethod(),
+          (master, request) ->
+              master.getOpening(new FileId(request.getFile()), request.getOpenNumber()),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<OpenFile> getOpening(FileId file, long openNumber) {
+    return GET_OPENING.call(
+        calls(),
+        GetOpeningRequest.newBuilder().setFile(file.value()).setOpenNumber(openNumber).build());
+  }
+
+  Rpc<PathChangeRequest, Boolean> RECOVER_LEASE =
+      TABLE.add(
+          MasterServiceGrpc.getRecoverLeaseMethod(),
+          (master, request) ->
+              master.recoverLease(
+                  ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
+          closed -> FileClosedResponse.newBuilder().setClosed(closed).build(),
+          FileClosedResponse::getClosed);
+
+  @Override
+  default CompletableFuture<Boolean> recoverLease(RequestId id, FilePath path) {
+    return RECOVER_LEASE.call(
+        calls(),
+        PathChangeRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<StatRequest, Boolean> IS_FILE_CLOSED =
+      TABLE.add(
+          MasterServiceGrpc.getIsFileClosedMethod(),
+          (master, request) -> master.isFileClosed(new FilePath(request.getPath())),
+          closed -> FileClosedResponse.newBuilder().setClosed(closed).build(),
+          FileClosedResponse::getClosed);
+
+  @Override
+  default CompletableFuture<Boolean> isFileClosed(FilePath path) {
+    return IS_FILE_CLOSED.call(calls(), StatRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<ConcatRequest, FileStatus> CONCAT =
+      TABLE.add(
+          MasterServiceGrpc.getConcatMethod(),
+          (master, request) ->
+              master.concat(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getTarget()),
+                  request.getSourcesList().stream().map(FilePath::new).toList()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> concat(
+      RequestId id, FilePath target, List<FilePath> sources) {
+    return CONCAT.call(
+        calls(),
+        ConcatRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setTarget(target.text())
+            .addAllSources(sources.stream().map(FilePath::text).toList())
+            .build());
+  }
+
+  Rpc<MoveRequest, FileStatus> MOVE =
+      TABLE.add(
+          MasterServiceGrpc.getMoveMethod(),
+          (master, request) ->
+              master.move(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getFrom()),
+                  new FilePath(request.getTo()),
+                  ProtoCodec.toModel(request.getMode())),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> move(
+      RequestId id, FilePath from, FilePath to, RenameMode mode) {
+    return MOVE.call(
+        calls(),
+        MoveRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFrom(from.text())
+            .setTo(to.text())
+            .setMode(ProtoCodec.toProto(mode))
+            .build());
+  }
+
   Rpc<ListTrashRequest, TrashPage> LIST_TRASH =
       TABLE.add(
           MasterServiceGrpc.getListTrashMethod(),
@@ -561,6 +695,85 @@ interface MasterRpcs extends MasterApi {
             .setId(ProtoCodec.toProto(id))
             .setOlderThanMillis(olderThanMillis)
             .build());
+  }
+
+  Rpc<SetOwnerRequest, FileStatus> SET_OWNER =
+      TABLE.add(
+          MasterServiceGrpc.getSetOwnerMethod(),
+          (master, request) ->
+              master.setOwner(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  request.hasOwner() ? Optional.of(request.getOwner()) : Optional.empty(),
+                  request.hasGroup() ? Optional.of(request.getGroup()) : Optional.empty()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> setOwner(
+      RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
+    SetOwnerRequest.Builder request =
+        SetOwnerRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text());
+    owner.ifPresent(request::setOwner);
+    group.ifPresent(request::setGroup);
+    return SET_OWNER.call(calls(), request.build());
+  }
+
+  Rpc<CheckAccessRequest, Void> CHECK_ACCESS =
+      TABLE.add(
+          MasterServiceGrpc.getCheckAccessMethod(),
+          (master, request) ->
+              master.checkAccess(new FilePath(request.getPath()), request.getAccess()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> checkAccess(FilePath path, int access) {
+    return CHECK_ACCESS.call(
+        calls(), CheckAccessRequest.newBuilder().setPath(path.text()).setAccess(access).build());
+  }
+
+  Rpc<SetQuotaRequest, Void> SET_QUOTA =
+      TABLE.add(
+          MasterServiceGrpc.getSetQuotaMethod(),
+          (master, request) ->
+              master.setQuota(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  ProtoCodec.toModel(request.getQuota())),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
+    return SET_QUOTA.call(
+        calls(),
+        SetQuotaRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setQuota(ProtoCodec.toProto(quota))
+            .build());
+  }
+
+  Rpc<GetQuotaRequest, QuotaUsage> GET_QUOTA =
+      TABLE.add(
+          MasterServiceGrpc.getGetQuotaMethod(),
+          (master, request) -> master.quota(new FilePath(request.getPath())),
+          usage ->
+              QuotaUsageProto.newBuilder()
+                  .setQuota(ProtoCodec.toProto(usage.quota()))
+                  .setUsedBytes(usage.usedBytes())
+                  .setUsedFiles(usage.usedFiles())
+                  .build(),
+          reply ->
+              new QuotaUsage(
+                  ProtoCodec.toModel(reply.getQuota()),
+                  reply.getUsedBytes(),
+                  reply.getUsedFiles()));
+
+  @Override
+  default CompletableFuture<QuotaUsage> quota(FilePath path) {
+    return GET_QUOTA.call(calls(), GetQuotaRequest.newBuilder().setPath(path.text()).build());
   }
 
   Rpc<UsageRequest, Usage> USAGE =

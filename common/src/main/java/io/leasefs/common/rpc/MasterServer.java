@@ -58,6 +58,7 @@ public final class MasterServer extends RpcService {
     return new ServerStream.Inbound<>() {
       @Override
       public void accept(HeartbeatRequest request) {
+        AccessPolicy.checkSender(request.getServer());
         requests.send(ClusterCodec.toModel(request));
       }
 

@@ -8,8 +8,8 @@ import io.leasefs.proto.v1.Done;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -30,9 +30,13 @@ final class MethodTable<A> {
     }
   }
 
+  private interface Binding<A> {
+    void addTo(ServerServiceDefinition.Builder builder, A api, Consumer<Object> check);
+  }
+
   private final String service;
   private final boolean cancelsAbandoned;
-  private final List<BiConsumer<A, ServerServiceDefinition.Builder>> bindings = new ArrayList<>();
+  private final List<Binding<A>> bindings = new ArrayList<>();
 
   /**
    * Creates an empty table.
@@ -52,14 +56,18 @@ final class MethodTable<A> {
       Function<R, T> decode) {
     String name = RemoteCalls.name(method);
     bindings.add(
-        (api, builder) ->
+        (builder, api, check) ->
             builder.addMethod(
                 method,
                 ServerCalls.asyncUnaryCall(
                     (request, observer) -> {
                       ServerCallStreamObserver<R> reply = (ServerCallStreamObserver<R>) observer;
                       CompletableFuture<T> result =
-                          UnaryReply.start(() -> serve.apply(api, request));
+                          UnaryReply.start(
+                              () -> {
+                                check.accept(request);
+                                return serve.apply(api, request);
+                              });
                       if (cancelsAbandoned) {
                         reply.setOnCancelHandler(() -> result.cancel(false));
                       }
@@ -70,8 +78,13 @@ final class MethodTable<A> {
 
   /** The server's end of all methods; the caller adds the streaming ones. */
   ServerServiceDefinition.Builder bind(A api) {
+    return bind(api, request -> {});
+  }
+
+  /** With a check that sees each request first and throws to refuse it. */
+  ServerServiceDefinition.Builder bind(A api, Consumer<Object> check) {
     ServerServiceDefinition.Builder builder = ServerServiceDefinition.builder(service);
-    bindings.forEach(binding -> binding.accept(api, builder));
+    bindings.forEach(binding -> binding.addTo(builder, api, check));
     return builder;
   }
 

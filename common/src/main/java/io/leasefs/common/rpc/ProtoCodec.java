@@ -21,6 +21,8 @@ import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
@@ -44,6 +46,8 @@ import io.leasefs.proto.v1.LocationProto;
 import io.leasefs.proto.v1.MemberProto;
 import io.leasefs.proto.v1.PeerAddressProto;
 import io.leasefs.proto.v1.PublicationProto;
+import io.leasefs.proto.v1.QuotaProto;
+import io.leasefs.proto.v1.RenameModeProto;
 import io.leasefs.proto.v1.RequestIdProto;
 import io.leasefs.proto.v1.ServerAddressProto;
 import java.util.ArrayList;
@@ -66,7 +70,18 @@ public final class ProtoCodec {
   private static final EnumTable<ErrorCode, ErrorCodeProto> ERROR_CODE =
       new EnumTable<>(ErrorCode.class, ErrorCodeProto.class, "ERROR_CODE_");
 
+  private static final EnumTable<RenameMode, RenameModeProto> RENAME_MODE =
+      new EnumTable<>(RenameMode.class, RenameModeProto.class, "RENAME_MODE_");
+
   private ProtoCodec() {}
+
+  public static RenameModeProto toProto(RenameMode value) {
+    return RENAME_MODE.toProto(value);
+  }
+
+  public static RenameMode toModel(RenameModeProto from) {
+    return RENAME_MODE.toModel(from);
+  }
 
   static <A, B> List<B> each(List<A> values, Function<? super A, ? extends B> translation) {
     List<B> result = new ArrayList<>(values.size());
@@ -315,6 +330,8 @@ public final class ProtoCodec {
         .setCreatedMillis(value.createdMillis())
         .setOpenWriters(value.openWriters())
         .setChunkCount(value.chunkCount())
+        .setOwner(value.owner())
+        .setGroup(value.group())
         .build();
   }
 
@@ -331,7 +348,20 @@ public final class ProtoCodec {
         value.getModifiedMillis(),
         value.getCreatedMillis(),
         value.getOpenWriters(),
-        value.getChunkCount());
+        value.getChunkCount(),
+        value.getOwner(),
+        value.getGroup());
+  }
+
+  public static QuotaProto toProto(Quota value) {
+    return QuotaProto.newBuilder()
+        .setMaxBytes(value.maxBytes())
+        .setMaxFiles(value.maxFiles())
+        .build();
+  }
+
+  public static Quota toModel(QuotaProto value) {
+    return new Quota(value.getMaxBytes(), value.getMaxFiles());
   }
 
   public static FileLayoutProto toProto(FileLayout value) {

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.ExpectedPeer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -21,10 +22,16 @@ final class RemoteCalls {
   private final long timeoutNanos;
   private final int maxMessageBytes;
   private final @Nullable Metadata callee;
+  private final ExpectedPeer server;
   private final BatchClient batches = new BatchClient(this);
 
-  RemoteCalls(Channels channels, ServerAddress address, long timeoutNanos, int maxMessageBytes) {
-    this(channels, address, timeoutNanos, maxMessageBytes, null);
+  RemoteCalls(
+      Channels channels,
+      ServerAddress address,
+      long timeoutNanos,
+      int maxMessageBytes,
+      @Nullable Metadata headers) {
+    this(channels, address, timeoutNanos, maxMessageBytes, headers, ExpectedPeer.ANY);
   }
 
   /** With headers that name the intended server; see {@link ServerIdentity}. */
@@ -33,7 +40,8 @@ final class RemoteCalls {
       ServerAddress address,
       long timeoutNanos,
       int maxMessageBytes,
-      @Nullable Metadata callee) {
+      @Nullable Metadata callee,
+      ExpectedPeer server) {
     if (timeoutNanos <= 0) {
       throw new IllegalArgumentException("timeoutNanos " + timeoutNanos);
     }
@@ -42,6 +50,7 @@ final class RemoteCalls {
     this.timeoutNanos = timeoutNanos;
     this.maxMessageBytes = maxMessageBytes;
     this.callee = callee;
+    this.server = server;
   }
 
   ServerAddress address() {
@@ -50,6 +59,10 @@ final class RemoteCalls {
 
   Channels channels() {
     return channels;
+  }
+
+  Connection connection() {
+    return channels.to(address, server);
   }
 
   long timeoutNanos() {
@@ -99,7 +112,7 @@ final class RemoteCalls {
 
   <Q, R> ClientCall<Q, R> call(MethodDescriptor<Q, R> method, CallOptions options) {
     CallOptions named = callee == null ? options : options.withOption(Connection.CALLEE, callee);
-    return channels.to(address).newCall(method, named.withMaxInboundMessageSize(maxMessageBytes));
+    return connection().newCall(method, named.withMaxInboundMessageSize(maxMessageBytes));
   }
 
   static String name(MethodDescriptor<?, ?> method) {

@@ -2,10 +2,13 @@ package io.leasefs.common.rpc;
 
 import com.google.common.net.InetAddresses;
 import io.grpc.Metadata;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.tls.ExpectedPeer;
+import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.CopyHeaderProto;
 import io.leasefs.proto.v1.FrameHeaderProto;
 import io.leasefs.proto.v1.NamedAnswerProto;
@@ -30,6 +33,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
   private static final int READY_BYTES = 1 << 20;
 
   private final RemoteCalls calls;
+  private final String accessToken;
 
   /**
    * @param timeoutNanos for each call, and for the silence before the next part of a read
@@ -40,7 +44,10 @@ public final class RemoteChunkServer implements ChunkRpcs {
       callee = new Metadata();
       callee.put(ServerIdentity.HOST, address.host());
     }
-    this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee);
+    this.calls =
+        new RemoteCalls(
+            channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee, ExpectedPeer.CHUNKSERVER);
+    this.accessToken = "";
   }
 
   /**
@@ -59,22 +66,43 @@ public final class RemoteChunkServer implements ChunkRpcs {
     if (!cluster.isEmpty()) {
       callee.put(ServerIdentity.CLUSTER, ServerIdentity.encode(cluster));
     }
-    this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, callee);
+    this.calls =
+        new RemoteCalls(
+            channels,
+            address,
+            timeoutNanos,
+            MAX_MESSAGE_BYTES,
+            callee,
+            new ExpectedPeer(Role.CHUNKSERVER, server.name()));
+    this.accessToken = "";
   }
 
-  private RemoteChunkServer(RemoteCalls calls) {
+  private RemoteChunkServer(RemoteCalls calls, String accessToken) {
+    this.accessToken = accessToken;
     this.calls = calls;
   }
 
   /** Whichever chunkserver listens at this address. */
   public static RemoteChunkServer any(Channels channels, ServerAddress address, long timeoutNanos) {
     return new RemoteChunkServer(
-        new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, null));
+        new RemoteCalls(
+            channels, address, timeoutNanos, MAX_MESSAGE_BYTES, null, ExpectedPeer.CHUNKSERVER),
+        "");
   }
 
   @Override
   public RemoteCalls calls() {
     return calls;
+  }
+
+  @Override
+  public String accessToken() {
+    return accessToken;
+  }
+
+  @Override
+  public ChunkApi withAccessToken(String token) {
+    return new RemoteChunkServer(calls, token);
   }
 
   public ServerAddress address() {
@@ -92,7 +120,12 @@ public final class RemoteChunkServer implements ChunkRpcs {
     return new FrameStream() {
       @Override
       public void send(Frame frame) {
-        stream.send(ChunkCodec.toProto(frame));
+        send(frame, accessToken);
+      }
+
+      @Override
+      public void send(Frame frame, String token) {
+        stream.send(ChunkCodec.toProto(frame, token));
       }
 
       @Override
@@ -117,7 +150,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
     return RemoteRead.start(
         calls,
         ChunkMethods.READ,
-        ChunkCodec.toProto(request),
+        ChunkCodec.toProto(request, accessToken),
         parts,
         RemoteChunkServer::readPart,
         header -> ChunkCodec.toModel(header.getEnd()));

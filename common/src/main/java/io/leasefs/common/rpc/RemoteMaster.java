@@ -3,6 +3,7 @@ package io.leasefs.common.rpc;
 import io.grpc.Metadata;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
 import io.leasefs.proto.v1.HeartbeatRequest;
 import io.leasefs.proto.v1.HeartbeatResponse;
@@ -35,7 +36,9 @@ public final class RemoteMaster implements MasterRpcs, LockRpcs, AdminRpcs, Clus
       headers = new Metadata();
       headers.put(MasterGroupServer.STALE_OK, "true");
     }
-    this.calls = new RemoteCalls(channels, address, timeoutNanos, MAX_MESSAGE_BYTES, headers);
+    this.calls =
+        new RemoteCalls(
+            channels, address, timeoutNanos, MAX_MESSAGE_BYTES, headers, ExpectedPeer.MASTER);
   }
 
   @Override
@@ -58,7 +61,7 @@ public final class RemoteMaster implements MasterRpcs, LockRpcs, AdminRpcs, Clus
               Heartbeat.Response response = ClusterCodec.toModel(message);
               if (response.status() == Heartbeat.Status.WRONG_CLUSTER
                   || response.status() == Heartbeat.Status.NOT_LEADER) {
-                calls.channels().to(calls.address()).resolveAgain();
+                calls.connection().resolveAgain();
               }
               responses.accept(response);
             },

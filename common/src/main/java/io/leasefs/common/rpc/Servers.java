@@ -1,12 +1,15 @@
 package io.leasefs.common.rpc;
 
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.netty.NettyServerBuilder;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.AccessControl;
 import io.netty.channel.ChannelOption;
 import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
@@ -52,6 +55,8 @@ public final class Servers implements AutoCloseable {
 
   private final List<ListenerExtension> extensions = new ArrayList<>();
   private final @Nullable ServerIdentity identity;
+  private @Nullable AccessInterceptor access;
+  private @Nullable Tls tls;
 
   public Servers(String name, int threads) {
     this(name, threads, null);
@@ -71,6 +76,17 @@ public final class Servers implements AutoCloseable {
     this.loops = loops;
     this.ownsLoops = ownsLoops;
     this.identity = identity;
+  }
+
+  /** Makes the listeners that start after this call require mutual TLS, unless it is null. */
+  public synchronized Servers secure(@Nullable Tls tls) {
+    this.tls = tls;
+    return this;
+  }
+
+  /** Enforces {@link AccessPolicy} on every listener that starts after this call. Needs TLS. */
+  public synchronized void restrict(AccessControl control) {
+    access = new AccessInterceptor(control);
   }
 
   /** Applies an extension to every listener that starts after this call. */
@@ -95,7 +111,7 @@ public final class Servers implements AutoCloseable {
             .directExecutor()
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .channelFactory(bulk.listeners(loops.serverChannelType()))
+            .channelFactory(bulk.listeners(loops.serverChannelType(), tls != null))
             .withChildOption(ChannelOption.TCP_NODELAY, true)
             .flowControlWindow(WINDOW_BYTES)
             .maxConcurrentCallsPerConnection(MAX_CALLS)
@@ -104,6 +120,9 @@ public final class Servers implements AutoCloseable {
             .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveTime(PERMITTED_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true);
+    if (tls != null) {
+      builder.sslContext(tls.serverContext());
+    }
     List<String> offered = new ArrayList<>();
     List<ServerServiceDefinition> definitions = service.services();
     List<ServerStreamTracer.Factory> tracers =
@@ -113,11 +132,15 @@ public final class Servers implements AutoCloseable {
       builder.addService(definition);
       offered.add(definition.getServiceDescriptor().getName());
     }
-    BatchServer.of(definitions, tracers).ifPresent(builder::addService);
+    BatchServer.of(definitions.stream().map(this::restricted).toList(), tracers)
+        .ifPresent(builder::addService);
     extensions.forEach(extension -> extension.configure(builder, definitions));
     builder.fallbackHandlerRegistry(ServerIdentity.refuseOtherServices(offered));
     if (identity != null) {
       builder.intercept(identity.check());
+    }
+    if (access != null) {
+      builder.addTransportFilter(access).intercept(access);
     }
     Server server = builder.build();
     try {
@@ -131,6 +154,11 @@ public final class Servers implements AutoCloseable {
     }
     servers.add(server);
     return new ServerAddress(at.host(), server.getPort());
+  }
+
+  /** The listener's interceptors do not see the calls inside a batch. */
+  private ServerServiceDefinition restricted(ServerServiceDefinition service) {
+    return access == null ? service : ServerInterceptors.intercept(service, access);
   }
 
   private static String rootMessage(Throwable failure) {

@@ -124,6 +124,8 @@ public final class SmallFilesCodec {
         .setChunkBytes(value.chunkBytes())
         .setDurability(ProtoCodec.toProto(value.durability()))
         .setMode(value.mode())
+        .setExclusive(value.exclusive())
+        .setOverwrite(value.overwrite())
         .build();
   }
 
@@ -134,13 +136,16 @@ public final class SmallFilesCodec {
         from.getReplication(),
         from.getChunkBytes(),
         ProtoCodec.toModel(from.getDurability()),
-        from.getMode());
+        from.getMode(),
+        from.getExclusive(),
+        from.getOverwrite());
   }
 
   private static FileBatchProto.Close toProto(Close value) {
     var to =
         FileBatchProto.Close.newBuilder()
             .setFile(value.file().value())
+            .setExclusive(value.exclusive())
             .setOpenNumber(value.openNumber());
     value.content().ifPresent(content -> to.setContent(toProto(content)));
     value.publication().ifPresent(name -> to.setPublication(ProtoCodec.toProto(name)));
@@ -154,7 +159,8 @@ public final class SmallFilesCodec {
         from.hasContent() ? Optional.of(toModel(from.getContent())) : Optional.empty(),
         from.hasPublication()
             ? Optional.of(ProtoCodec.toModel(from.getPublication()))
-            : Optional.empty());
+            : Optional.empty(),
+        from.getExclusive());
   }
 
   private static FileBatchProto.Put toProto(Put value) {

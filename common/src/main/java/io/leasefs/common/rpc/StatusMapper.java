@@ -55,11 +55,12 @@ final class StatusMapper {
       case PERMISSION -> Status.Code.PERMISSION_DENIED;
       case INVALID_PATH, INVALID_ARGUMENT, RECORD_TOO_LARGE, WRONG_CLUSTER, NAME_IN_USE ->
           Status.Code.INVALID_ARGUMENT;
-      case NOT_A_DIRECTORY, IS_A_DIRECTORY, NOT_EMPTY -> Status.Code.FAILED_PRECONDITION;
+      case NOT_A_DIRECTORY, IS_A_DIRECTORY, NOT_EMPTY, FILE_IN_USE ->
+          Status.Code.FAILED_PRECONDITION;
       case NOT_LEADER, STARTING, OUTCOME_UNKNOWN, UNREACHABLE, TIMED_OUT -> Status.Code.UNAVAILABLE;
       case NOT_PRIMARY, STALE_VERSION, UNKNOWN_SESSION, FENCED -> Status.Code.ABORTED;
       case CORRUPT, LOG_SHORT, OLD_IMAGE -> Status.Code.DATA_LOSS;
-      case NO_SPACE, TOO_FEW_SERVERS, BUSY -> Status.Code.RESOURCE_EXHAUSTED;
+      case NO_SPACE, QUOTA_EXCEEDED, TOO_FEW_SERVERS, BUSY -> Status.Code.RESOURCE_EXHAUSTED;
       case INTERNAL -> Status.Code.INTERNAL;
     };
   }
@@ -154,6 +155,12 @@ final class StatusMapper {
     ErrorInfo info =
         status.getCode() == Status.Code.UNAVAILABLE ? errorInfo(status, trailers) : null;
     return info != null && code(info.getReason()) == ErrorCode.NOT_LEADER;
+  }
+
+  /** The name of the error code in a call's result, or else that of its gRPC status. */
+  static String resultName(Status status, Metadata trailers) {
+    ErrorInfo info = status.isOk() ? null : errorInfo(status, trailers);
+    return info == null ? status.getCode().name() : info.getReason();
   }
 
   static Throwable unwrap(Throwable failure) {

@@ -46,7 +46,7 @@ class BulkConnectionsTest {
     final EmbeddedChannel server = new EmbeddedChannel(http2(true));
 
     Link() {
-      bulk.watch(server);
+      bulk.watch(server, false);
       client.flush();
       deliver(client, server);
     }

@@ -44,7 +44,7 @@ final class RandomValues {
     if (plain == int.class || plain == Integer.class) {
       return random.nextInt() >>> (1 + random.nextInt(31));
     }
-    if (plain == boolean.class) {
+    if (plain == boolean.class || plain == Boolean.class) {
       return random.nextBoolean();
     }
     if (plain == String.class) {

@@ -5,17 +5,28 @@ import { cacheCard, locksCard, mastersCard, rebalanceCard } from "./coordination
 import { filesCard } from "./files.js";
 import { printable } from "./format.js";
 import { eventsCard, serversCard, tiles } from "./panels.js";
-import { changes, link, loadCacheHolders, refresh, route, state, update } from "./store.js";
+import {
+  authenticate,
+  changes,
+  link,
+  loadCacheHolders,
+  refresh,
+  route,
+  state,
+  update,
+} from "./store.js";
 import { timelineCard } from "./timeline.js";
-import { alert, div, span } from "./widgets.js";
+import { alert, card, div, span } from "./widgets.js";
 
 const POLL_MILLIS = 500;
 const FRAME_MILLIS = 100;
 
-const isLive = () => !state.paused && !document.hidden;
+const isLive = () => !state.paused && !state.loginNeeded && !document.hidden;
 
 function header() {
   const status = state.overview?.status;
+  const user = state.overview?.user;
+  const logOut = () => authenticate("logout").then(refresh);
   const browsing = Boolean(route().files);
   return h(
     "header",
@@ -29,6 +40,7 @@ function header() {
       h("a", { href: "metrics" }, "Metrics"),
     ),
     status && span("tools", `cluster ${status.clusterId.slice(0, 8)} · version ${status.version}`),
+    user && h("button", { onClick: logOut }, `Log out ${user}`),
   );
 }
 
@@ -51,6 +63,20 @@ function overviewPage(overview) {
   ];
 }
 
+function loginPage() {
+  const command = h("code", null, "leasefs console");
+  const help = h("p", null, "Run ", command, " as an admin and open the link that it prints.");
+  return h("main", null, card("Log in", null, alert(state.loginError), help));
+}
+
+/** Uses the code of a login link, and keeps it out of the browser's history. */
+async function followLoginLink() {
+  const { login } = route();
+  if (!login) return;
+  history.replaceState(null, "", location.pathname);
+  await authenticate("login", login);
+}
+
 function draw() {
   const { overview, overviewError } = state;
   const path = route().files;
@@ -63,7 +89,8 @@ function draw() {
     problem,
     page ?? mastersCard(state.masters),
   );
-  render([header(), main], /** @type {HTMLElement} */ (document.getElementById("app")));
+  const content = state.loginNeeded ? loginPage() : main;
+  render([header(), content], /** @type {HTMLElement} */ (document.getElementById("app")));
 }
 
 async function poll() {
@@ -72,7 +99,8 @@ async function poll() {
 }
 
 changes.addEventListener("change", draw);
-addEventListener("hashchange", () => {
+addEventListener("hashchange", async () => {
+  if (route().login) await followLoginLink().then(loadCacheHolders);
   update({ files: undefined, filesError: "", paused: false });
   refresh();
 });
@@ -80,5 +108,7 @@ if (!matchMedia("(prefers-reduced-motion)").matches) {
   setInterval(() => isLive() && !route().files && draw(), FRAME_MILLIS);
 }
 draw();
-poll();
-loadCacheHolders();
+followLoginLink().then(() => {
+  poll();
+  loadCacheHolders();
+});

@@ -16,6 +16,8 @@ export const state = {
   receivedAt: 0,
   /** The most under-replicated chunks since there were none. */
   repairPeak: 0,
+  loginNeeded: false,
+  loginError: "",
   overviewError: "",
   filesError: "",
   actionError: "",
@@ -53,8 +55,19 @@ async function request(page, parameters, method = "GET") {
   const response = await fetch(`console/${page}?${query}`, { method, signal }).catch(() => {
     throw new Error("the master is not answering");
   });
+  if (response.status === 401) update({ loginNeeded: true, overview: undefined });
   if (!response.ok) throw new Error((await response.text()).trim());
   return response.json();
+}
+
+/** @type {(action: "login" | "logout", code?: string) => Promise<void>} */
+export async function authenticate(action, code) {
+  const signal = AbortSignal.timeout(TIMEOUT_MILLIS);
+  const loginError = await fetch(`auth/${action}`, { method: "POST", body: code, signal }).then(
+    (response) => response.text(),
+    () => "the master is not answering",
+  );
+  update({ loginError, loginNeeded: false });
 }
 
 /** @param {Overview} overview */

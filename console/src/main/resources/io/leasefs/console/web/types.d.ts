@@ -5,6 +5,8 @@ export interface Overview {
   ttlMillis: number;
   heartbeatMillis: number;
   allowFaults: boolean;
+  /** Who is logged in; absent without TLS. */
+  user?: string;
   status: Status;
   nodes: Server[];
   lanes: Lane[];

@@ -7,11 +7,13 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.lease.CacheLeaseTable;
 import io.leasefs.master.lease.CacheLeaseTable.Holder;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.state.CacheSessionEntry;
+import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ProposalGate;
@@ -155,7 +157,11 @@ public final class CacheLeases implements ProposalGate {
 
   /** Logs a session, so that later leaders know of it before it holds a lease. */
   public void openSession(
-      ClientId client, String name, int maxLeases, CompletableFuture<Caching.Session> reply) {
+      ClientId client,
+      String name,
+      int maxLeases,
+      Optional<Identity> caller,
+      CompletableFuture<Caching.Session> reply) {
     if (maxLeases < 1 || name.length() > Caching.MAX_NAME_CHARS) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
@@ -169,10 +175,15 @@ public final class CacheLeases implements ProposalGate {
           "the master already serves " + MAX_SESSIONS + " caching clients",
           "continue without a cache");
     }
+    context.read(
+        view -> {
+          view.identities().checkRoom(IdentityTable.SessionKind.CACHE, caller);
+          return true;
+        });
     long ttl = Math.min(MAX_TTL_NANOS, context.settings.terms().ttlNanos());
     opening++;
     context.propose(
-        new Operation.OpenCacheSession(context.role().term(), client, name, ttl),
+        new Operation.OpenCacheSession(context.role().term(), client, name, ttl, caller),
         reply,
         (committed, failure) -> {
           opening--;

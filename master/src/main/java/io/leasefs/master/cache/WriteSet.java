@@ -43,8 +43,20 @@ final class WriteSet {
         replaces(view, o.from());
         replaces(view, o.to());
       }
+      case Operation.Move o -> {
+        replaces(view, o.from());
+        replaces(view, o.to());
+      }
+      case Operation.Concat o -> {
+        modifies(view, o.target());
+        o.sources().forEach(source -> replaces(view, source));
+      }
+      case Operation.OpenExclusive o -> modifies(view, o.path());
       case Operation.OpenForWrite o -> modifies(view, o.path());
+      case Operation.SetAttributes o when o.mode().isPresent() ->
+          changesAccess(view, o.call(), o.path());
       case Operation.SetAttributes o -> modifies(view, o.path());
+      case Operation.SetOwner o -> changesAccess(view, o.call(), o.path());
       case Operation.CloseFile o ->
           o.publication().ifPresent(to -> publishes(view, o.file(), to.target()));
       case Operation.WriteFiles o -> o.batch().changes().forEach(change -> add(view, change));
@@ -55,6 +67,7 @@ final class WriteSet {
       case Operation.SealChunk o -> mayReopen(view, o.chunk());
       // These affect only files that are being written, which are never leased.
       case Operation.AddChunk _,
+          Operation.RecoverLease _,
           Operation.EndSessions _,
           Operation.AbandonChange _,
           Operation.RevokeLease _,
@@ -67,23 +80,26 @@ final class WriteSet {
           Operation.RegisterServer _,
           Operation.DrainServer _,
           Operation.RemoveServer _ -> {}
-      // These change nothing that has a path.
+      // These change nothing that clients cache.
       case Operation.FoundCluster _,
           Operation.RaiseGeneration _,
           Operation.ForgetClients _,
           Operation.ReserveChunks _,
           Operation.EmptyTrash _,
+          Operation.SetQuota _,
           Operation.PurgeFiles _,
           Operation.OpenCacheSession _,
           Operation.EndCacheSessions _,
           Operation.OpenLockSession _,
           Operation.ChangeLocks _,
+          Operation.SetRevoked _,
           Operation.Barrier _ -> {}
     }
   }
 
   private void add(StateView view, SmallFiles.Change change) {
     switch (change) {
+      case SmallFiles.Create create when create.overwrite() -> replaces(view, create.path());
       case SmallFiles.Create create -> creates(view, create.path());
       case SmallFiles.Put put -> replaces(view, put.file().path());
       case SmallFiles.Close close ->
@@ -115,6 +131,14 @@ final class WriteSet {
     moved.add(file);
     view.path(file).ifPresent(path -> replaces(view, path));
     replaces(view, target);
+  }
+
+  /** In secure mode, a directory's permissions decide who may look up anything below it. */
+  private void changesAccess(StateView view, Operation.ClientCall call, FilePath directory) {
+    modifies(view, directory);
+    if (call.caller().isPresent() && view.exists(directory) && view.stat(directory).folder()) {
+      scopes.add(new Scope(directory, true));
+    }
   }
 
   private void modifies(StateView view, FilePath path) {

@@ -134,22 +134,12 @@ public final class OrphanCollector {
     if (!facts.isOutside(entry, server, report) || entry.pending().isPresent()) {
       return false;
     }
-    if (facts.accepted(server, report) > entry.active().version()) {
-      return isLeftOver(entry, report);
+    // A later version of a sealed chunk is an abandoned reopening, in which nothing was written.
+    if (facts.accepted(server, report) > entry.active().version() && !facts.isHeldWhole(entry)) {
+      return false;
     }
     return facts.good(entry) >= leastGoodToDelete(entry, report)
         || (!ReplicaFacts.isWhole(entry, report) && facts.isHeldWhole(entry));
-  }
-
-  /**
-   * A damaged replica that started a reopening which was later abandoned. Its version is in no
-   * configuration, and every member holds the seal.
-   */
-  private boolean isLeftOver(ChunkEntry entry, ReplicaReport report) {
-    return report.state() == ReplicaState.DAMAGED
-        && entry.seal().isPresent()
-        && facts.good(entry) == entry.active().members().size()
-        && entry.active().members().stream().allMatch(member -> facts.holdsSeal(entry, member));
   }
 
   /** An irreparable replica may go as soon as a replacement can be copied. */

@@ -50,7 +50,7 @@ public final class ReplicaFacts {
     return entry.active().members().stream().anyMatch(member -> holdsSeal(entry, member));
   }
 
-  boolean holdsSeal(ChunkEntry entry, Member member) {
+  private boolean holdsSeal(ChunkEntry entry, Member member) {
     return !context.suspect(member.server())
         && context
             .replicas
@@ -72,12 +72,14 @@ public final class ReplicaFacts {
         .isPresent();
   }
 
-  /** The number of reachable, undamaged members at the active version. */
+  /** The number of reachable, undamaged members at the active version or with its seal. */
   int good(ChunkEntry entry) {
     int good = 0;
     for (Member member : entry.active().members()) {
+      long accepted = context.replicas.accepted(entry.handle(), member);
+      long active = entry.active().version();
       if (!isReportedBad(entry, member)
-          && context.replicas.accepted(entry.handle(), member) == entry.active().version()
+          && (accepted == active || (accepted > active && holdsSeal(entry, member)))
           && !context.suspect(member.server())) {
         good++;
       }

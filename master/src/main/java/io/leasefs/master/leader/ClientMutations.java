@@ -4,7 +4,9 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.SetAttributes;
@@ -15,7 +17,10 @@ import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.FileEdits;
 import io.leasefs.master.reconfig.Reconfigurator;
 import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.ClientEntry;
 import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.state.IdentityTable;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.LeaderContext;
 import java.util.List;
 import java.util.Optional;
@@ -47,10 +52,16 @@ final class ClientMutations {
   /** Logs one request. A repeated request gets its first result without building the operation. */
   void mutate(
       RequestId id,
+      Optional<Identity> caller,
       Function<ClientCall, Operation> operation,
       CompletableFuture<OperationResult> result) {
 
-    Optional<OperationResult> known = context.read(view -> view.result(id));
+    Optional<OperationResult> known =
+        context.read(
+            view -> {
+              checkCaller(view, id.client(), caller);
+              return view.result(id);
+            });
     if (known.isPresent()) {
       sessions.clientActive(id.client());
       result.complete(known.get());
@@ -68,7 +79,7 @@ final class ClientMutations {
     try {
       made =
           operation.apply(
-              new ClientCall(id, context.settings.clientTtlNanos(), context.role().term()));
+              new ClientCall(id, context.settings.clientTtlNanos(), context.role().term(), caller));
     } catch (LeaseFsException e) {
       result.completeExceptionally(e);
       return;
@@ -89,6 +100,19 @@ final class ClientMutations {
           }
           result.complete(committed.result());
         });
+  }
+
+  private static void checkCaller(StateView view, ClientId id, Optional<Identity> caller) {
+    if (caller.isEmpty()) {
+      return;
+    }
+    Optional<ClientEntry> client = view.client(id);
+    if (client.isPresent()) {
+      view.identities().checkClient(id, caller);
+    }
+    if (client.flatMap(ClientEntry::session).isEmpty()) {
+      view.identities().checkRoom(IdentityTable.SessionKind.WRITE, caller);
+    }
   }
 
   private void propagate(Operation operation, OperationResult.Value value) {
@@ -135,7 +159,8 @@ final class ClientMutations {
     if (operation instanceof Operation.CloseFile close) {
       edits.fileChanged(close.file());
     }
-    if (operation instanceof SetAttributes set && set.replication().isPresent()) {
+    if (operation instanceof Operation.Concat
+        || (operation instanceof SetAttributes set && set.replication().isPresent())) {
       chunks.forEach(context::chunkChanged);
     }
   }

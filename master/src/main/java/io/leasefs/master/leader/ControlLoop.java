@@ -8,9 +8,12 @@ import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.cache.CacheStats;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
+import io.leasefs.master.lease.LeaderLease;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.OperationLog.Role;
@@ -48,7 +51,9 @@ public final class ControlLoop {
   private final Leadership leadership = new Leadership();
   private final ControlQueue queue;
   private final HeartbeatStreams streams;
+  private final LookupGate lookups;
   private volatile LeaderState leader;
+  private long roleChanges;
   private Scheduler.@Nullable Cancellable timer;
   private long timerNanos;
   private boolean flushQueued;
@@ -62,6 +67,7 @@ public final class ControlLoop {
     this.clock = environment.clock();
     this.queue = new ControlQueue(thread, clock, environment.settings().maxPending(), this::run);
     this.streams = new HeartbeatStreams(queue::urgent, this::heartbeats);
+    this.lookups = new LookupGate(environment.log(), clock, leadership);
     this.leader = newLeaderState();
     environment.log().onRole(role -> queue.urgent(() -> roleChanged(role)));
   }
@@ -84,6 +90,15 @@ public final class ControlLoop {
       RequestId id,
       BiFunction<LeaderState, ClientCall, Operation> operation,
       BiFunction<LeaderState, OperationResult.Value, T> toReply) {
+    return mutate(id, Caller.current(), operation, toReply);
+  }
+
+  /** The same for use in a callback, where {@link Caller} is no longer set. */
+  public <T> CompletableFuture<T> mutate(
+      RequestId id,
+      Optional<Identity> caller,
+      BiFunction<LeaderState, ClientCall, Operation> operation,
+      BiFunction<LeaderState, OperationResult.Value, T> toReply) {
     return later(
         (state, reply) -> {
           CompletableFuture<OperationResult> logged = new CompletableFuture<>();
@@ -98,7 +113,7 @@ public final class ControlLoop {
                           reply);
                     }
                   });
-          state.mutations().mutate(id, call -> operation.apply(state, call), logged);
+          state.mutations().mutate(id, caller, call -> operation.apply(state, call), logged);
         });
   }
 
@@ -142,7 +157,14 @@ public final class ControlLoop {
 
   /** Completes, on a thread of the log, once the state is known to be current. */
   public CompletableFuture<?> barrier() {
-    return environment.log().barrier();
+    return lookups.barrier();
+  }
+
+  /**
+   * Whether the state is current without a barrier, provided that clocks are within their bound.
+   */
+  public boolean useLeaderLease() {
+    return lookups.useLease();
   }
 
   /** Describes the log rollback that keeps this master read-only, if any. */
@@ -206,7 +228,25 @@ public final class ControlLoop {
     }
   }
 
+  /** A newly elected leader is not ready until its predecessor's {@link LeaderLease} has ended. */
   private void roleChanged(Role role) {
+    long change = ++roleChanges;
+    if (!role.ready() || role.equals(role()) || alone()) {
+      assume(role);
+      return;
+    }
+    assume(new Role(role.term(), role.leading(), false, role.leader()));
+    Runnable begin =
+        () -> {
+          if (change == roleChanges) {
+            assume(role);
+          }
+        };
+    long wait = LeaderLease.successorWaitNanos(environment.settings().terms());
+    var _ = environment.scheduler().after(wait, () -> queue.urgent(begin));
+  }
+
+  private void assume(Role role) {
     boolean wasServing = leadership.serving();
     long oldTerm = leadership.role().term();
     leadership.setRole(role);

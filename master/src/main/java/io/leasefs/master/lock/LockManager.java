@@ -7,9 +7,11 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LockLimits;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.LockChange;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.LockTable;
 import io.leasefs.master.term.LeaderContext;
 import java.time.Duration;
@@ -77,12 +79,21 @@ public final class LockManager {
   }
 
   public void openSession(
-      String owner, long ttlNanos, boolean detached, CompletableFuture<SessionId> reply) {
+      String owner,
+      long ttlNanos,
+      boolean detached,
+      Optional<Identity> caller,
+      CompletableFuture<SessionId> reply) {
     LockLimits.checkOwner(owner);
     LockLimits.checkTtl(Duration.ofNanos(ttlNanos));
+    context.read(
+        view -> {
+          view.identities().checkRoom(IdentityTable.SessionKind.LOCK, caller);
+          return true;
+        });
     requireRoom(read(LockTable::sessionCount), MAX_SESSIONS, "lock sessions");
     context.propose(
-        new Operation.OpenLockSession(owner, ttlNanos, detached),
+        new Operation.OpenLockSession(owner, ttlNanos, detached, caller),
         reply,
         (committed, failure) -> {
           if (committed == null) {

@@ -2,9 +2,11 @@ package io.leasefs.master.log;
 
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.LockCodec;
+import io.leasefs.common.security.Identity;
 import io.leasefs.proto.v1.ChangeLocksProto;
 import io.leasefs.proto.v1.LockChangeProto;
 import io.leasefs.proto.v1.OpenLockSessionRequest;
+import java.util.Optional;
 
 /** The lock operations of {@link OperationCodec}. */
 final class LockOperationCodec {
@@ -38,8 +40,9 @@ final class LockOperationCodec {
     };
   }
 
-  static Operation toModel(OpenLockSessionRequest from) {
-    return new Operation.OpenLockSession(from.getOwner(), from.getTtlNanos(), from.getDetached());
+  static Operation toModel(OpenLockSessionRequest from, Optional<Identity> creator) {
+    return new Operation.OpenLockSession(
+        from.getOwner(), from.getTtlNanos(), from.getDetached(), creator);
   }
 
   static Operation toModel(ChangeLocksProto from) {

@@ -12,11 +12,14 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
 import java.util.List;
 import java.util.Optional;
 
@@ -44,8 +47,18 @@ public sealed interface Operation {
    *
    * @param ttlNanos time to live of a session that this call makes
    * @param term in which it was checked against cache leases; 0 in older entries
+   * @param caller empty without TLS
    */
-  record ClientCall(RequestId id, long ttlNanos, long term) {
+  record ClientCall(RequestId id, long ttlNanos, long term, Optional<Identity> caller) {
+    public ClientCall(RequestId id, long ttlNanos, long term) {
+      this(id, ttlNanos, term, Optional.empty());
+    }
+
+    /** The caller's name; empty without TLS. */
+    public String user() {
+      return caller.map(Identity::name).orElse("");
+    }
+
     public ClientCall(RequestId id, long ttlNanos) {
       this(id, ttlNanos, 0);
     }
@@ -244,6 +257,24 @@ public sealed interface Operation {
   /** The newest trashed file or folder of this path comes back. */
   record Restore(ClientCall call, FilePath path, long wallMillis) implements FileOperation {}
 
+  /** Opens a file that has no writer, and keeps others out. BUSY until its length is final. */
+  record OpenExclusive(ClientCall call, FilePath path) implements FileOperation {}
+
+  /** Ends the opening of the file's exclusive writer, if it has one. */
+  record RecoverLease(ClientCall call, FilePath path) implements FileOperation {}
+
+  /** Moves the chunks of the sources to the end of the target and removes the sources. */
+  record Concat(ClientCall call, FilePath target, List<FilePath> sources, long wallMillis)
+      implements FileOperation {
+    public Concat {
+      sources = List.copyOf(sources);
+    }
+  }
+
+  /** A rename with a rule for an existing target. */
+  record Move(ClientCall call, FilePath from, FilePath to, RenameMode mode, long wallMillis)
+      implements FileOperation {}
+
   /** Shortens a file that the client has open. BUSY while an affected chunk is in use. */
   record Truncate(ClientCall call, FileId file, long lengthBytes, long wallMillis)
       implements FileOperation {}
@@ -257,6 +288,13 @@ public sealed interface Operation {
       Optional<Long> modifiedMillis,
       long wallMillis)
       implements FileOperation {}
+
+  /** Changes the owner and the group, where present. */
+  record SetOwner(ClientCall call, FilePath path, Optional<String> owner, Optional<String> group)
+      implements FileOperation {}
+
+  /** Replaces a directory's quota, even if it already holds more. */
+  record SetQuota(ClientCall call, FilePath path, Quota quota) implements FileOperation {}
 
   /** All that was deleted before this wall time is doomed. Without a call: by the master itself. */
   record EmptyTrash(Optional<ClientCall> call, long deletedBeforeMillis) implements Operation {}
@@ -364,11 +402,19 @@ public sealed interface Operation {
    * A learner; its replica id is the ordinal.
    *
    * @param term of the leader that chose, for it alone knows who is well; 0: any
-   * @param replaces the member at that server whose copy is given up for it: only of an open chunk
-   *     whose change has no seed yet
+   * @param replaces the member at that server whose copy is given up for it: only while the pending
+   *     change has no seed yet
+   * @param sealed the leader knew that the chunk is sealed; otherwise no member of a sealed chunk
+   *     is replaced
    */
-  record OrderReplica(long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces)
-      implements ChunkOperation {}
+  record OrderReplica(
+      long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces, boolean sealed)
+      implements ChunkOperation {
+    public OrderReplica(
+        long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces) {
+      this(term, chunk, place, replaces, false);
+    }
+  }
 
   /** A learner of a sealed chunk holds its logged length and checksum: it becomes a member. */
   record JoinReplica(
@@ -391,7 +437,8 @@ public sealed interface Operation {
   // ---------------------------------------------------------------- cache sessions
 
   /** Records a client that may hold cache leases. The session id is the ordinal. */
-  record OpenCacheSession(long term, ClientId client, String name, long ttlNanos)
+  record OpenCacheSession(
+      long term, ClientId client, String name, long ttlNanos, Optional<Identity> creator)
       implements Operation {}
 
   /** Removes cache sessions that were closed or have expired. Unknown ones are skipped. */
@@ -404,7 +451,12 @@ public sealed interface Operation {
   // ---------------------------------------------------------------- locks
 
   /** Opens a lock session whose id is the ordinal. */
-  record OpenLockSession(String owner, long ttlNanos, boolean detached) implements Operation {}
+  record OpenLockSession(String owner, long ttlNanos, boolean detached, Optional<Identity> creator)
+      implements Operation {
+    public OpenLockSession(String owner, long ttlNanos, boolean detached) {
+      this(owner, ttlNanos, detached, Optional.empty());
+    }
+  }
 
   /** Applies the changes in order, then grants each free lock with the ordinal as its token. */
   record ChangeLocks(long term, List<LockChange> changes, long wallMillis) implements Operation {
@@ -412,6 +464,11 @@ public sealed interface Operation {
       changes = List.copyOf(changes);
     }
   }
+
+  // ---------------------------------------------------------------- identities
+
+  /** Revokes a name, or undoes that. */
+  record SetRevoked(String name, boolean revoked, long wallMillis) implements Operation {}
 
   // ---------------------------------------------------------------- order only
 

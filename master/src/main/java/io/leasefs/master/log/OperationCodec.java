@@ -12,8 +12,10 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.IdentityCodec;
 import io.leasefs.common.rpc.ProtoCodec;
 import io.leasefs.common.rpc.SmallFilesCodec;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.LeaseId;
@@ -43,7 +45,10 @@ public final class OperationCodec {
   public static Operation decode(byte[] bytes) {
     try {
       return toModel(OperationProto.parseFrom(bytes));
-    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+    } catch (InvalidProtocolBufferException | IllegalArgumentException | LeaseFsException e) {
+      if (e instanceof LeaseFsException known && known.code() == ErrorCode.CORRUPT) {
+        throw known;
+      }
       throw new LeaseFsException(ErrorCode.CORRUPT, "not an operation: " + e.getMessage(), null, e);
     }
   }
@@ -58,7 +63,8 @@ public final class OperationCodec {
       case Operation.RemoveServer o -> to.setRemoveServer(toProto(o)).build();
       case Operation.EndSessions o -> to.setEndSessions(toProto(o)).build();
       case Operation.ForgetClients o -> to.setForgetClients(toProto(o)).build();
-      case Operation.OpenCacheSession o -> to.setOpenCacheSession(toProto(o)).build();
+      case Operation.OpenCacheSession o ->
+          createdBy(to, o.creator()).setOpenCacheSession(toProto(o)).build();
       case Operation.EndCacheSessions o -> to.setEndCacheSessions(toProto(o)).build();
       case Operation.CreateFile o -> to.setCreateFile(toProto(o)).build();
       case Operation.OpenForWrite o -> to.setOpenForWrite(toProto(o)).build();
@@ -72,6 +78,12 @@ public final class OperationCodec {
       case Operation.Restore o -> to.setRestore(toProto(o)).build();
       case Operation.SetAttributes o -> to.setSetAttributes(toProto(o)).build();
       case Operation.Truncate o -> to.setTruncate(toProto(o)).build();
+      case Operation.OpenExclusive o -> to.setOpenExclusive(toProto(o)).build();
+      case Operation.RecoverLease o -> to.setRecoverLease(toProto(o)).build();
+      case Operation.Concat o -> to.setConcat(toProto(o)).build();
+      case Operation.Move o -> to.setMove(toProto(o)).build();
+      case Operation.SetOwner o -> to.setSetOwner(toProto(o)).build();
+      case Operation.SetQuota o -> to.setSetQuota(toProto(o)).build();
       case Operation.EmptyTrash o -> to.setEmptyTrash(toProto(o)).build();
       case Operation.PurgeFiles o -> to.setPurgeFiles(toProto(o)).build();
       case Operation.BeginChange o -> to.setBeginChange(toProto(o)).build();
@@ -86,8 +98,9 @@ public final class OperationCodec {
       case Operation.JoinReplica o -> to.setJoinReplica(toProto(o)).build();
       case Operation.RemoveReplica o -> to.setRemoveReplica(toProto(o)).build();
       case Operation.OpenLockSession o ->
-          to.setOpenLockSession(LockOperationCodec.toProto(o)).build();
+          createdBy(to, o.creator()).setOpenLockSession(LockOperationCodec.toProto(o)).build();
       case Operation.ChangeLocks o -> to.setChangeLocks(LockOperationCodec.toProto(o)).build();
+      case Operation.SetRevoked o -> to.setSetRevoked(toProto(o)).build();
       case Operation.Barrier o ->
           to.setBarrier(OperationProto.Barrier.getDefaultInstance()).build();
     };
@@ -102,7 +115,8 @@ public final class OperationCodec {
       case REMOVE_SERVER -> toModel(from.getRemoveServer());
       case END_SESSIONS -> toModel(from.getEndSessions());
       case FORGET_CLIENTS -> toModel(from.getForgetClients());
-      case OPEN_CACHE_SESSION -> toModel(from.getOpenCacheSession());
+      case OPEN_CACHE_SESSION ->
+          toModel(from.getOpenCacheSession(), IdentityCodec.toModel(from.getSessionCreator()));
       case END_CACHE_SESSIONS -> toModel(from.getEndCacheSessions());
       case CREATE_FILE -> toModel(from.getCreateFile());
       case OPEN_FOR_WRITE -> toModel(from.getOpenForWrite());
@@ -116,6 +130,12 @@ public final class OperationCodec {
       case RESTORE -> toModel(from.getRestore());
       case SET_ATTRIBUTES -> toModel(from.getSetAttributes());
       case TRUNCATE -> toModel(from.getTruncate());
+      case OPEN_EXCLUSIVE -> toModel(from.getOpenExclusive());
+      case RECOVER_LEASE -> toModel(from.getRecoverLease());
+      case CONCAT -> toModel(from.getConcat());
+      case MOVE -> toModel(from.getMove());
+      case SET_OWNER -> toModel(from.getSetOwner());
+      case SET_QUOTA -> toModel(from.getSetQuota());
       case EMPTY_TRASH -> toModel(from.getEmptyTrash());
       case PURGE_FILES -> toModel(from.getPurgeFiles());
       case BEGIN_CHANGE -> toModel(from.getBeginChange());
@@ -129,8 +149,11 @@ public final class OperationCodec {
       case ORDER_REPLICA -> toModel(from.getOrderReplica());
       case JOIN_REPLICA -> toModel(from.getJoinReplica());
       case REMOVE_REPLICA -> toModel(from.getRemoveReplica());
-      case OPEN_LOCK_SESSION -> LockOperationCodec.toModel(from.getOpenLockSession());
+      case OPEN_LOCK_SESSION ->
+          LockOperationCodec.toModel(
+              from.getOpenLockSession(), IdentityCodec.toModel(from.getSessionCreator()));
       case CHANGE_LOCKS -> LockOperationCodec.toModel(from.getChangeLocks());
+      case SET_REVOKED -> toModel(from.getSetRevoked());
       case BARRIER -> new Operation.Barrier();
       case OPERATION_NOT_SET ->
           throw new IllegalArgumentException("of a kind that this version does not know");
@@ -228,6 +251,24 @@ public final class OperationCodec {
     return new Operation.ForgetClients(from.getTerm(), from.getEndedThrough());
   }
 
+  private static OperationProto.SetRevoked toProto(Operation.SetRevoked o) {
+    return OperationProto.SetRevoked.newBuilder()
+        .setName(o.name())
+        .setRevoked(o.revoked())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.SetRevoked from) {
+    return new Operation.SetRevoked(from.getName(), from.getRevoked(), from.getWallMillis());
+  }
+
+  private static OperationProto.Builder createdBy(
+      OperationProto.Builder to, Optional<Identity> creator) {
+    creator.ifPresent(identity -> to.setSessionCreator(IdentityCodec.toProto(identity)));
+    return to;
+  }
+
   private static OperationProto.OpenCacheSession toProto(Operation.OpenCacheSession o) {
     return OperationProto.OpenCacheSession.newBuilder()
         .setTerm(o.term())
@@ -237,9 +278,14 @@ public final class OperationCodec {
         .build();
   }
 
-  private static Operation toModel(OperationProto.OpenCacheSession from) {
+  private static Operation toModel(
+      OperationProto.OpenCacheSession from, Optional<Identity> creator) {
     return new Operation.OpenCacheSession(
-        from.getTerm(), ProtoCodec.toModel(from.getClient()), from.getName(), from.getTtlNanos());
+        from.getTerm(),
+        ProtoCodec.toModel(from.getClient()),
+        from.getName(),
+        from.getTtlNanos(),
+        creator);
   }
 
   private static OperationProto.EndCacheSessions toProto(Operation.EndCacheSessions o) {
@@ -496,6 +542,93 @@ public final class OperationCodec {
         from.getWallMillis());
   }
 
+  private static OperationProto.OpenExclusive toProto(Operation.OpenExclusive o) {
+    return OperationProto.OpenExclusive.newBuilder()
+        .setCall(toProto(o.call()))
+        .setPath(o.path().text())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.OpenExclusive from) {
+    return new Operation.OpenExclusive(toModel(from.getCall()), new FilePath(from.getPath()));
+  }
+
+  private static OperationProto.RecoverLease toProto(Operation.RecoverLease o) {
+    return OperationProto.RecoverLease.newBuilder()
+        .setCall(toProto(o.call()))
+        .setPath(o.path().text())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.RecoverLease from) {
+    return new Operation.RecoverLease(toModel(from.getCall()), new FilePath(from.getPath()));
+  }
+
+  private static OperationProto.Concat toProto(Operation.Concat o) {
+    return OperationProto.Concat.newBuilder()
+        .setCall(toProto(o.call()))
+        .setTarget(o.target().text())
+        .addAllSources(o.sources().stream().map(FilePath::text).toList())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.Concat from) {
+    return new Operation.Concat(
+        toModel(from.getCall()),
+        new FilePath(from.getTarget()),
+        from.getSourcesList().stream().map(FilePath::new).toList(),
+        from.getWallMillis());
+  }
+
+  private static OperationProto.Move toProto(Operation.Move o) {
+    return OperationProto.Move.newBuilder()
+        .setCall(toProto(o.call()))
+        .setFrom(o.from().text())
+        .setTo(o.to().text())
+        .setMode(ProtoCodec.toProto(o.mode()))
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.Move from) {
+    return new Operation.Move(
+        toModel(from.getCall()),
+        new FilePath(from.getFrom()),
+        new FilePath(from.getTo()),
+        ProtoCodec.toModel(from.getMode()),
+        from.getWallMillis());
+  }
+
+  private static OperationProto.SetOwner toProto(Operation.SetOwner o) {
+    OperationProto.SetOwner.Builder to =
+        OperationProto.SetOwner.newBuilder().setCall(toProto(o.call())).setPath(o.path().text());
+    o.owner().ifPresent(to::setOwner);
+    o.group().ifPresent(to::setGroup);
+    return to.build();
+  }
+
+  private static Operation toModel(OperationProto.SetOwner from) {
+    return new Operation.SetOwner(
+        toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        from.hasOwner() ? Optional.of(from.getOwner()) : Optional.empty(),
+        from.hasGroup() ? Optional.of(from.getGroup()) : Optional.empty());
+  }
+
+  private static OperationProto.SetQuota toProto(Operation.SetQuota o) {
+    return OperationProto.SetQuota.newBuilder()
+        .setCall(toProto(o.call()))
+        .setPath(o.path().text())
+        .setQuota(ProtoCodec.toProto(o.quota()))
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.SetQuota from) {
+    return new Operation.SetQuota(
+        toModel(from.getCall()), new FilePath(from.getPath()), ProtoCodec.toModel(from.getQuota()));
+  }
+
   private static OperationProto.EmptyTrash toProto(Operation.EmptyTrash o) {
     OperationProto.EmptyTrash.Builder to =
         OperationProto.EmptyTrash.newBuilder().setDeletedBeforeMillis(o.deletedBeforeMillis());
@@ -648,6 +781,7 @@ public final class OperationCodec {
     return OperationProto.OrderReplica.newBuilder()
         .setChunk(o.chunk().value())
         .setPlace(toProto(o.place()))
+        .setSealed(o.sealed())
         .setReplaces(o.replaces().map(ReplicaId::value).orElse(0L))
         .setTerm(o.term())
         .build();
@@ -658,9 +792,8 @@ public final class OperationCodec {
         from.getTerm(),
         new ChunkHandle(from.getChunk()),
         toModel(from.getPlace()),
-        from.getReplaces() == 0
-            ? Optional.empty()
-            : Optional.of(new ReplicaId(from.getReplaces())));
+        from.getReplaces() == 0 ? Optional.empty() : Optional.of(new ReplicaId(from.getReplaces())),
+        from.getSealed());
   }
 
   private static OperationProto.JoinReplica toProto(Operation.JoinReplica o) {
@@ -704,8 +837,9 @@ public final class OperationCodec {
   // ---------------------------------------------------------------- parts
 
   private static OperationProto.ClientCall toProto(ClientCall call) {
-    return OperationProto.ClientCall.newBuilder()
-        .setId(ProtoCodec.toProto(call.id()))
+    OperationProto.ClientCall.Builder to = OperationProto.ClientCall.newBuilder();
+    call.caller().ifPresent(caller -> to.setCaller(IdentityCodec.toProto(caller)));
+    return to.setId(ProtoCodec.toProto(call.id()))
         .setTtlNanos(call.ttlNanos())
         .setTerm(call.term())
         .build();
@@ -718,7 +852,8 @@ public final class OperationCodec {
     return new ClientCall(
         new RequestId(id.client(), id.sequence(), id.floor(), newestForgetting),
         from.getTtlNanos(),
-        from.getTerm());
+        from.getTerm(),
+        IdentityCodec.toModel(from.getCaller()));
   }
 
   private static OperationProto.Placement toProto(Placement place) {
@@ -774,6 +909,9 @@ public final class OperationCodec {
   }
 
   private static ChangeReason reason(OperationProto.ChangeReason from) {
+    if (from == OperationProto.ChangeReason.UNRECOGNIZED) {
+      throw new IllegalArgumentException("a change reason that this version does not know");
+    }
     return ChangeReason.valueOf(from.name().substring(REASON.length()));
   }
 

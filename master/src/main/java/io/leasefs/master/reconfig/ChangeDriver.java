@@ -315,7 +315,8 @@ public final class ChangeDriver {
 
   /**
    * Abandons a reopening that is stuck on a missing replica, because it blocks that replica's
-   * repair. This is safe: without a recovery source, no replica can have started the version.
+   * repair. Replicas may have started earlier attempts, but none was activated, so they still hold
+   * the seal.
    */
   private void abandonReopening(ChunkEntry entry, Waiting on, long now) {
     Reconfiguration change = moving.get(entry.handle());

@@ -39,6 +39,7 @@ public final class ChunkOpener {
     }
     boolean reopen =
         mayReopen(entry)
+            && context.read(view -> view.quotaErrorOnReopen(entry)).isEmpty()
             && entry.seal().get().lengthBytes() < entry.spec().capacityBytes() / 2
             && (entry.pending().isPresent() || changes.driver().canBeReopened(entry));
     if (!reopen) {

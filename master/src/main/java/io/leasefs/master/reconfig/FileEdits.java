@@ -73,7 +73,9 @@ public final class FileEdits {
       changes.requests().needPrimary(chunk.handle());
       return chunk.active().primary().isEmpty() || chunk.pending().isPresent();
     }
-    return offset < capacity && reopen(chunk);
+    return offset < capacity
+        && context.read(view -> view.quotaErrorOnReopen(chunk)).isEmpty()
+        && reopen(chunk);
   }
 
   private boolean reopen(ChunkEntry chunk) {

@@ -31,7 +31,8 @@ public final class SealTracker {
   public void reported(ServerId server, ReplicaReport report) {
     ChunkEntry entry = context.chunk(report.spec().handle());
     if (entry == null
-        || report.accepted() != entry.active().version()
+        || report.accepted() < entry.active().version()
+        || (report.accepted() > entry.active().version() && !entry.isSealed())
         || !entry
             .active()
             .memberAt(server)

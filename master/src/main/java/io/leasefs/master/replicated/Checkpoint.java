@@ -21,7 +21,7 @@ import java.util.zip.CRC32C;
 /** Writes and reads checkpoints; the format is in this package's description. */
 public final class Checkpoint {
   /** The format that is written, and the newest that is read. */
-  public static final int FORMAT = 4;
+  public static final int FORMAT = 5;
 
   private static final byte[] MAGIC = "LEASEFSC".getBytes(StandardCharsets.US_ASCII);
   private static final int BLOCK = 1 << 16;
@@ -77,6 +77,8 @@ public final class Checkpoint {
       throw e.getCause();
     } catch (EOFException e) {
       throw damaged("it ends too early");
+    } catch (LeaseFsException e) {
+      throw e.code() == ErrorCode.CORRUPT ? e : damaged(String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException | IllegalStateException e) {
       throw damaged(String.valueOf(e.getMessage()));
     }
@@ -178,6 +180,8 @@ public final class Checkpoint {
           throw damaged("wrong checksum near byte " + total);
         }
         total += length;
+      } catch (EOFException e) {
+        throw damaged("it ends too early");
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

@@ -43,13 +43,15 @@ final class BlockedWrites {
    * that only waits for disk space or block repair.
    */
   Optional<Member> toReplace(ChunkEntry entry, Set<ServerId> withRoom) {
-    if (entry.pending().isEmpty() || entry.seal().isPresent()) {
+    if (entry.pending().isEmpty()) {
       return Optional.empty();
     }
     boolean mayDelete = needsRoom(entry);
     return entry.active().members().stream()
         .filter(member -> withRoom.contains(member.server()))
         .filter(member -> !context.suspect(member.server()) && !entry.isReplaced(member))
+        // A reopening that waits for a missing or damaged replica is abandoned instead.
+        .filter(member -> !entry.isSealed() || changes.driver().needsCopy(entry.handle(), member))
         .filter(
             member ->
                 mayDelete
@@ -123,7 +125,7 @@ final class BlockedWrites {
   private boolean isIntactOrphan(ChunkEntry entry, ServerId server, ReplicaReport report) {
     return !context.suspect(server)
         && facts.isOutside(entry, server, report)
-        && facts.accepted(server, report) <= entry.active().version()
+        && (entry.pending().isEmpty() || facts.accepted(server, report) <= entry.active().version())
         && ReplicaFacts.isWhole(entry, report);
   }
 

@@ -55,9 +55,13 @@ final class MembershipLog {
     return leavingBytes.getOrDefault(server, 0L);
   }
 
-  void addLearner(ChunkHandle chunk, Placement place, Optional<ReplicaId> replaced) {
+  void addLearner(ChunkEntry entry, Placement place, Optional<ReplicaId> replaced) {
+    ChunkHandle chunk = entry.handle();
     propose(
-        chunk, new OrderReplica(context.role().term(), chunk, place, replaced), false, () -> {});
+        chunk,
+        new OrderReplica(context.role().term(), chunk, place, replaced, entry.isSealed()),
+        false,
+        () -> {});
   }
 
   /** Makes a learner that has copied a sealed chunk a member. */

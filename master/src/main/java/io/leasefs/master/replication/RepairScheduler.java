@@ -238,7 +238,7 @@ final class RepairScheduler {
   }
 
   private void addLearner(ChunkEntry entry, Candidate target, Optional<ReplicaId> replaced) {
-    membership.addLearner(entry.handle(), placer.place(target), replaced);
+    membership.addLearner(entry, placer.place(target), replaced);
     budget.charge(entry, Optional.of(target.server()));
   }
 

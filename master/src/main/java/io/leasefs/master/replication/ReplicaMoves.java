@@ -49,7 +49,7 @@ final class ReplicaMoves {
 
   void start(ChunkEntry entry, Move move, Operation.Placement target) {
     moves.put(entry.handle(), move);
-    membership.addLearner(entry.handle(), target, Optional.empty());
+    membership.addLearner(entry, target, Optional.empty());
     budget.charge(entry, Optional.of(move.target()));
   }
 

@@ -4,8 +4,10 @@ import io.leasefs.common.api.Caching;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.state.StateView;
 import java.util.List;
@@ -24,7 +26,8 @@ final class CacheLookups {
     this.layouts = layouts;
   }
 
-  CompletableFuture<Caching.Lookup> lookUp(Caching.Session session, FilePath path, int maxChunks) {
+  CompletableFuture<Caching.Lookup> lookUp(
+      Caching.Session session, FilePath path, int maxChunks, Optional<Identity> caller) {
     return loop.later(
         (leader, reply) ->
             leader
@@ -44,14 +47,19 @@ final class CacheLookups {
                                         leader
                                             .caches()
                                             .lease(
-                                                session, view, path, find(view, path, maxChunks))));
+                                                session,
+                                                view,
+                                                path,
+                                                find(view, path, maxChunks, caller))));
                       } catch (RuntimeException e) {
                         reply.completeExceptionally(e);
                       }
                     }));
   }
 
-  private Optional<FileLayout> find(StateView view, FilePath path, int maxChunks) {
+  private Optional<FileLayout> find(
+      StateView view, FilePath path, int maxChunks, Optional<Identity> caller) {
+    view.access(caller).check(path, maxChunks > 0 ? FileMode.READ : 0);
     FileStatus status;
     try {
       status = view.stat(path);

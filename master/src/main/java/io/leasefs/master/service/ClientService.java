@@ -1,6 +1,7 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -14,15 +15,22 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.token.TokenSigner;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
@@ -43,6 +51,8 @@ import io.leasefs.master.log.OperationResult.Counted;
 import io.leasefs.master.log.OperationResult.Opened;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.Concatenation;
+import io.leasefs.master.state.FileAccess;
 import io.leasefs.master.state.FileEntry;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.term.ControlSettings;
@@ -53,6 +63,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -74,8 +85,11 @@ public final class ClientService implements MasterApi {
   private final Layouts layouts;
   private final CacheLookups cacheLookups;
   private final boolean staleOk;
+  private final Optional<TokenSigner> signer;
   private final SmallFileService smallFiles;
   private final EditService edits;
+  private final ExclusiveWriterService exclusiveWriters;
+  private final Ownership ownership;
 
   /**
    * @param side which of a server's two addresses the clients of this listener are told
@@ -87,14 +101,18 @@ public final class ClientService implements MasterApi {
       StateReads state,
       LongSupplier wallMillis,
       Function<Endpoints, ServerAddress> side,
-      boolean staleOk) {
+      boolean staleOk,
+      Optional<TokenSigner> signer) {
+    this.signer = signer;
     this.staleOk = staleOk;
     this.loop = loop;
     this.settings = settings;
     this.state = state;
+    this.ownership = new Ownership(state);
     this.wallMillis = wallMillis;
     this.layouts = new Layouts(side);
     this.cacheLookups = new CacheLookups(loop, layouts);
+    this.exclusiveWriters = new ExclusiveWriterService(loop, layouts);
     this.edits = new EditService(loop, layouts);
     this.smallFiles = new SmallFileService(loop, settings, layouts);
   }
@@ -256,6 +274,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<AddedChunk> addChunk(
       RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
+    Optional<Identity> caller = Caller.current();
     // Stale attributes are harmless, but "not found" must come from current state.
     Optional<FileEntry> known = state.read(view -> view.file(file));
     CompletableFuture<FileEntry> entry =
@@ -269,6 +288,7 @@ public final class ClientService implements MasterApi {
         found ->
             loop.mutate(
                 id,
+                caller,
                 (leader, call) -> {
                   if (leader.edits().isTruncating(file)) {
                     throw new LeaseFsException(ErrorCode.BUSY, "the file is being truncated");
@@ -300,6 +320,7 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
+    ownership.checkOpening(file, openNumber);
     return offset < 0
         ? invalid("negative offset: " + offset)
         : edits
@@ -312,6 +333,48 @@ public final class ClientService implements MasterApi {
     return lengthBytes < 0
         ? invalid("negative length: " + lengthBytes)
         : edits.truncate(id, file, lengthBytes);
+  }
+
+  @Override
+  public CompletableFuture<OpenFile> openExclusive(RequestId id, FilePath path) {
+    return exclusiveWriters.open(id, path);
+  }
+
+  @Override
+  public CompletableFuture<OpenFile> getOpening(FileId file, long openNumber) {
+    ownership.checkOpening(file, openNumber);
+    return lookUp(view -> exclusiveWriters.opening(view, file, openNumber));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> recoverLease(RequestId id, FilePath path) {
+    return exclusiveWriters.recover(id, path);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> isFileClosed(FilePath path) {
+    return lookUp(
+        checked(
+            access -> access.check(path, 0), view -> ExclusiveWriterService.isClosed(view, path)));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> concat(
+      RequestId id, FilePath target, List<FilePath> sources) {
+    return EditService.retriedWhileBusy(
+        mutateFile(
+            id,
+            (_, call) -> {
+              Concatenation.checkSize(sources);
+              return new Operation.Concat(call, target, sources, wallMillis.getAsLong());
+            }));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> move(
+      RequestId id, FilePath from, FilePath to, RenameMode mode) {
+    return mutateFile(
+        id, (_, call) -> new Operation.Move(call, from, to, mode, wallMillis.getAsLong()));
   }
 
   @Override
@@ -335,13 +398,19 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit) {
     return forReader(
         lookUp(
-            view -> layouts.file(view, view.lookUp(path), fromIndex, limit, loop.unreachable())));
+            checked(
+                access -> access.check(path, FileMode.READ),
+                view ->
+                    layouts.file(view, view.lookUp(path), fromIndex, limit, loop.unreachable()))));
   }
 
   @Override
   public CompletableFuture<FileLayout> layout(FileId file, int fromIndex, int limit) {
     return forReader(
-        lookUp(view -> layouts.file(view, file, fromIndex, limit, loop.unreachable())));
+        lookUp(
+            checked(
+                access -> access.checkLocate(file),
+                view -> layouts.file(view, file, fromIndex, limit, loop.unreachable()))));
   }
 
   /**
@@ -368,8 +437,9 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<ChunkLayout> chunkLayout(
       ChunkHandle chunk, long knownVersion, long waitNanos) {
+    Optional<Identity> caller = Caller.current();
     if (waitNanos <= 0) {
-      return lookUp(view -> layouts.chunk(view, find(view, chunk), loop.unreachable()));
+      return currentLayout(chunk, caller);
     }
     long wait = Math.min(waitNanos, MAX_WAIT_NANOS);
     return loop.later(
@@ -379,7 +449,7 @@ public final class ClientService implements MasterApi {
               leader,
               answer,
               () -> {
-                find(leader, chunk);
+                find(leader, chunk, caller);
                 leader.changes().requests().needPrimary(chunk);
                 leader
                     .changes()
@@ -391,26 +461,46 @@ public final class ClientService implements MasterApi {
                                 || (entry.active().version() > knownVersion
                                     && entry.active().primary().isPresent()),
                         deadline,
-                        usable -> forward(chunkLayout(chunk, knownVersion, 0), answer));
+                        usable -> forward(currentLayout(chunk, caller), answer));
               });
         });
   }
 
-  private static ChunkEntry find(LeaderState leader, ChunkHandle chunk) {
-    return leader.context().read(view -> find(view, chunk));
+  @Override
+  public CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
+    Identity caller = Caller.current().orElse(null);
+    if (caller == null || signer.isEmpty()) {
+      return MasterApi.super.chunkToken(request);
+    }
+    return lookUp(view -> new TokenPolicy(view, caller).grant(request))
+        .thenApply(chunks -> signer.get().sign(caller.name(), request, chunks));
   }
 
-  private static ChunkEntry find(StateView view, ChunkHandle chunk) {
-    return view.chunk(chunk)
-        .orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk"));
+  private CompletableFuture<ChunkLayout> currentLayout(
+      ChunkHandle chunk, Optional<Identity> caller) {
+    return lookUp(view -> layouts.chunk(view, find(view, chunk, caller), loop.unreachable()));
+  }
+
+  private static ChunkEntry find(LeaderState leader, ChunkHandle chunk, Optional<Identity> caller) {
+    return leader.context().read(view -> find(view, chunk, caller));
+  }
+
+  private static ChunkEntry find(StateView view, ChunkHandle chunk, Optional<Identity> caller) {
+    ChunkEntry entry =
+        view.chunk(chunk)
+            .orElseThrow(
+                () -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk"));
+    view.access(caller).checkLocate(entry.spec().file());
+    return entry;
   }
 
   @Override
   public CompletableFuture<Void> reportSilent(
       ChunkHandle chunk, long version, boolean connectionReset) {
+    Optional<Identity> caller = Caller.current();
     return loop.ask(
             leader -> {
-              find(leader, chunk);
+              find(leader, chunk, caller);
               leader.changes().failures().writerSilent(chunk, version, connectionReset);
               return true;
             })
@@ -419,9 +509,10 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block) {
+    Optional<Identity> caller = Caller.current();
     return loop.ask(
             leader -> {
-              find(leader, chunk);
+              find(leader, chunk, caller);
               LeaderContext context = leader.context();
               if (context.corruptionReports.isNew(
                   chunk, server, context.replicas.find(chunk, server), block)) {
@@ -439,6 +530,7 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Long> renew(ClientId client, SessionId session) {
+    ownership.checkSession(session);
     return loop.urgently(
         (leader, answer) -> {
           boolean heard = leader.context().leases.heard(session, leader.context().clock.nanos());
@@ -468,19 +560,22 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Caching.Session> openCacheSession(
       ClientId client, String name, int maxLeases) {
+    Optional<Identity> caller = Caller.current();
     return loop.later(
-        (leader, reply) -> leader.caches().openSession(client, name, maxLeases, reply));
+        (leader, reply) -> leader.caches().openSession(client, name, maxLeases, caller, reply));
   }
 
   @Override
   public CompletableFuture<Caching.Renewal> renewCacheSession(
       Caching.Session session, long acknowledged) {
+    ownership.checkSession(session.id());
     return loop.urgently(
         (leader, reply) -> leader.caches().renewSession(session, acknowledged, reply));
   }
 
   @Override
   public CompletableFuture<Void> closeCacheSession(Caching.Session session) {
+    ownership.checkSession(session.id());
     return loop.urgently(
         (leader, reply) -> {
           leader.caches().closeSession(session);
@@ -491,19 +586,23 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Caching.Lookup> cacheLookup(
       Caching.Session session, FilePath path, int maxChunks) {
-    return cacheLookups.lookUp(session, path, maxChunks);
+    ownership.checkSession(session.id());
+    return cacheLookups.lookUp(session, path, maxChunks, Caller.current());
   }
 
   // ------------------------------------------------------------------ namespace
 
   @Override
   public CompletableFuture<FileStatus> stat(FilePath path) {
-    return lookUp(view -> view.stat(path));
+    return lookUpUnderLease(checked(access -> access.check(path, 0), view -> view.stat(path)));
   }
 
   @Override
   public CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
-    return lookUp(view -> view.list(path, after, Math.max(1, Math.min(limit, 10_000))));
+    return lookUpUnderLease(
+        checked(
+            access -> access.checkList(path),
+            view -> view.list(path, after, Math.max(1, Math.min(limit, 10_000)))));
   }
 
   @Override
@@ -558,12 +657,14 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<List<Trashed>> trash() {
-    return lookUp(StateView::trash);
+    Optional<Identity> caller = Caller.current();
+    return lookUp(view -> view.trash(caller));
   }
 
   @Override
   public CompletableFuture<TrashPage> listTrash(long cursor) {
-    return lookUp(view -> view.trash(cursor));
+    Optional<Identity> caller = Caller.current();
+    return lookUp(view -> view.trash(cursor, caller));
   }
 
   @Override
@@ -578,7 +679,37 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Usage> usage(FilePath path) {
-    return lookUp(view -> view.usage(path));
+    return lookUp(checked(access -> access.checkUsage(path), view -> view.usage(path)));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> setOwner(
+      RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
+    return mutateFile(
+        id,
+        (_, call) ->
+            new Operation.SetOwner(
+                call, path, owner.map(Identity::checkName), group.map(Identity::checkName)));
+  }
+
+  @Override
+  public CompletableFuture<Void> checkAccess(FilePath path, int bits) {
+    return (bits & ~FileMode.ALL) != 0
+        ? invalid("access is 0 to 7, not " + bits)
+        : lookUp(checked(access -> access.check(path, bits), view -> view.lookUp(path)))
+            .thenAccept(_ -> {});
+  }
+
+  @Override
+  public CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
+    return loop.mutate(
+            id, (_, call) -> new Operation.SetQuota(call, path, quota), (_, value) -> value)
+        .thenAccept(_ -> {});
+  }
+
+  @Override
+  public CompletableFuture<QuotaUsage> quota(FilePath path) {
+    return lookUp(checked(access -> access.checkQuotaUsage(path), view -> view.quota(path)));
   }
 
   /** Logs a change and replies with the file's new status. */
@@ -598,32 +729,38 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<SessionId> openLockSession(
       String owner, long ttlNanos, boolean detached) {
+    Optional<Identity> caller = Caller.current();
     return loop.later(
-        (leader, reply) -> leader.locks().openSession(owner, ttlNanos, detached, reply));
+        (leader, reply) -> leader.locks().openSession(owner, ttlNanos, detached, caller, reply));
   }
 
   @Override
   public CompletableFuture<List<Long>> renewLockSession(SessionId session) {
+    ownership.checkSession(session);
     return loop.urgently((leader, reply) -> leader.locks().renew(session, reply));
   }
 
   @Override
   public CompletableFuture<Void> closeLockSession(SessionId session) {
+    ownership.checkSession(session);
     return loop.later((leader, reply) -> leader.locks().closeSession(session, reply));
   }
 
   @Override
   public CompletableFuture<Long> acquireLock(LockRequest request, long waitNanos) {
+    ownership.checkSession(request.claim().session());
     return loop.later((leader, reply) -> leader.locks().acquire(request, waitNanos, reply));
   }
 
   @Override
   public CompletableFuture<Void> releaseLock(String name, ClaimId claim) {
+    ownership.checkSession(claim.session());
     return loop.later((leader, reply) -> leader.locks().release(name, claim, reply));
   }
 
   @Override
   public CompletableFuture<Void> revokeLock(String name, long token) {
+    ownership.checkLock(name, token);
     return loop.later((leader, reply) -> leader.locks().revoke(name, token, reply));
   }
 
@@ -640,11 +777,30 @@ public final class ClientService implements MasterApi {
 
   // ------------------------------------------------------------------ small parts
 
+  /** Not for layouts: strict reads and writes must not depend on clocks. */
+  private <T> CompletableFuture<T> lookUpUnderLease(Function<StateView, T> reads) {
+    return lookUp(reads, loop.alone() || loop.useLeaderLease());
+  }
+
+  /** Checks the current caller's permissions and reads, both in the same state. */
+  private static <T> Function<StateView, T> checked(
+      Consumer<FileAccess> check, Function<StateView, T> reads) {
+    Optional<Identity> caller = Caller.current();
+    return view -> {
+      check.accept(view.access(caller));
+      return reads.apply(view);
+    };
+  }
+
   private <T> CompletableFuture<T> lookUp(Function<StateView, T> reads) {
+    return lookUp(reads, loop.alone());
+  }
+
+  private <T> CompletableFuture<T> lookUp(Function<StateView, T> reads, boolean current) {
     if (!staleOk && !(loop.role().leading() && loop.role().ready())) {
       return CompletableFuture.failedFuture(notServing());
     }
-    if (!staleOk && !loop.alone()) {
+    if (!staleOk && !current) {
       return loop.barrier().thenApply(_ -> state.read(reads));
     }
     try {

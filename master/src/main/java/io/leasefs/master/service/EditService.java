@@ -3,10 +3,13 @@ package io.leasefs.master.service;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.log.Operation;
@@ -65,18 +68,24 @@ final class EditService {
           ErrorCode.FENCED,
           "token " + token + " is below the file's fencing token " + file.fenceFloor());
     }
-    int index = view.chunkAt(id, offset).map(ChunkEntry::index).orElse(0);
+    Optional<ChunkEntry> chunk = view.chunkAt(id, offset);
+    Optional<LeaseFsException> overQuota = chunk.flatMap(view::quotaErrorOnReopen);
+    if (overQuota.isPresent()) {
+      throw overQuota.get();
+    }
+    int index = chunk.map(ChunkEntry::index).orElse(0);
     return layouts.file(view, id, index, 1, loop.unreachable());
   }
 
   CompletableFuture<Void> truncate(RequestId id, FileId file, long length) {
+    Optional<Identity> caller = Caller.current();
     return loop.later(
         (leader, reply) -> {
           Optional<SessionId> session =
-              leader.context().read(view -> view.client(id.client()).flatMap(ClientEntry::session));
+              leader.context().read(view -> ownSession(view, id.client(), caller));
           boolean repeated = leader.context().read(view -> view.result(id)).isPresent();
           leader.edits().beginTruncate(file);
-          Runnable log = () -> logTruncate(leader, id, file, length, reply);
+          Runnable log = () -> logTruncate(leader, id, caller, file, length, reply);
           if (!repeated
               && mayWrite(
                   leader, file, opening -> session.equals(Optional.of(opening.session())))) {
@@ -87,12 +96,25 @@ final class EditService {
         });
   }
 
+  private static Optional<SessionId> ownSession(
+      StateView view, ClientId id, Optional<Identity> caller) {
+    Optional<ClientEntry> client = view.client(id);
+    client.ifPresent(_ -> view.identities().checkClient(id, caller));
+    return client.flatMap(ClientEntry::session);
+  }
+
   private void logTruncate(
-      LeaderState leader, RequestId id, FileId file, long length, CompletableFuture<Void> reply) {
+      LeaderState leader,
+      RequestId id,
+      Optional<Identity> caller,
+      FileId file,
+      long length,
+      CompletableFuture<Void> reply) {
     List<ChunkHandle> affected = new ArrayList<>();
     var _ =
         loop.mutate(
                 id,
+                caller,
                 (current, call) -> {
                   if (!current.edits().canTrim(file, length)) {
                     throw new LeaseFsException(
@@ -120,6 +142,12 @@ final class EditService {
                     reply.completeExceptionally(retriable(failure));
                   }
                 });
+  }
+
+  /** Makes the client repeat a request that is waiting for a seal until its timeout. */
+  static <T> CompletableFuture<T> retriedWhileBusy(CompletableFuture<T> reply) {
+    return reply.exceptionallyCompose(
+        failure -> CompletableFuture.failedFuture(retriable(failure)));
   }
 
   /** A failover outlasts the few retries that BUSY gets, and the request must keep its id. */

@@ -12,17 +12,25 @@ import java.util.TreeMap;
 /** The logged cache sessions, which tell a new leader whom it must wait for. */
 final class CacheSessionTable {
   private final Map<SessionId, CacheSessionEntry> sessions = new TreeMap<>();
+  private final IdentityTable identities;
+
+  CacheSessionTable(IdentityTable identities) {
+    this.identities = identities;
+  }
 
   Value open(Operation.OpenCacheSession operation, long ordinal, long entryTerm) {
     SessionChanges.checkTerm(operation.term(), entryTerm);
     add(
         new CacheSessionEntry(
             new SessionId(ordinal), operation.client(), operation.name(), operation.ttlNanos()));
+    identities.addSession(
+        new SessionId(ordinal), IdentityTable.SessionKind.CACHE, operation.creator());
     return Done.DONE;
   }
 
   Value end(Operation.EndCacheSessions operation) {
     operation.sessions().forEach(sessions::remove);
+    operation.sessions().forEach(identities::removeSession);
     return Done.DONE;
   }
 

@@ -177,7 +177,26 @@ final class ChunkChanges {
         || namespace.placeOf(file) == Place.DOOMED) {
       throw stale(chunk, "cannot be reopened");
     }
+    checkQuotaToReopen(chunk);
     return chunk.withFixedLength(fixedLength);
+  }
+
+  /**
+   * Reopening a file's last chunk lets its writers fill it. A repair, which has no writer, is
+   * exempt.
+   */
+  void checkQuotaToReopen(ChunkEntry chunk) {
+    if (chunk.isSealed()
+        && chunk.pending().isEmpty()
+        && chunk.fixedLength() == 0
+        && namespace.find(chunk.spec().file()) instanceof Inode.File file
+        && chunk.index() == file.chunks.length - 1
+        && !namespace.writers().openings(chunk.spec().file()).isEmpty()) {
+      namespace
+          .quotas()
+          .checkOpenChunk(
+              file.parent, chunk.spec().capacityBytes() - chunk.loggedLength().orElseThrow());
+    }
   }
 
   private void checkSeed(ChunkEntry chunk, Seed seed) {
@@ -485,7 +504,7 @@ final class ChunkChanges {
       throw stale(chunk, server + " has a replica already");
     }
     if (member.isPresent()
-        && (chunk.isSealed()
+        && ((chunk.isSealed() && !operation.sealed())
             || chunk.pending().flatMap(Pending::seed).isPresent()
             || chunk.pending().isEmpty())) {
       throw stale(chunk, "the copy at " + server + " may yet be needed");

@@ -4,6 +4,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Configuration;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ReplicaId;
@@ -288,6 +289,27 @@ public record ChunkEntry(
       return OptionalLong.of(fixedLength);
     }
     return seal.isPresent() ? OptionalLong.of(seal.get().lengthBytes()) : OptionalLong.empty();
+  }
+
+  /** Whether the chunk cannot grow, and no reopening that would let it grow has begun. */
+  public boolean hasFinalLength() {
+    return fixedLength > 0 || (isSealed() && pending.isEmpty());
+  }
+
+  ChunkEntry movedTo(FileId file, int newIndex) {
+    return new ChunkEntry(
+        new ChunkSpec(spec.handle(), file, spec.capacityBytes(), spec.durability()),
+        newIndex,
+        lastVersion,
+        active,
+        birth,
+        pending,
+        lease,
+        seal,
+        sealedForEver,
+        learners,
+        references,
+        fixedLength);
   }
 
   /** The seal that clients see: a placeholder while no seal matches the fixed length. */

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,12 +42,18 @@ final class ChunkTable {
   private final NavigableSet<ChunkHandle> learning = new TreeSet<>();
   private final NavigableSet<ChunkHandle> fixed = new TreeSet<>();
   private BiConsumer<FileId, Usage> usageListener = (file, change) -> {};
+  private ObjLongConsumer<FileId> reservationListener = (file, change) -> {};
   private long size;
   private long members;
 
   /** Reports by how much each later change alters the usage of the chunk's file. */
   void onUsageChange(BiConsumer<FileId, Usage> listener) {
     usageListener = listener;
+  }
+
+  /** Reports each change of {@link #reservedBytes}, also while a checkpoint is read. */
+  void onReservationChange(ObjLongConsumer<FileId> listener) {
+    reservationListener = listener;
   }
 
   @Nullable ChunkEntry find(ChunkHandle handle) {
@@ -127,6 +134,10 @@ final class ChunkTable {
     change(changing, handle, add && entry.pending().isPresent());
     change(fixed, handle, add && entry.fixedLength() > 0);
     change(learning, handle, add && !entry.learners().isEmpty());
+    long reserved = reservedBytes(entry);
+    if (reserved != 0) {
+      reservationListener.accept(entry.spec().file(), add ? reserved : -reserved);
+    }
   }
 
   private static void change(NavigableSet<ChunkHandle> set, ChunkHandle handle, boolean in) {
@@ -182,6 +193,18 @@ final class ChunkTable {
 
   static Usage usage(long lengthBytes, long replicas) {
     return new Usage(0, 0, lengthBytes, lengthBytes * replicas, 1);
+  }
+
+  /** How far writers can extend the chunk beyond its logged length without asking the master. */
+  long reservedBytes(ChunkHandle handle) {
+    ChunkEntry entry = active.get(handle);
+    return entry == null ? 0 : reservedBytes(entry);
+  }
+
+  private static long reservedBytes(ChunkEntry entry) {
+    boolean canGrow =
+        entry.fixedLength() == 0 && (!entry.isSealed() || entry.pending().isPresent());
+    return canGrow ? entry.spec().capacityBytes() - entry.loggedLength().orElse(0) : 0;
   }
 
   NavigableSet<ChunkHandle> leasesOf(SessionId session) {

@@ -72,7 +72,18 @@ final class FileChanges {
       case Delete o -> delete(o, ordinal);
       case Restore o -> restore(o);
       case SetAttributes o -> setAttributes(o);
+      case Operation.SetOwner o -> setOwner(o);
+      case Operation.SetQuota o -> setQuota(o);
       case Operation.Truncate o -> truncate(o, session);
+      case Operation.OpenExclusive o -> openExclusive(o, session, ordinal);
+      case Operation.RecoverLease o -> recoverLease(o);
+      case Operation.Concat o -> Concatenation.apply(namespace, chunks, o);
+      case Operation.Move o ->
+          new Touched(
+              new FileId(
+                  namespace.move(
+                          o.from(), o.to(), o.mode(), o.call().user(), ordinal, o.wallMillis())
+                      .id));
     };
   }
 
@@ -89,6 +100,10 @@ final class FileChanges {
           "chunk size " + operation.chunkBytes() + ": must be 1 MiB to 1 GiB");
     }
     chunkChanges.checkPlacements(operation.firstChunk());
+    namespace.checkQuota(slot, 0);
+    if (!operation.firstChunk().isEmpty()) {
+      namespace.quotas().checkOpenChunk(slot.existing(), operation.chunkBytes());
+    }
     Inode.File file =
         namespace.createFile(
             slot,
@@ -97,6 +112,7 @@ final class FileChanges {
             operation.durability(),
             operation.chunkBytes(),
             session,
+            operation.call().user(),
             ordinal,
             operation.wallMillis());
     namespace.writers().open(file, new Opening(session, ordinal, 0));
@@ -110,9 +126,34 @@ final class FileChanges {
   Value open(OpenForWrite operation, SessionId session, long ordinal) {
     Inode.File file = namespace.requireFile(operation.path());
     FileId id = new FileId(file.id);
+    if (namespace.writers().exclusiveOpening(id).isPresent()) {
+      namespace.writers().checkNoWriter(operation.path(), id);
+    }
     checkToken(id, operation.token());
     namespace.writers().open(file, new Opening(session, ordinal, operation.token()));
     return new Opened(id, session, ordinal, lastChunk(file), false);
+  }
+
+  private Value openExclusive(Operation.OpenExclusive operation, SessionId session, long ordinal) {
+    Inode.File file = namespace.requireFile(operation.path());
+    FileId id = new FileId(file.id);
+    checkToken(id, 0);
+    namespace.writers().checkNoWriter(operation.path(), id);
+    // Until the seal, the previous writer can still append in the version that it knows.
+    if (!lastChunk(file).map(chunks::get).map(ChunkEntry::hasFinalLength).orElse(true)) {
+      throw new LeaseFsException(ErrorCode.BUSY, operation.path() + ": is still being closed");
+    }
+    namespace.writers().open(file, new Opening(session, ordinal, 0, true));
+    return new Opened(id, session, ordinal, lastChunk(file), false);
+  }
+
+  private Value recoverLease(Operation.RecoverLease operation) {
+    FileId id = new FileId(namespace.requireFile(operation.path()).id);
+    WriterTable writers = namespace.writers();
+    writers
+        .exclusiveOpening(id)
+        .ifPresent(held -> writers.close(id, held.session(), held.openNumber()));
+    return new Touched(id);
   }
 
   Value addChunk(AddChunk operation, SessionId session, long ordinal) {
@@ -143,11 +184,22 @@ final class FileChanges {
           ErrorCode.TOO_FEW_SERVERS, "file " + operation.file() + ": no server for its next chunk");
     }
     chunkChanges.checkPlacements(operation.placements());
+    long released = last.map(chunk -> releasedBySeal(chunk, seal)).orElse(0L);
+    namespace.quotas().checkOpenChunk(file.parent, file.chunkBytes() - released);
     if (last.isPresent() && chunks.get(last.get()).fixedLength() == 0) {
       sealBeforeSuccessor(file, index, seal, operation.wallMillis());
     }
     ChunkHandle chunk = chunkChanges.birth(file, operation.placements(), ordinal);
     return new Added(chunk, index + 1, true);
+  }
+
+  /** The part of a chunk's reserved bytes that stops counting when it gets a successor. */
+  private long releasedBySeal(ChunkHandle chunk, Optional<ChunkSeal> seal) {
+    long written =
+        chunks.get(chunk).loggedLength().isPresent()
+            ? 0
+            : seal.map(ChunkSeal::lengthBytes).orElse(0L);
+    return chunks.reservedBytes(chunk) - written;
   }
 
   /** No chunk has a successor before its own length is logged. */
@@ -203,7 +255,12 @@ final class FileChanges {
             ErrorCode.UNKNOWN_SESSION,
             "file " + operation.file() + ": is not open in session " + session);
       }
-      publish(file, operation.publication().get(), ordinal, operation.wallMillis());
+      publish(
+          file,
+          operation.publication().get(),
+          operation.call().user(),
+          ordinal,
+          operation.wallMillis());
     }
     if (seals && !last.get().isSealed()) {
       chunkChanges.logSeal(
@@ -221,13 +278,15 @@ final class FileChanges {
   }
 
   /** Checks everything, then renames: nothing after it can fail. */
-  private void publish(Inode.File file, Publication publication, long ordinal, long wallMillis) {
+  private void publish(
+      Inode.File file, Publication publication, String user, long ordinal, long wallMillis) {
     FilePath from = namespace.pathOf(file);
     if (namespace.placeOf(file) != Place.VISIBLE || namespace.findOrNull(from) != file) {
       throw new LeaseFsException(ErrorCode.NOT_FOUND, from + ": has been deleted");
     }
     var _ =
-        namespace.rename(from, publication.target(), publication.replace(), ordinal, wallMillis);
+        namespace.rename(
+            from, publication.target(), publication.replace(), user, ordinal, wallMillis);
   }
 
   private static boolean isOf(ChunkEntry last, Optional<SealedChunk> sealed) {
@@ -281,14 +340,20 @@ final class FileChanges {
     }
     Namespace.Slot slot = namespace.slotFor(operation.path(), operation.parents());
     Inode.Folder folder =
-        namespace.createFolder(slot, operation.mode(), ordinal, operation.wallMillis());
+        namespace.createFolder(
+            slot, operation.mode(), operation.call().user(), ordinal, operation.wallMillis());
     return new Touched(new FileId(folder.id));
   }
 
   Value rename(Rename operation, long ordinal) {
     Inode moved =
         namespace.rename(
-            operation.from(), operation.to(), operation.replace(), ordinal, operation.wallMillis());
+            operation.from(),
+            operation.to(),
+            operation.replace(),
+            operation.call().user(),
+            ordinal,
+            operation.wallMillis());
     return new Touched(new FileId(moved.id));
   }
 
@@ -297,13 +362,18 @@ final class FileChanges {
         operation.path(),
         operation.recursive(),
         operation.skipTrash(),
+        operation.call().user(),
         ordinal,
         operation.wallMillis());
     return Done.DONE;
   }
 
   Value restore(Restore operation) {
-    Inode inode = namespace.restore(operation.path(), operation.wallMillis());
+    Inode inode =
+        namespace.restore(
+            operation.path(),
+            FileAccess.trashOwner(operation.call().caller()),
+            operation.wallMillis());
     return new Touched(new FileId(inode.id));
   }
 
@@ -326,6 +396,20 @@ final class FileChanges {
     return new Touched(new FileId(inode.id));
   }
 
+  private Value setOwner(Operation.SetOwner operation) {
+    Inode inode = namespace.require(operation.path());
+    namespace.setOwner(
+        inode,
+        operation.owner().orElse(inode.attributes.owner()),
+        operation.group().orElse(inode.attributes.group()));
+    return new Touched(new FileId(inode.id));
+  }
+
+  private Value setQuota(Operation.SetQuota operation) {
+    namespace.edit(namespace.requireDirectory(operation.path())).quota = operation.quota();
+    return Done.DONE;
+  }
+
   private static void checkReplication(int goal) {
     if (goal < 1 || goal > MAX_REPLICATION) {
       throw new LeaseFsException(
@@ -334,7 +418,10 @@ final class FileChanges {
   }
 
   Value emptyTrash(EmptyTrash operation) {
-    return new Counted(namespace.emptyTrash(operation.deletedBeforeMillis()));
+    return new Counted(
+        namespace.emptyTrash(
+            operation.deletedBeforeMillis(),
+            FileAccess.trashOwner(operation.call().flatMap(Operation.ClientCall::caller))));
   }
 
   // ---------------------------------------------------------------- real deletion

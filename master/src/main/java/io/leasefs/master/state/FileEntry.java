@@ -37,6 +37,10 @@ public record FileEntry(
     DOOMED
   }
 
-  /** One opening for writing. */
-  public record Opening(SessionId session, long openNumber, long token) {}
+  /** One opening for writing. An exclusive one is the file's only opening. */
+  public record Opening(SessionId session, long openNumber, long token, boolean exclusive) {
+    Opening(SessionId session, long openNumber, long token) {
+      this(session, openNumber, token, false);
+    }
+  }
 }

@@ -47,7 +47,9 @@ final class FileReads {
               inode.modifiedMillis,
               inode.createdMillis,
               0,
-              namespace.visibleChildren(folder));
+              namespace.visibleChildren(folder),
+              inode.attributes.owner(),
+              inode.attributes.group());
       case Inode.File file ->
           new FileStatus(
               path,
@@ -65,7 +67,9 @@ final class FileReads {
                       .map(FileEntry.Opening::session)
                       .distinct()
                       .count(),
-              file.chunks.length);
+              file.chunks.length,
+              inode.attributes.owner(),
+              inode.attributes.group());
     };
   }
 
@@ -145,8 +149,8 @@ final class FileReads {
     };
   }
 
-  List<Trashed> trash() {
-    TrashPage all = trashPage(0, MESSAGE_BYTES);
+  List<Trashed> trash(Optional<String> user) {
+    TrashPage all = trashPage(0, user, MESSAGE_BYTES);
     if (all.nextCursor() != 0) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
@@ -156,14 +160,15 @@ final class FileReads {
     return all.entries();
   }
 
-  TrashPage trash(long cursor) {
-    return trashPage(cursor, TRASH_PAGE_BYTES);
+  TrashPage trash(long cursor, Optional<String> user) {
+    return trashPage(cursor, user, TRASH_PAGE_BYTES);
   }
 
-  private TrashPage trashPage(long cursor, int maxBytes) {
+  private TrashPage trashPage(long cursor, Optional<String> user, int maxBytes) {
     List<Trashed> found = new ArrayList<>();
     long bytes = 0;
-    for (Trash.Entry entry : namespace.trash().before(cursor == 0 ? Long.MAX_VALUE : cursor)) {
+    for (Trash.Entry entry :
+        namespace.trash().before(cursor == 0 ? Long.MAX_VALUE : cursor, user)) {
       bytes += TRASH_ENTRY_BYTES + entry.path().text().length();
       if (bytes > maxBytes) {
         return new TrashPage(found, entry.ordinal() + 1);

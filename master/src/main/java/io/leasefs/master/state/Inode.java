@@ -2,8 +2,10 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Quota;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +44,7 @@ abstract sealed class Inode {
           case Folder folder -> {
             Folder other = new Folder(id, name, attributes, createdMillis);
             other.usage = folder.usage;
+            other.quota = folder.quota;
             other.pathBytesBelow = folder.pathBytesBelow;
             yield other;
           }
@@ -68,8 +71,37 @@ abstract sealed class Inode {
     /** An upper bound on how much longer the path of a descendant is than this directory's. */
     int pathBytesBelow;
 
+    Quota quota = Quota.NONE;
+
+    /** How much the subtree's open chunks may still add to its length. Not in checkpoints. */
+    long reservedBytes;
+
+    /** Lets a recursive permission check skip the files. */
+    private @Nullable Children subdirectories;
+
     Folder(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
       super(id, name, attributes, wallMillis);
+    }
+
+    void add(Inode child) {
+      children.add(child);
+      if (child instanceof Folder) {
+        if (subdirectories == null) {
+          subdirectories = new Children();
+        }
+        subdirectories.add(child);
+      }
+    }
+
+    void remove(Inode child) {
+      children.remove(child);
+      if (child instanceof Folder && subdirectories != null) {
+        subdirectories.remove(child);
+      }
+    }
+
+    Iterable<Inode> subdirectories() {
+      return subdirectories == null ? List.of() : subdirectories;
     }
   }
 

@@ -31,4 +31,8 @@ record InodeAttributes(
   InodeAttributes withReplication(int newReplication) {
     return new InodeAttributes(mode, owner, group, newReplication, durability, chunkBytes);
   }
+
+  InodeAttributes withOwner(String newOwner, String newGroup) {
+    return new InodeAttributes(mode, newOwner, newGroup, replication, durability, chunkBytes);
+  }
 }

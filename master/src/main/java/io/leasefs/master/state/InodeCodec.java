@@ -2,7 +2,9 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Quota;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -49,6 +51,8 @@ final class InodeCodec {
         sink.number(folder.usage.storedBytes());
         sink.number(folder.usage.chunks());
         sink.number(folder.pathBytesBelow);
+        sink.number(folder.quota.maxBytes());
+        sink.number(folder.quota.maxFiles());
       }
       case Inode.File file -> {
         sink.number(file.chunks.length);
@@ -86,7 +90,7 @@ final class InodeCodec {
 
   /** Links without updating totals, which the checkpoint stores. */
   private static void adopt(Inode.Folder parent, Inode child) {
-    parent.children.add(child);
+    parent.add(child);
     child.parent = parent;
   }
 
@@ -114,6 +118,9 @@ final class InodeCodec {
           new Usage(
               source.number(), source.number(), source.number(), source.number(), source.number());
       folder.pathBytesBelow = (int) source.number();
+      if (source.format() >= 5) {
+        folder.quota = readQuota(source);
+      }
       inode = folder;
     } else {
       inode = readChunks(source, new Inode.File(id, name, attributes, createdMillis));
@@ -147,11 +154,24 @@ final class InodeCodec {
         inode = readChunks(source, new Inode.File(id, name, inodes.share(attributes), created));
       }
       inode.modifiedMillis = modified;
+      if (parent == id) {
+        throw new IllegalStateException("inode " + id + " is its own parent");
+      }
       inodes.add(inode);
       if (parent != NO_PARENT) {
         tree.link(directory(inodes, parent), inode);
       }
     }
+  }
+
+  private static Quota readQuota(StateSource source) {
+    long bytes = source.number();
+    long files = source.number();
+    if (Math.min(bytes, files) < Quota.UNLIMITED) {
+      throw new IllegalStateException("a negative quota");
+    }
+    Quota quota = new Quota(bytes, files);
+    return quota.equals(Quota.NONE) ? Quota.NONE : quota;
   }
 
   private static Durability readDurability(StateSource source) {
@@ -161,8 +181,12 @@ final class InodeCodec {
   private static Inode.File readChunks(StateSource source, Inode.File file) {
     int count = (int) source.number();
     if (count > 0) {
-      file.chunks = new long[count];
+      // The array grows with the input, so a wrong count allocates little.
+      file.chunks = new long[Math.min(count, 1024)];
       for (int i = 0; i < count; i++) {
+        if (i == file.chunks.length) {
+          file.chunks = Arrays.copyOf(file.chunks, (int) Math.min(count, 2L * i));
+        }
         file.chunks[i] = source.number();
       }
     }

@@ -22,12 +22,14 @@ final class InodeTree {
     this.inodes = inodes;
     this.chunks = chunks;
     chunks.onUsageChange(this::fileChanged);
+    chunks.onReservationChange((file, change) -> reserveInAncestors(fileOfChunk(file), change));
   }
 
   void link(Inode.Folder parent, Inode child) {
-    parent.children.add(child);
+    parent.add(child);
     inodes.edit(child).parent = parent;
     addToAncestors(child, usage(child), 1);
+    reserveInAncestors(child, reservedBytes(child));
     int below = child instanceof Inode.Folder folder ? folder.pathBytesBelow : 0;
     for (Inode at = child; at.parent != null; at = at.parent) {
       below = Math.min(FilePath.MAX_PATH_BYTES, below + 1 + at.name.length);
@@ -42,7 +44,8 @@ final class InodeTree {
   Inode.Folder unlink(Inode child) {
     Inode.Folder parent = Objects.requireNonNull(child.parent);
     addToAncestors(child, usage(child), -1);
-    parent.children.remove(child);
+    reserveInAncestors(child, -reservedBytes(child));
+    parent.remove(child);
     inodes.edit(child).parent = null;
     return parent;
   }
@@ -57,6 +60,17 @@ final class InodeTree {
         }
         yield total;
       }
+    };
+  }
+
+  /** Only a file's last chunk can grow. */
+  long reservedBytes(Inode inode) {
+    return switch (inode) {
+      case Inode.Folder folder -> folder.reservedBytes;
+      case Inode.File file ->
+          file.chunks.length == 0
+              ? 0
+              : chunks.reservedBytes(new ChunkHandle(file.chunks[file.chunks.length - 1]));
     };
   }
 
@@ -93,11 +107,21 @@ final class InodeTree {
   }
 
   private void fileChanged(FileId file, Usage change) {
+    addToAncestors(fileOfChunk(file), change, 1);
+  }
+
+  private Inode fileOfChunk(FileId file) {
     Inode inode = inodes.get(file.value());
     if (inode == null) {
       throw new IllegalStateException("chunk of unknown file " + file);
     }
-    addToAncestors(inode, change, 1);
+    return inode;
+  }
+
+  private static void reserveInAncestors(Inode inode, long bytes) {
+    for (Inode.Folder at = inode.parent; at != null && bytes != 0; at = at.parent) {
+      at.reservedBytes += bytes;
+    }
   }
 
   private void addToAncestors(Inode inode, Usage change, int sign) {
@@ -113,6 +137,7 @@ final class InodeTree {
       visitor.accept(file);
     } else if (top instanceof Inode.Folder folder) {
       Usage total = Inode.Folder.EMPTY;
+      long reserved = 0;
       byte[] previous = {};
       for (Inode child : folder.children) {
         check(child.parent == folder, "parent", child);
@@ -120,8 +145,10 @@ final class InodeTree {
         previous = child.name;
         invariant(child, visitor);
         total = sum(total, usage(child), 1);
+        reserved += reservedBytes(child);
       }
       check(total.equals(folder.usage), "totals", folder);
+      check(reserved == folder.reservedBytes, "reserved bytes", folder);
     }
   }
 

@@ -56,11 +56,14 @@ public final class LockTable {
 
   private final NavigableMap<SessionId, SessionState> sessions = new TreeMap<>();
   private final NavigableMap<String, SequencedMap<ClaimId, Claim>> queues = new TreeMap<>();
+  private final IdentityTable identities;
   private int claimCount;
   private long grantCount;
   private long firstToken = Long.MAX_VALUE;
 
-  LockTable() {}
+  LockTable(IdentityTable identities) {
+    this.identities = identities;
+  }
 
   public Optional<Session> session(SessionId id) {
     return Optional.ofNullable(sessions.get(id)).map(state -> state.session);
@@ -126,6 +129,7 @@ public final class LockTable {
         id,
         new SessionState(
             new Session(id, operation.owner(), operation.ttlNanos(), operation.detached(), 0)));
+    identities.addSession(id, IdentityTable.SessionKind.LOCK, operation.creator());
     return new OperationResult.Registered(id);
   }
 
@@ -152,6 +156,7 @@ public final class LockTable {
 
   /** Ends all sessions. After a log rollback, this table no longer tells who holds a lock. */
   void clear() {
+    sessions.keySet().forEach(identities::removeSession);
     sessions.clear();
     queues.clear();
     claimCount = 0;
@@ -210,7 +215,7 @@ public final class LockTable {
     if (state.session.detached()) {
       release(holder.id(), changed);
       if (state.claimedNames.isEmpty()) {
-        sessions.remove(holder.id().session()); // Its client has gone and will not close it.
+        endSession(holder.id().session(), changed); // Its client has gone and will not close it.
       }
     } else {
       state.revoked.add(holder.id().number());
@@ -224,6 +229,7 @@ public final class LockTable {
         release(new ClaimId(id, number), changed);
       }
       sessions.remove(id);
+      identities.removeSession(id);
     }
   }
 

@@ -11,9 +11,11 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.Barrier;
 import io.leasefs.master.log.Operation.ChunkOperation;
@@ -58,8 +60,9 @@ public final class MetadataState implements StateView {
   private final FileChanges fileChanges;
   private final SmallFileChanges smallFiles;
   private final FileReads files;
-  private final LockTable locks = new LockTable();
-  private final CacheSessionTable cacheSessions = new CacheSessionTable();
+  private final IdentityTable identities = new IdentityTable();
+  private final LockTable locks = new LockTable(identities);
+  private final CacheSessionTable cacheSessions = new CacheSessionTable(identities);
   private String clusterId = "";
   private int generation;
   private long forgotten;
@@ -83,7 +86,8 @@ public final class MetadataState implements StateView {
     namespace.writers().setFirstLockToken(locks::firstToken);
     files = new FileReads(namespace, chunks);
     chunkChanges = new ChunkChanges(namespace, chunks, sessions);
-    sessionChanges = new SessionChanges(sessions, history, namespace, chunks, chunkChanges);
+    sessionChanges =
+        new SessionChanges(sessions, history, identities, namespace, chunks, chunkChanges);
     fileChanges = new FileChanges(namespace, chunks, chunkChanges, sessionChanges);
     smallFiles =
         new SmallFileChanges(
@@ -147,22 +151,37 @@ public final class MetadataState implements StateView {
       case EndSessions o -> applied(sessionChanges.end(o, at, term));
       case ForgetClients o -> applied(forget(o, term));
       case ReserveChunks o -> once(o.call(), at, session -> smallFiles.reserve(o, session, at));
-      case WriteFiles o -> once(o.call(), at, session -> smallFiles.write(o, session, at, term));
+      case WriteFiles o ->
+          once(
+              o.call(),
+              at,
+              session -> smallFiles.write(o, permissions(o.call()), session, at, term));
       case EmptyTrash o -> emptyTrash(o, at);
       case PurgeFiles o -> applied(fileChanges.purge(o));
       case FileOperation o ->
-          once(o.call(), at, session -> fileChanges.apply(o, session, at, term));
+          once(
+              o.call(),
+              at,
+              session -> {
+                permissions(o.call()).check(o);
+                return fileChanges.apply(o, session, at, term);
+              });
       case ChunkOperation o -> applied(chunkChanges.apply(o, at, term));
       case Operation.OpenCacheSession o -> applied(cacheSessions.open(o, at, term));
       case Operation.EndCacheSessions o -> applied(cacheSessions.end(o));
       case Operation.OpenLockSession o -> applied(locks.open(o, at));
       case Operation.ChangeLocks o -> applied(locks.apply(o, at, term));
+      case Operation.SetRevoked o -> applied(identities.apply(o, at));
       case Barrier o -> applied(Done.DONE);
     };
   }
 
   private OperationResult once(ClientCall call, long ordinal, Function<SessionId, Value> body) {
     return sessionChanges.once(call, forgotten, ordinal, body);
+  }
+
+  private OperationPermissions permissions(ClientCall call) {
+    return new OperationPermissions(namespace, access(call.caller()));
   }
 
   private OperationResult emptyTrash(EmptyTrash operation, long ordinal) {
@@ -202,6 +221,7 @@ public final class MetadataState implements StateView {
     SessionChanges.checkTerm(operation.term(), entryTerm);
     forgotten = Math.max(forgotten, operation.endedThrough());
     history.forget(forgotten);
+    identities.removeClients(client -> history.client(client) == null);
     return Done.DONE;
   }
 
@@ -223,6 +243,7 @@ public final class MetadataState implements StateView {
     captureTreeAndChunks(snapshot);
     locks.capture(snapshot);
     snapshot.add(cacheSessions::write);
+    snapshot.add(identities::write);
     return snapshot;
   }
 
@@ -260,6 +281,7 @@ public final class MetadataState implements StateView {
       state.locks.read(source);
     }
     state.cacheSessions.read(source);
+    state.identities.read(source);
     return state;
   }
 
@@ -269,6 +291,7 @@ public final class MetadataState implements StateView {
     history.invariant(sessions);
     chunks.invariant();
     locks.invariant();
+    identities.invariant(this);
     long[] held = new long[1];
     namespace.invariant(
         file -> {
@@ -362,6 +385,11 @@ public final class MetadataState implements StateView {
   }
 
   @Override
+  public IdentityTable identities() {
+    return identities;
+  }
+
+  @Override
   public Optional<ClientEntry> client(ClientId client) {
     return Optional.ofNullable(history.client(client));
   }
@@ -386,6 +414,11 @@ public final class MetadataState implements StateView {
   @Override
   public Reservations.Status reservation(ChunkHandle chunk, ServerId server) {
     return sessions.reservations().status(chunk, server);
+  }
+
+  @Override
+  public Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk) {
+    return sessions.reservations().findActive(chunk);
   }
 
   @Override
@@ -533,6 +566,26 @@ public final class MetadataState implements StateView {
   }
 
   @Override
+  public QuotaUsage quota(FilePath directory) {
+    return namespace.quotas().usage(namespace.requireDirectory(directory));
+  }
+
+  @Override
+  public Optional<LeaseFsException> quotaErrorOnReopen(ChunkEntry chunk) {
+    try {
+      chunkChanges.checkQuotaToReopen(chunk);
+      return Optional.empty();
+    } catch (LeaseFsException exceeded) {
+      return Optional.of(exceeded);
+    }
+  }
+
+  @Override
+  public FileAccess access(Optional<Identity> caller) {
+    return new FileAccess(namespace, caller, identities()::owner);
+  }
+
+  @Override
   public List<FileId> openFiles(SessionId session) {
     return List.copyOf(namespace.writers().openFiles(session));
   }
@@ -553,13 +606,13 @@ public final class MetadataState implements StateView {
   }
 
   @Override
-  public List<Trashed> trash() {
-    return files.trash();
+  public List<Trashed> trash(Optional<Identity> caller) {
+    return files.trash(FileAccess.trashOwner(caller));
   }
 
   @Override
-  public TrashPage trash(long cursor) {
-    return files.trash(cursor);
+  public TrashPage trash(long cursor, Optional<Identity> caller) {
+    return files.trash(cursor, FileAccess.trashOwner(caller));
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.state.FileEntry.Place;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +20,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -39,12 +41,14 @@ final class Namespace {
   private final NavigableSet<Inode> pendingDeletion =
       new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
   private final InodeTree tree;
+  private final Quotas quotas;
   private final Inode.Folder root;
   private long lastIndex;
 
   /** An empty namespace. */
   Namespace(ChunkTable chunks) {
     tree = new InodeTree(inodes, chunks);
+    quotas = new Quotas(tree, this::pathOf);
     root = new Inode.Folder(ROOT.value(), new byte[0], InodeAttributes.ofDirectory(FOLDER_MODE), 0);
     inodes.add(root);
   }
@@ -52,6 +56,7 @@ final class Namespace {
   /** Reads what {@link #capture} wrote. */
   Namespace(ChunkTable chunks, StateSource source) {
     tree = new InodeTree(inodes, chunks);
+    quotas = new Quotas(tree, this::pathOf);
     lastIndex = source.number();
     new InodeCodec().readAll(source, inodes, tree);
     root = InodeCodec.directory(inodes, ROOT.value());
@@ -97,6 +102,13 @@ final class Namespace {
       }
     }
     return inode;
+  }
+
+  Inode.Folder requireDirectory(FilePath path) {
+    if (require(path) instanceof Inode.Folder folder) {
+      return folder;
+    }
+    throw notAFolder(path);
   }
 
   Inode.File requireFile(FilePath path) {
@@ -148,6 +160,14 @@ final class Namespace {
     return writers;
   }
 
+  Inode.Folder root() {
+    return root;
+  }
+
+  Quotas quotas() {
+    return quotas;
+  }
+
   Trash trash() {
     return trash;
   }
@@ -192,6 +212,10 @@ final class Namespace {
     edit(inode).attributes = inodes.share(inode.attributes.withMode(mode));
   }
 
+  void setOwner(Inode inode, String owner, String group) {
+    edit(inode).attributes = inodes.share(inode.attributes.withOwner(owner, group));
+  }
+
   void setReplication(Inode.File file, int replication) {
     edit(file).attributes = inodes.share(file.attributes.withReplication(replication));
   }
@@ -233,23 +257,35 @@ final class Namespace {
     return new Slot(folder, List.copyOf(missing), path.name());
   }
 
-  private Inode.Folder make(Slot slot, long ordinal, long wallMillis) {
+  private Inode.Folder make(Slot slot, String user, long ordinal, long wallMillis) {
     Inode.Folder folder = slot.existing();
     slot.missing().forEach(Namespace::checkNotReserved);
     for (String name : slot.missing()) {
-      folder = addFolder(folder, name, FOLDER_MODE, ordinal, wallMillis);
+      folder = addFolder(folder, name, FOLDER_MODE, user, ordinal, wallMillis);
     }
     return folder;
   }
 
-  Inode.Folder createFolder(Slot slot, int mode, long ordinal, long wallMillis) {
+  Inode.Folder createFolder(Slot slot, int mode, String user, long ordinal, long wallMillis) {
     checkNotReserved(slot.name());
-    return addFolder(make(slot, ordinal, wallMillis), slot.name(), mode, ordinal, wallMillis);
+    checkQuota(slot, 0);
+    return addFolder(
+        make(slot, user, ordinal, wallMillis), slot.name(), mode, user, ordinal, wallMillis);
+  }
+
+  /** Checks adding an entry of this length. Callers of {@link #createFile} do this first. */
+  void checkQuota(Slot slot, long bytes) {
+    quotas.checkAdd(slot.existing(), bytes, slot.missing().size() + 1L, null);
+  }
+
+  /** A new inode belongs to its creator and to the group of its directory. */
+  private InodeAttributes owned(InodeAttributes attributes, String user, Inode.Folder parent) {
+    return inodes.share(attributes.withOwner(user, parent.attributes.group()));
   }
 
   private Inode.Folder addFolder(
-      Inode.Folder parent, String name, int mode, long ordinal, long wallMillis) {
-    InodeAttributes attributes = inodes.share(InodeAttributes.ofDirectory(mode));
+      Inode.Folder parent, String name, int mode, String user, long ordinal, long wallMillis) {
+    InodeAttributes attributes = owned(InodeAttributes.ofDirectory(mode), user, parent);
     Inode.Folder folder =
         new Inode.Folder(reserveIds(1, ordinal), bytes(name), attributes, wallMillis);
     inodes.add(folder);
@@ -264,10 +300,12 @@ final class Namespace {
       Durability durability,
       long chunkBytes,
       SessionId session,
+      String user,
       long ordinal,
       long wallMillis) {
-    Inode.Folder parent = make(slot, ordinal, wallMillis);
-    InodeAttributes attributes = InodeAttributes.ofFile(mode, replication, durability, chunkBytes);
+    Inode.Folder parent = make(slot, user, ordinal, wallMillis);
+    InodeAttributes attributes =
+        owned(InodeAttributes.ofFile(mode, replication, durability, chunkBytes), user, parent);
     Inode.File file = addFile(parent, reserveIds(1, ordinal), slot.name(), attributes, wallMillis);
     if (startsHidden(file.name)) {
       writers.beginPut(file.id, session);
@@ -285,6 +323,8 @@ final class Namespace {
       int replication,
       Durability durability,
       long chunkBytes,
+      long lengthBytes,
+      String user,
       long ordinal,
       long wallMillis) {
     checkNotReserved(path.name());
@@ -294,16 +334,22 @@ final class Namespace {
     }
     if (existing != null && replace) {
       writers.checkReplace(path, existing.id, id);
-      moveToTrash(existing, path, ordinal, wallMillis);
+      quotas.checkAdd(existing.parent, lengthBytes, 1, existing);
+      moveToTrash(existing, path, user, ordinal, wallMillis);
     }
-    Inode.Folder parent = make(slotFor(path, parents), ordinal, wallMillis);
-    InodeAttributes attributes = InodeAttributes.ofFile(mode, replication, durability, chunkBytes);
+    Slot slot = slotFor(path, parents);
+    if (existing == null) {
+      checkQuota(slot, lengthBytes);
+    }
+    Inode.Folder parent = make(slot, user, ordinal, wallMillis);
+    InodeAttributes attributes =
+        owned(InodeAttributes.ofFile(mode, replication, durability, chunkBytes), user, parent);
     return addFile(parent, id, path.name(), attributes, wallMillis);
   }
 
   private Inode.File addFile(
       Inode.Folder parent, long id, String name, InodeAttributes attributes, long wallMillis) {
-    Inode.File file = new Inode.File(id, bytes(name), inodes.share(attributes), wallMillis);
+    Inode.File file = new Inode.File(id, bytes(name), attributes, wallMillis);
     inodes.add(file);
     attach(parent, file, wallMillis);
     return file;
@@ -319,7 +365,13 @@ final class Namespace {
   // ---------------------------------------------------------------- moving
 
   /** Checks and moves; a file at the target goes into the trash if {@code replace}. */
-  Inode rename(FilePath from, FilePath to, boolean replace, long ordinal, long wallMillis) {
+  Inode rename(
+      FilePath from, FilePath to, boolean replace, String user, long ordinal, long wallMillis) {
+    return rename(from, to, replace ? IfExists.TRASH : IfExists.FAIL, user, ordinal, wallMillis);
+  }
+
+  private Inode rename(
+      FilePath from, FilePath to, IfExists ifExists, String user, long ordinal, long wallMillis) {
     Inode moved = require(from);
     if (moved == root) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be moved");
@@ -333,11 +385,8 @@ final class Namespace {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, from + ": cannot be moved into itself (" + to + ")");
     }
-    if (there instanceof Inode.Folder) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, to + ": is a directory");
-    }
-    if (there != null && (!replace || moved instanceof Inode.Folder)) {
-      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
+    if (there != null) {
+      checkReplaceable(moved, there, to, ifExists);
     }
     Inode.Folder target =
         there == null ? slotFor(to, false).existing() : Objects.requireNonNull(there.parent);
@@ -346,9 +395,14 @@ final class Namespace {
       throw new LeaseFsException(
           ErrorCode.INVALID_PATH, to + ": a path below it would exceed 4096 bytes");
     }
+    quotas.checkMove(moved, 0, target, there);
     if (there != null) {
       writers.checkReplace(to, there.id, moved.id);
-      moveToTrash(there, to, ordinal, wallMillis);
+      if (ifExists == IfExists.DELETE) {
+        deletePermanently(there, wallMillis);
+      } else {
+        moveToTrash(there, to, user, ordinal, wallMillis);
+      }
     }
     detach(moved, wallMillis);
     edit(moved).name = bytes(to.name());
@@ -357,9 +411,52 @@ final class Namespace {
     return moved;
   }
 
+  Inode move(
+      FilePath from, FilePath to, RenameMode mode, String user, long ordinal, long wallMillis) {
+    IfExists ifExists = mode == RenameMode.OVERWRITE ? IfExists.DELETE : IfExists.FAIL;
+    return rename(from, moveTarget(from, to, mode), ifExists, user, ordinal, wallMillis);
+  }
+
+  /** The path that a {@link #move} gives its source. */
+  FilePath moveTarget(FilePath from, FilePath to, RenameMode mode) {
+    return mode == RenameMode.INTO_DIRECTORY
+            && !from.isRoot()
+            && findOrNull(to) instanceof Inode.Folder
+        ? to.child(from.name())
+        : to;
+  }
+
+  /** What happens to the existing target of a rename. */
+  private enum IfExists {
+    FAIL,
+    TRASH,
+    DELETE
+  }
+
+  private static void checkReplaceable(Inode moved, Inode there, FilePath to, IfExists ifExists) {
+    if (ifExists == IfExists.DELETE && moved instanceof Inode.Folder) {
+      if (!(there instanceof Inode.Folder folder)) {
+        throw notAFolder(to);
+      }
+      if (folder.children.size() > 0) {
+        throw new LeaseFsException(ErrorCode.NOT_EMPTY, to + ": directory is not empty");
+      }
+    } else if (there instanceof Inode.Folder) {
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, to + ": is a directory");
+    } else if (ifExists == IfExists.FAIL || moved instanceof Inode.Folder) {
+      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
+    }
+  }
+
   // ---------------------------------------------------------------- deleting
 
-  void delete(FilePath path, boolean recursive, boolean skipTrash, long ordinal, long wallMillis) {
+  void delete(
+      FilePath path,
+      boolean recursive,
+      boolean skipTrash,
+      String user,
+      long ordinal,
+      long wallMillis) {
     Inode inode = require(path);
     if (inode == root) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be deleted");
@@ -370,13 +467,23 @@ final class Namespace {
     if (skipTrash) {
       deletePermanently(inode, wallMillis);
     } else {
-      moveToTrash(inode, path, ordinal, wallMillis);
+      moveToTrash(inode, path, user, ordinal, wallMillis);
     }
   }
 
-  private void moveToTrash(Inode inode, FilePath path, long ordinal, long wallMillis) {
+  /** Permanently deletes the file at this path, if any. Creating a file there cannot fail then. */
+  void deleteForOverwrite(FilePath path, long wallMillis) {
+    if (findOrNull(path) != null) {
+      checkNotReserved(path.name());
+      Inode.File existing = requireFile(path);
+      writers.checkReplaceWithToken(path, existing.id, 0);
+      deletePermanently(existing, wallMillis);
+    }
+  }
+
+  private void moveToTrash(Inode inode, FilePath path, String user, long ordinal, long wallMillis) {
     detach(inode, wallMillis);
-    trash.add(new Trash.Entry(ordinal, inode.id, path, wallMillis));
+    trash.add(new Trash.Entry(ordinal, inode.id, path, wallMillis, user));
   }
 
   private void deletePermanently(Inode inode, long wallMillis) {
@@ -384,21 +491,22 @@ final class Namespace {
     pendingDeletion.add(inode);
   }
 
-  Inode restore(FilePath path, long wallMillis) {
-    Trash.Entry entry = trash.newestAt(path);
+  Inode restore(FilePath path, Optional<String> deletedBy, long wallMillis) {
+    Trash.Entry entry = trash.newestAt(path, deletedBy);
     if (entry == null) {
       throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": not in the trash");
     }
     Slot slot = slotFor(path, false);
-    trash.remove(entry);
     Inode inode = known(entry.inode());
+    quotas.checkMove(inode, 0, slot.existing(), null);
+    trash.remove(entry);
     attach(slot.existing(), inode, wallMillis);
     return inode;
   }
 
   /** Permanently deletes the trash entries older than this wall time; returns how many. */
-  long emptyTrash(long deletedBeforeMillis) {
-    List<Trash.Entry> expired = trash.removeOlderThan(deletedBeforeMillis);
+  long emptyTrash(long deletedBeforeMillis, Optional<String> deletedBy) {
+    List<Trash.Entry> expired = trash.removeOlderThan(deletedBeforeMillis, deletedBy);
     expired.forEach(entry -> pendingDeletion.add(known(entry.inode())));
     return expired.size();
   }
@@ -472,7 +580,7 @@ final class Namespace {
         && Arrays.equals(name, 0, HIDDEN.length, HIDDEN, 0, HIDDEN.length);
   }
 
-  private static byte[] bytes(String name) {
+  static byte[] bytes(String name) {
     return name.getBytes(StandardCharsets.UTF_8);
   }
 
@@ -493,7 +601,7 @@ final class Namespace {
   /** Walks everything and throws if a table disagrees with the tree. */
   void invariant(Consumer<Inode.File> eachFile) {
     long found = check(root, Place.VISIBLE, eachFile);
-    for (Trash.Entry entry : trash.before(Long.MAX_VALUE)) {
+    for (Trash.Entry entry : trash.before(Long.MAX_VALUE, Optional.empty())) {
       found += check(known(entry.inode()), Place.TRASH, eachFile);
     }
     for (Inode inode : pendingDeletion) {

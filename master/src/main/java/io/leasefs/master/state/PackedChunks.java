@@ -123,17 +123,26 @@ final class PackedChunks {
     return sink.drain();
   }
 
+  /** Loading a checkpoint checks only the framing of records, so a bad value shows here. */
   private ChunkEntry decode(RecordPages.Cursor record) {
+    try {
+      return decodeFields(record);
+    } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+      throw new IllegalStateException("the record of chunk " + record.key() + " is invalid", e);
+    }
+  }
+
+  private ChunkEntry decodeFields(RecordPages.Cursor record) {
     long handle = record.key();
     long length = record.number();
-    Member[] members = new Member[(int) record.number()];
+    Member[] members = new Member[record.count()];
     for (int i = 0; i < members.length; i++) {
       members[i] = readMember(record);
     }
     ChunkSeal seal = new ChunkSeal(record.number(), length, (int) record.number());
     Configuration active =
         new Configuration(record.number(), Optional.empty(), List.of(members), record.number());
-    Participant[] initial = new Participant[(int) record.number()];
+    Participant[] initial = new Participant[record.count()];
     for (int i = 0; i < initial.length; i++) {
       initial[i] = new Participant(readMember(record), record.number());
     }

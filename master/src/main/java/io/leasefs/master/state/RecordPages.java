@@ -42,12 +42,24 @@ final class RecordPages {
     long number() {
       long value = 0;
       for (int shift = 0; ; shift += 7) {
+        if (at == page.length) {
+          throw new IllegalStateException("a page ends inside a number");
+        }
         byte next = page[at++];
         value |= (long) (next & 0x7f) << shift;
         if (next >= 0) {
           return (value >>> 1) ^ -(value & 1);
         }
       }
+    }
+
+    /** Reads a count of items that take at least one byte each. */
+    int count() {
+      long count = number();
+      if (count < 0 || count > page.length - at) {
+        throw new IllegalStateException("a count of " + count + " exceeds its page");
+      }
+      return (int) count;
     }
 
     private boolean advance() {
@@ -57,7 +69,7 @@ final class RecordPages {
         return false;
       }
       key = number();
-      int length = (int) number();
+      int length = count();
       end = at + length;
       return true;
     }
@@ -151,7 +163,14 @@ final class RecordPages {
 
   void read(StateSource source) {
     for (long left = source.number(); left > 0; left--) {
-      store(source.bytes());
+      byte[] page = source.bytes();
+      Cursor cursor = new Cursor(page);
+      for (long previous = Long.MIN_VALUE; cursor.advance(); previous = cursor.key) {
+        if (cursor.key <= previous) {
+          throw new IllegalStateException("the keys of a page are out of order");
+        }
+      }
+      store(page);
     }
   }
 }

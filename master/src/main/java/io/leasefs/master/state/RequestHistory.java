@@ -158,7 +158,7 @@ final class RequestHistory {
       client.endedMillis = source.number();
       client.floor = source.number();
       for (long results = source.number(); results > 0; results--) {
-        client.results.put(source.number(), readResult(source));
+        client.results.put(source.number(), readResult(source, false));
       }
       history.clients.put(id, client);
     }
@@ -222,8 +222,11 @@ final class RequestHistory {
     }
   }
 
-  private static OperationResult readResult(StateSource source) {
+  private static OperationResult readResult(StateSource source, boolean inBatch) {
     int kind = (int) source.number();
+    if (inBatch && kind == 9) {
+      throw new IllegalStateException("the result of a batch inside another");
+    }
     return switch (kind) {
       case 0 -> new Rejected(ErrorCode.valueOf(source.text()), source.text());
       case 1 -> new Applied(Done.DONE);
@@ -248,7 +251,7 @@ final class RequestHistory {
               new FilesWritten(
                   new SessionId(source.number()),
                   source.number(),
-                  ChunkEntryCodec.readList(source, RequestHistory::readResult)));
+                  ChunkEntryCodec.readList(source, from -> readResult(from, true))));
       default -> throw new IllegalStateException("unknown kind of result " + kind);
     };
   }

@@ -26,6 +26,7 @@ import java.util.function.Function;
 final class SessionChanges {
   private final SessionTable sessions;
   private final RequestHistory history;
+  private final IdentityTable identities;
   private final Namespace namespace;
   private final ChunkTable chunks;
   private final ChunkChanges chunkChanges;
@@ -33,11 +34,13 @@ final class SessionChanges {
   SessionChanges(
       SessionTable sessions,
       RequestHistory history,
+      IdentityTable identities,
       Namespace namespace,
       ChunkTable chunks,
       ChunkChanges chunkChanges) {
     this.sessions = sessions;
     this.history = history;
+    this.identities = identities;
     this.namespace = namespace;
     this.chunks = chunks;
     this.chunkChanges = chunkChanges;
@@ -227,6 +230,7 @@ final class SessionChanges {
       return;
     }
     sessions.end(session);
+    identities.removeSession(session);
     if (entry.server().isPresent()) {
       chunkChanges.endSession(session);
       ServerEntry server = sessions.server(entry.server().get());
@@ -248,6 +252,11 @@ final class SessionChanges {
    */
   OperationResult once(
       ClientCall call, long forgotten, long ordinal, Function<SessionId, Value> body) {
+    ClientId id = call.id().client();
+    ClientEntry client = history.client(id);
+    if (client != null) {
+      identities.checkClient(id, call.caller());
+    }
     OperationResult known = history.find(call.id());
     if (known != null) {
       return known;
@@ -256,8 +265,6 @@ final class SessionChanges {
       return new Rejected(
           ErrorCode.BUSY, "request " + call.id() + ": too far above the oldest that is awaited");
     }
-    ClientId id = call.id().client();
-    ClientEntry client = history.client(id);
     if (client == null && call.id().newestForgetting() < forgotten) {
       return new Rejected(
           ErrorCode.UNKNOWN_SESSION,
@@ -269,6 +276,8 @@ final class SessionChanges {
     } else {
       session = new SessionId(ordinal);
       history.begin(id, session);
+      identities.addClient(id, call.caller());
+      identities.addSession(session, IdentityTable.SessionKind.WRITE, call.caller());
       history.admit(call.id());
       sessions.add(
           new SessionEntry(session, call.ttlNanos(), Optional.empty(), 0, Optional.of(id)));

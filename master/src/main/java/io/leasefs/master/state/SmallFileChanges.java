@@ -89,11 +89,17 @@ final class SmallFileChanges {
     return reservation;
   }
 
-  Value write(WriteFiles operation, SessionId session, long ordinal, long entryTerm) {
+  Value write(
+      WriteFiles operation,
+      OperationPermissions permissions,
+      SessionId session,
+      long ordinal,
+      long entryTerm) {
     SessionChanges.checkTerm(operation.term(), entryTerm);
     List<OperationResult> results = new ArrayList<>();
     for (Change change : operation.batch().changes()) {
       try {
+        permissions.check(change);
         Inode.File file =
             switch (change) {
               case Create create -> create(create, operation, session, ordinal);
@@ -116,6 +122,11 @@ final class SmallFileChanges {
 
   private Inode.File create(Create create, WriteFiles operation, SessionId session, long ordinal) {
     checkNewFile(create, operation);
+    if (namespace.findOrNull(create.path()) == null) {
+      namespace.checkQuota(namespace.slotFor(create.path(), create.parents()), 0);
+    } else if (create.overwrite()) {
+      namespace.deleteForOverwrite(create.path(), operation.wallMillis());
+    }
     Inode.File file =
         namespace.createFile(
             namespace.slotFor(create.path(), create.parents()),
@@ -124,9 +135,10 @@ final class SmallFileChanges {
             create.durability(),
             create.chunkBytes(),
             session,
+            operation.call().user(),
             ordinal,
             operation.wallMillis());
-    namespace.writers().open(file, new Opening(session, ordinal, 0));
+    namespace.writers().open(file, new Opening(session, ordinal, 0, create.exclusive()));
     return file;
   }
 
@@ -134,8 +146,9 @@ final class SmallFileChanges {
     Inode.File file = namespace.requireFile(close.file());
     Reserved reservation = null;
     if (close.content().isPresent()) {
-      checkOnlyWriter(file, new Opening(session, close.openNumber(), 0));
+      checkOnlyWriter(file, new Opening(session, close.openNumber(), 0, close.exclusive()));
       reservation = checkContent(close.content().get(), file.replication(), session);
+      checkQuota(file, close.content().get().lengthBytes(), close.publication());
     }
     // A replaced file needs an ordinal of its own as its key in the trash.
     var _ =
@@ -158,6 +171,18 @@ final class SmallFileChanges {
     return file;
   }
 
+  /** The content counts where the file is after the close. */
+  private void checkQuota(Inode.File file, long bytes, Optional<Publication> publication) {
+    if (publication.isPresent()
+        && namespace.findOrNull(publication.get().target().parent())
+            instanceof Inode.Folder target) {
+      Inode replaced = namespace.findOrNull(publication.get().target());
+      namespace.quotas().checkMove(file, bytes, target, replaced);
+    } else {
+      namespace.quotas().checkAdd(file.parent, bytes, 0, null);
+    }
+  }
+
   private Inode.File put(Put put, WriteFiles operation, SessionId session) {
     Create create = put.file();
     checkNewFile(create, operation);
@@ -178,6 +203,8 @@ final class SmallFileChanges {
             create.replication(),
             create.durability(),
             create.chunkBytes(),
+            put.content().map(Content::lengthBytes).orElse(0),
+            operation.call().user(),
             ordinal,
             operation.wallMillis());
     reservation.ifPresent(reserved -> attach(file, put.content().orElseThrow(), reserved));
@@ -230,6 +257,10 @@ final class SmallFileChanges {
     FileId id = new FileId(file.id);
     if (namespace.placeOf(file) == Place.DOOMED) {
       throw new LeaseFsException(ErrorCode.NOT_FOUND, "file " + id + ": has been deleted");
+    }
+    if (opening.exclusive() && !namespace.writers().openings(id).contains(opening)) {
+      throw new LeaseFsException(
+          ErrorCode.FENCED, "file " + id + ": the writer has lost its lease");
     }
     if (file.chunks.length > 0
         || namespace.writers().fenceFloor(id) > 0

@@ -3,14 +3,17 @@ package io.leasefs.master.state;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.OperationResult;
 import java.util.List;
 import java.util.Optional;
@@ -49,6 +52,9 @@ public interface StateView {
   /** The locks. The table itself must not be kept beyond the read. */
   LockTable locks();
 
+  /** Owners of sessions, and revoked names. */
+  IdentityTable identities();
+
   /** The clients that may hold cache leases. */
   List<CacheSessionEntry> cacheSessions();
 
@@ -66,6 +72,8 @@ public interface StateView {
 
   /** Whether a replica of an unknown chunk at this server may still be committed. */
   Reservations.Status reservation(ChunkHandle chunk, ServerId server);
+
+  Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk);
 
   /** Chunks with a member or learner there. Scans all chunks: not for a request or a tick. */
   List<ChunkHandle> chunksAt(ServerId server);
@@ -141,6 +149,14 @@ public interface StateView {
 
   Usage usage(FilePath path);
 
+  QuotaUsage quota(FilePath directory);
+
+  /** Present if a quota keeps writers from reopening this chunk. */
+  Optional<LeaseFsException> quotaErrorOnReopen(ChunkEntry chunk);
+
+  /** What a caller may do. The result must not be kept beyond the read. */
+  FileAccess access(Optional<Identity> caller);
+
   /** Files that this session has open for writing. */
   List<FileId> openFiles(SessionId session);
 
@@ -152,11 +168,11 @@ public interface StateView {
   /** All files and directories in memory, including the trash and those not yet purged. */
   long inodeCount();
 
-  /** The whole trash, newest first. Throws if it cannot fit in one message. */
-  List<Trashed> trash();
+  /** The caller's whole trash, newest first. Throws if it cannot fit in one message. */
+  List<Trashed> trash(Optional<Identity> caller);
 
   /** One page of the trash, newest first; cursor 0 is the first page. */
-  TrashPage trash(long cursor);
+  TrashPage trash(long cursor, Optional<Identity> caller);
 
   /** The earliest deletion time in the trash; empty if the trash is empty. */
   OptionalLong oldestTrashMillis();

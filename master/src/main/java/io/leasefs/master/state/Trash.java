@@ -5,14 +5,19 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Deleted files and directories that can be restored, indexed by order, path, time and inode. */
 final class Trash {
-  /** One deletion, identified by its ordinal. */
-  record Entry(long ordinal, long inode, FilePath path, long deletedMillis) {}
+  /** One deletion, identified by its ordinal. {@code user} made it, and is empty without TLS. */
+  record Entry(long ordinal, long inode, FilePath path, long deletedMillis, String user) {
+    private Entry(long ordinal, long inode, FilePath path, long deletedMillis) {
+      this(ordinal, inode, path, deletedMillis, "");
+    }
+  }
 
   private final NavigableSet<Entry> byOrdinal =
       new TreeSet<>(Comparator.comparingLong(Entry::ordinal));
@@ -24,7 +29,14 @@ final class Trash {
           Comparator.comparingLong(Entry::deletedMillis).thenComparingLong(Entry::ordinal));
   private final List<NavigableSet<Entry>> indexes = List.of(byOrdinal, byInode, byPath, byTime);
 
+  /** Only the entries that have a user. */
+  private final NavigableSet<Entry> byUser =
+      new TreeSet<>(Comparator.comparing(Entry::user).thenComparingLong(Entry::ordinal));
+
   void add(Entry entry) {
+    if (!entry.user.isEmpty()) {
+      byUser.add(entry);
+    }
     for (NavigableSet<Entry> index : indexes) {
       if (!index.add(entry)) {
         throw new IllegalStateException("duplicate trash entry " + entry);
@@ -34,6 +46,7 @@ final class Trash {
 
   void remove(Entry entry) {
     indexes.forEach(index -> index.remove(entry));
+    byUser.remove(entry);
   }
 
   int size() {
@@ -45,19 +58,33 @@ final class Trash {
     return entry != null && entry.inode == inode ? entry : null;
   }
 
-  @Nullable Entry newestAt(FilePath path) {
-    Entry entry = byPath.floor(new Entry(Long.MAX_VALUE, 0, path, 0));
-    return entry != null && entry.path.equals(path) ? entry : null;
+  /** Here and below, {@code user} selects one user's entries, or all if it is empty. */
+  @Nullable Entry newestAt(FilePath path, Optional<String> user) {
+    for (Entry entry :
+        byPath
+            .subSet(new Entry(0, 0, path, 0), true, new Entry(Long.MAX_VALUE, 0, path, 0), true)
+            .descendingSet()) {
+      if (user.map(entry.user::equals).orElse(true)) {
+        return entry;
+      }
+    }
+    return null;
   }
 
   OptionalLong oldestMillis() {
     return byTime.isEmpty() ? OptionalLong.empty() : OptionalLong.of(byTime.first().deletedMillis);
   }
 
-  List<Entry> removeOlderThan(long wallMillis) {
-    List<Entry> old = new ArrayList<>(byTime.headSet(new Entry(0, 0, FilePath.ROOT, wallMillis)));
+  List<Entry> removeOlderThan(long wallMillis, Optional<String> user) {
+    List<Entry> old =
+        user.isPresent()
+            ? before(Long.MAX_VALUE, user).stream()
+                .filter(entry -> entry.deletedMillis < wallMillis)
+                .toList()
+            : new ArrayList<>(byTime.headSet(new Entry(0, 0, FilePath.ROOT, wallMillis)));
     if (old.size() == size()) {
       indexes.forEach(NavigableSet::clear);
+      byUser.clear();
     } else {
       old.forEach(this::remove);
     }
@@ -65,7 +92,12 @@ final class Trash {
   }
 
   /** A view of the entries below this ordinal, newest first. */
-  Iterable<Entry> before(long ordinal) {
+  NavigableSet<Entry> before(long ordinal, Optional<String> user) {
+    if (user.isPresent()) {
+      Entry first = new Entry(Long.MIN_VALUE, 0, FilePath.ROOT, 0, user.get());
+      Entry end = new Entry(ordinal, 0, FilePath.ROOT, 0, user.get());
+      return byUser.subSet(first, true, end, false).descendingSet();
+    }
     return byOrdinal.headSet(new Entry(ordinal, 0, FilePath.ROOT, 0), false).descendingSet();
   }
 
@@ -77,6 +109,7 @@ final class Trash {
           sink.number(entry.inode);
           sink.text(entry.path.text());
           sink.number(entry.deletedMillis);
+          sink.text(entry.user);
         });
   }
 
@@ -84,7 +117,11 @@ final class Trash {
     for (long left = source.number(); left > 0; left--) {
       add(
           new Entry(
-              source.number(), source.number(), new FilePath(source.text()), source.number()));
+              source.number(),
+              source.number(),
+              new FilePath(source.text()),
+              source.number(),
+              source.format() >= 5 ? source.text() : ""));
     }
   }
 }

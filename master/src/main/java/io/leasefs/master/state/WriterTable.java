@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongSupplier;
@@ -26,6 +27,17 @@ final class WriterTable {
 
   List<Opening> openings(FileId file) {
     return openings.getOrDefault(file.value(), List.of());
+  }
+
+  Optional<Opening> exclusiveOpening(FileId file) {
+    return openings(file).stream().findFirst().filter(Opening::exclusive);
+  }
+
+  void checkNoWriter(FilePath path, FileId file) {
+    if (!openings(file).isEmpty()) {
+      throw new LeaseFsException(
+          ErrorCode.FILE_IN_USE, path + ": is open for writing; wait until its writer closes it");
+    }
   }
 
   NavigableSet<FileId> openFiles(SessionId session) {
@@ -54,8 +66,12 @@ final class WriterTable {
    * first lock's are exempt, so that logs from before locks existed keep their meaning.
    */
   void checkReplace(FilePath path, long existing, long replacement) {
+    checkReplaceWithToken(path, existing, fenceFloor(new FileId(replacement)));
+  }
+
+  void checkReplaceWithToken(FilePath path, long existing, long token) {
     long floor = fenceFloor(new FileId(existing));
-    if (floor >= firstLockToken.getAsLong() && fenceFloor(new FileId(replacement)) < floor) {
+    if (floor >= firstLockToken.getAsLong() && token < floor) {
       throw new LeaseFsException(
           ErrorCode.FENCED, path + ": replacing it needs a fencing token of at least " + floor);
     }
@@ -153,6 +169,7 @@ final class WriterTable {
             sink.number(opening.session().value());
             sink.number(opening.openNumber());
             sink.number(opening.token());
+            sink.flag(opening.exclusive());
           }
         });
     sink.number(fenceFloors.size());
@@ -177,7 +194,11 @@ final class WriterTable {
       List<Opening> list = new ArrayList<>();
       for (long count = source.number(); count > 0; count--) {
         Opening opening =
-            new Opening(new SessionId(source.number()), source.number(), source.number());
+            new Opening(
+                new SessionId(source.number()),
+                source.number(),
+                source.number(),
+                source.format() >= 5 && source.flag());
         list.add(opening);
         openFiles.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
       }
@@ -200,6 +221,7 @@ final class WriterTable {
         (file, list) -> {
           require(inodes.get(file) instanceof Inode.File && !list.isEmpty(), "openings of " + file);
           for (Opening opening : list) {
+            require(!opening.exclusive() || list.size() == 1, "exclusive opening of " + file);
             expected.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
           }
         });

@@ -1302,12 +1302,12 @@ class ControlLoopTest {
     assertThat(world.chunk(chunk).active().memberAt(third.id)).isPresent();
   }
 
-  /** Its seed was damaged; the next attempt was abandoned before it had one. */
+  /** It started one attempt; the next was abandoned. */
   @Test
-  void damagedSeedOfAnAbandonedReopeningMakesRoomOnceAllMembersAreKnownToHoldTheSeal() {
+  void orphanOfAnAbandonedReopeningIsDeletedOnceAMemberIsKnownToHoldTheSeal() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = closedWithoutItsThird(world);
-    FakeServer silent = world.server(memberNames(world, chunk).get(1));
+    List<FakeServer> members = memberNames(world, chunk).stream().map(world::server).toList();
     FakeServer third = outsider(world, chunk);
     ReplicaId old = third.copy(chunk).replica;
     long started = world.chunk(chunk).lastVersion() + 1;
@@ -1322,18 +1322,13 @@ class ControlLoopTest {
     third.copy(chunk).promised = started + 1;
     third.copy(chunk).accepted = started;
 
+    members.forEach(FakeServer::kill);
+    world.pass(2 * SECOND);
     third.start();
     world.pass(5 * SECOND);
-    assertThat(third.copy(chunk).replica).as("sound").isEqualTo(old);
+    assertThat(third.copy(chunk).replica).as("the members are silent").isEqualTo(old);
 
-    silent.kill();
-    world.pass(2 * SECOND);
-    third.copy(chunk).state = Heartbeat.ReplicaState.DAMAGED;
-    third.copy(chunk).certainty = Heartbeat.Certainty.DAMAGED;
-    world.pass(5 * SECOND);
-    assertThat(third.copy(chunk).replica).as("a member is silent").isEqualTo(old);
-
-    silent.start();
+    members.forEach(FakeServer::start);
     world.pass(10 * SECOND);
     assertThat(third.copy(chunk).replica).isNotEqualTo(old);
     assertThat(world.chunk(chunk).active().memberAt(third.id)).isPresent();

@@ -169,7 +169,8 @@ final class World {
     operator =
         new AdminService(loop, new Layouts(Endpoints::internal), eventLog, this::after, () -> now);
     client =
-        new ClientService(loop, settings, reads, clock::wallMillis, Endpoints::external, false);
+        new ClientService(
+            loop, settings, reads, clock::wallMillis, Endpoints::external, false, Optional.empty());
   }
 
   private Scheduler.Cancellable after(long delayNanos, Runnable task) {

@@ -14,12 +14,16 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.LeaseId;
@@ -71,6 +75,9 @@ public final class RandomOperations {
     if (random.nextInt(12) == 0) {
       return lockOperation();
     }
+    if (random.nextInt(30) == 0) {
+      return ownerOrQuota();
+    }
     return switch (random.nextInt(37)) {
       case 0, 1 -> register();
       case 2 -> new Operation.EndSessions(term(), someSessions(), wall);
@@ -80,7 +87,8 @@ public final class RandomOperations {
       case 9, 10 -> addChunk();
       case 11, 12 -> close();
       case 13, 14 -> new Operation.Mkdir(call(), path(), random.nextBoolean(), 0755, wall);
-      case 15, 16 -> new Operation.Rename(call(), path(), path(), random.nextBoolean(), wall);
+      case 15 -> hdfsOperation();
+      case 16 -> new Operation.Rename(call(), path(), path(), random.nextBoolean(), wall);
       case 17, 18 ->
           new Operation.Delete(call(), path(), random.nextInt(3) > 0, random.nextBoolean(), wall);
       case 19 -> new Operation.Restore(call(), trashedPath(), wall);
@@ -109,7 +117,14 @@ public final class RandomOperations {
           switch (random.nextInt(8)) {
             case 0 -> new Operation.FoundCluster("cluster", wall);
             case 1 -> new Operation.RaiseGeneration(state.generation() + random.nextInt(2));
-            case 6 -> new Operation.OpenCacheSession(3, new ClientId(wall, 1), "reader", wall);
+            case 6 ->
+                new Operation.OpenCacheSession(
+                    3,
+                    new ClientId(wall, 1),
+                    "reader",
+                    wall,
+                    Optional.of(new Identity("etl", Role.USER, List.of("data"))));
+            case 5 -> new Operation.SetRevoked("job" + wall % 3, wall % 2 == 0, wall);
             case 7 ->
                 new Operation.EndCacheSessions(
                     state.cacheSessions().stream()
@@ -200,10 +215,25 @@ public final class RandomOperations {
     return random.nextInt(60) == 0 ? FilePath.ROOT : path;
   }
 
+  private Operation ownerOrQuota() {
+    FilePath path = FilePath.ROOT.child(NAMES[random.nextInt(3)]);
+    return random.nextBoolean()
+        ? new Operation.SetOwner(
+            call(),
+            path,
+            Optional.of("etl"),
+            random.nextBoolean() ? Optional.of("data") : Optional.empty())
+        : new Operation.SetQuota(
+            call(), path, new Quota((1L << random.nextInt(36)) - 2, random.nextInt(12) - 1));
+  }
+
   private FilePath trashedPath() {
-    return state.trash().isEmpty()
+    return state.trash(Optional.empty()).isEmpty()
         ? path()
-        : state.trash().get(random.nextInt(state.trash().size())).path();
+        : state
+            .trash(Optional.empty())
+            .get(random.nextInt(state.trash(Optional.empty()).size()))
+            .path();
   }
 
   private List<FileId> someFiles() {
@@ -353,6 +383,25 @@ public final class RandomOperations {
     return call();
   }
 
+  private Operation hdfsOperation() {
+    return switch (random.nextInt(6)) {
+      case 0 -> new Operation.OpenExclusive(call(), writtenPath());
+      case 1 -> new Operation.RecoverLease(call(), writtenPath());
+      case 2, 3 -> new Operation.Concat(call(), writtenPath(), List.of(writtenPath()), wall);
+      default ->
+          new Operation.Move(
+              call(),
+              path(),
+              path(),
+              random.nextBoolean() ? RenameMode.OVERWRITE : RenameMode.INTO_DIRECTORY,
+              wall);
+    };
+  }
+
+  private FilePath writtenPath() {
+    return someEntry().flatMap(chunk -> state.path(chunk.spec().file())).orElseGet(this::path);
+  }
+
   private Operation truncate() {
     FileId file = someEntry().map(chunk -> chunk.spec().file()).orElse(new FileId(1));
     return new Operation.Truncate(call(), file, random.nextInt(3), wall);
@@ -497,7 +546,14 @@ public final class RandomOperations {
   }
 
   private Operation leaseOperation() {
-    ChunkEntry chunk = someEntry().orElse(null);
+    // Revoked leases are rare, and only they can expire.
+    ChunkEntry chunk =
+        state.leases().stream()
+            .flatMap(handle -> state.chunk(handle).stream())
+            .filter(entry -> entry.lease().orElseThrow().revoked())
+            .findFirst()
+            .or(this::someEntry)
+            .orElse(null);
     if (chunk == null || chunk.lease().isEmpty()) {
       return new Operation.EndLeases(0, List.of());
     }
@@ -526,7 +582,12 @@ public final class RandomOperations {
             .filter(entry -> entry.pending().isPresent())
             .flatMap(entry -> entry.active().memberAt(server.server()))
             .map(Member::replica);
-    return new Operation.OrderReplica(term(), chunk.get(), placement(server), replaces);
+    return new Operation.OrderReplica(
+        term(),
+        chunk.get(),
+        placement(server),
+        replaces,
+        state.chunk(chunk.get()).filter(ChunkEntry::isSealed).isPresent());
   }
 
   private Operation join() {

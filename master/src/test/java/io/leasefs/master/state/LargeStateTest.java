@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import javax.management.JMException;
 import javax.management.ObjectName;
@@ -111,7 +112,7 @@ class LargeStateTest {
     List<FilePath> listed = new ArrayList<>();
     long cursor = 0;
     do {
-      TrashPage page = state.trash(cursor);
+      TrashPage page = state.trash(cursor, Optional.empty());
       assertThat(page.entries()).hasSizeBetween(1, 2000);
       page.entries().forEach(entry -> listed.add(entry.path()));
       load.apply(new Operation.Restore(load.call(), listed.getLast(), 1));

@@ -791,6 +791,20 @@ class MetadataStateTest {
   }
 
   @Test
+  void aMemberOfASealedChunkIsReplacedOnlyDuringAReopeningThatTheLeaderKnewOf() {
+    ChunkHandle chunk = chunkAt(A, B, C);
+    Member lost = chunk(chunk).active().memberAt(B).orElseThrow();
+    Optional<ReplicaId> replaces = Optional.of(lost.replica());
+    Operation order = new Operation.OrderReplica(TERM, chunk, place(B), replaces, true);
+    done(sealing(chunk, 1, seal(5, 50)));
+    refused(ErrorCode.STALE_VERSION, order);
+    begin(chunk, ChangeReason.REOPEN, false);
+    refused(ErrorCode.STALE_VERSION, new Operation.OrderReplica(TERM, chunk, place(B), replaces));
+    done(order);
+    assertThat(chunk(chunk).isReplaced(lost)).isTrue();
+  }
+
+  @Test
   void aMemberIsNotReplacedOnceASeedIsNamed() {
     ChunkHandle chunk = chunkAt(A, B, C);
     Member lost = chunk(chunk).active().memberAt(B).orElseThrow();
@@ -962,7 +976,7 @@ class MetadataStateTest {
     done(new Operation.Rename(call(WRITER), put, FILE, true, 0));
     done(new Operation.EndSessions(TERM, List.of(opened.session()), 0));
     assertThat(state.lookUp(FILE)).isEqualTo(opened.file());
-    assertThat(state.trash()).hasSize(1);
+    assertThat(state.trash(Optional.empty())).hasSize(1);
   }
 
   @Test
@@ -997,7 +1011,7 @@ class MetadataStateTest {
     done(new Operation.Delete(call(WRITER), FILE, false, false, 200));
     done(new Operation.Restore(call(WRITER), FILE, 0));
     assertThat(state.lookUp(FILE)).isEqualTo(second.file());
-    assertThat(state.trash()).extracting(t -> t.id()).containsExactly(first.file());
+    assertThat(state.trash(Optional.empty())).extracting(t -> t.id()).containsExactly(first.file());
     refused(ErrorCode.ALREADY_EXISTS, new Operation.Restore(call(WRITER), FILE, 0));
   }
 

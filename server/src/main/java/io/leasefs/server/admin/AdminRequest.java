@@ -1,5 +1,6 @@
 package io.leasefs.server.admin;
 
+import io.leasefs.common.security.Identity;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -11,8 +12,14 @@ import java.util.Optional;
  * @param path the whole path, such as {@code /leases/0x51c}
  * @param query parameters in their order; of one given twice, the last
  * @param body at most 1 MiB
+ * @param caller empty without TLS, and for an anonymous request
  */
-public record AdminRequest(String method, String path, Map<String, String> query, String body) {
+public record AdminRequest(
+    String method, String path, Map<String, String> query, String body, Optional<Identity> caller) {
+  public AdminRequest(String method, String path, Map<String, String> query, String body) {
+    this(method, path, query, body, Optional.empty());
+  }
+
   public AdminRequest {
     query = new LinkedHashMap<>(query);
   }

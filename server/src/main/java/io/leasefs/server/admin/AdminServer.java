@@ -1,12 +1,19 @@
 package io.leasefs.server.admin;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.Maps;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsParameters;
+import com.sun.net.httpserver.HttpsServer;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.AccessControl;
+import io.leasefs.common.security.Identity;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -16,21 +23,25 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Serves {@code /health} (200 or 503 with one line of JSON), {@code /metrics} (Prometheus text) and
- * pages that others plug in. There is no authentication: it belongs on loopback or inside a closed
- * network. A web page must not reach it through a browser on this host, so requests that carry a
- * foreign Origin, or a Host name with a dot that is neither an address nor {@linkplain #allowHosts
- * allowed}, are refused.
+ * pages that others plug in. With TLS, each route admits only its {@link Audience}. Without, there
+ * is no authentication. A web page must not reach it through a browser on this host, so requests
+ * that carry a foreign Origin, or a Host name with a dot that is neither an address nor {@linkplain
+ * #allowHosts allowed}, are refused.
  */
 public final class AdminServer implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(AdminServer.class);
@@ -49,9 +60,15 @@ public final class AdminServer implements AutoCloseable {
     setUnlessSet("sun.net.httpserver.nodelay", true);
   }
 
+  /** What the port needs in secure mode. */
+  public record Security(Tls tls, AccessControl access) {}
+
   private final HttpServer server;
   private final ExecutorService requests;
   private final ServerAddress address;
+  private final Optional<Tls> tls;
+  private final Optional<HttpGuard> guard;
+  private final Map<String, Audience> routes = new ConcurrentSkipListMap<>();
   private final List<String> allowedHosts = new CopyOnWriteArrayList<>();
   private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
   private volatile AdminPage home =
@@ -59,7 +76,13 @@ public final class AdminServer implements AutoCloseable {
           AdminAnswer.text(
               request.path().equals("/") ? 200 : 404, "LeaseFS serves /health and /metrics here\n");
 
-  private AdminServer(HttpServer server, ExecutorService requests, ServerAddress address) {
+  private AdminServer(
+      HttpServer server,
+      ExecutorService requests,
+      ServerAddress address,
+      Optional<Security> security) {
+    this.tls = security.map(Security::tls);
+    this.guard = security.map(secure -> new HttpGuard(secure.access()));
     this.server = server;
     this.requests = requests;
     this.address = address;
@@ -74,9 +97,19 @@ public final class AdminServer implements AutoCloseable {
    */
   public static AdminServer start(
       ServerAddress listen, Supplier<Health> health, PrometheusMeterRegistry metrics) {
+    return start(listen, health, metrics, Optional.empty());
+  }
+
+  /** With {@code security}, serves HTTPS and verifies the certificates of clients that have one. */
+  public static AdminServer start(
+      ServerAddress listen,
+      Supplier<Health> health,
+      PrometheusMeterRegistry metrics,
+      Optional<Security> security) {
     HttpServer server;
     try {
-      server = HttpServer.create(new InetSocketAddress(listen.host(), listen.port()), 0);
+      InetSocketAddress at = new InetSocketAddress(listen.host(), listen.port());
+      server = security.isEmpty() ? HttpServer.create(at, 0) : https(at, security.get().tls());
     } catch (IOException | RuntimeException e) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
@@ -93,13 +126,41 @@ public final class AdminServer implements AutoCloseable {
     server.setExecutor(requests);
     AdminServer admin =
         new AdminServer(
-            server, requests, new ServerAddress(listen.host(), server.getAddress().getPort()));
-    admin.add("/health", request -> answer(health.get()));
-    admin.add("/metrics", request -> admin.scrape(metrics));
-    admin.add("/", request -> admin.home.answer(request));
+            server,
+            requests,
+            new ServerAddress(listen.host(), server.getAddress().getPort()),
+            security);
+    admin.add(
+        "/health", Audience.ANYONE, request -> answer(admin.visibleTo(request, health.get())));
+    admin.add(
+        "/routes",
+        Audience.ADMIN,
+        _ -> AdminAnswer.json(Maps.transformValues(admin.routes, Audience::name)));
+    admin.add("/metrics", Audience.AUTHENTICATED, request -> admin.scrape(metrics));
+    admin.add("/", Audience.ANYONE, request -> admin.home.answer(request));
     admin.allowHosts(List.of(listen.host()));
     server.start();
     return admin;
+  }
+
+  private static HttpsServer https(InetSocketAddress at, Tls tls) throws IOException {
+    HttpsServer server = HttpsServer.create(at, 0);
+    server.setHttpsConfigurator(
+        new HttpsConfigurator(tls.jdkContext()) {
+          @Override
+          public void configure(HttpsParameters connection) {
+            SSLParameters parameters = getSSLContext().getDefaultSSLParameters();
+            parameters.setProtocols(new String[] {Tls.PROTOCOL});
+            parameters.setWantClientAuth(true);
+            connection.setSSLParameters(parameters);
+          }
+        });
+    return server;
+  }
+
+  /** Present if this port serves HTTPS. */
+  public Optional<Tls> tls() {
+    return tls;
   }
 
   /** Also answers requests for these DNS names; a leading {@code *} matches any prefix. */
@@ -131,11 +192,47 @@ public final class AdminServer implements AutoCloseable {
    *
    * @throws IllegalArgumentException if the path has a page
    */
-  public void add(String path, AdminPage page) {
-    server.createContext(path, exchange -> serve(exchange, page));
+  public void add(String path, Audience audience, AdminPage page) {
+    route(path, audience, _ -> page);
   }
 
-  /** Replaces the page for all paths that have none of their own. */
+  /** Adds a page that nobody may call in secure mode. */
+  public void add(String path, AdminPage page) {
+    add(path, Audience.NOBODY, page);
+  }
+
+  /** In secure mode, adds the routes by which an admin logs a browser in and out. */
+  public void enableLogin() {
+    guard.ifPresent(
+        secure -> {
+          route("/auth/code", Audience.ADMIN, exchange -> post(_ -> secure.newCode(exchange)));
+          route(
+              "/auth/login",
+              Audience.ANYONE,
+              exchange -> post(request -> secure.logIn(exchange, request.body())));
+          route("/auth/logout", Audience.ANYONE, exchange -> post(_ -> secure.logOut(exchange)));
+        });
+  }
+
+  private static AdminPage post(AdminPage page) {
+    return request ->
+        request.method().equals("POST")
+            ? page.answer(request)
+            : AdminAnswer.text(405, request.path() + " needs POST\n");
+  }
+
+  private void route(String path, Audience audience, Function<HttpExchange, AdminPage> page) {
+    server.createContext(path, exchange -> serve(exchange, audience, page.apply(exchange)));
+    routes.put(path, audience);
+  }
+
+  private Health visibleTo(AdminRequest request, Health health) {
+    return guard.isPresent() && request.caller().isEmpty()
+        ? new Health(health.serving(), health.state(), Map.of())
+        : health;
+  }
+
+  /** Replaces the page for all paths that have none of their own. Anyone may call it. */
   public void setHome(AdminPage page) {
     home = page;
   }
@@ -162,9 +259,12 @@ public final class AdminServer implements AutoCloseable {
         health.serving() ? 200 : 503, "application/json", health.toJson() + "\n");
   }
 
-  private void serve(HttpExchange exchange, AdminPage page) throws IOException {
+  private void serve(HttpExchange exchange, Audience audience, AdminPage page) throws IOException {
     try (exchange) {
-      AdminAnswer answer = answer(exchange, page);
+      AdminAnswer answer =
+          guard.isPresent()
+              ? guard.get().serve(exchange, audience, caller -> answer(exchange, page, caller))
+              : answer(exchange, page, Optional.empty());
       byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
       Headers headers = exchange.getResponseHeaders();
       headers.set("Content-Type", answer.contentType());
@@ -179,7 +279,7 @@ public final class AdminServer implements AutoCloseable {
     }
   }
 
-  private AdminAnswer answer(HttpExchange exchange, AdminPage page) {
+  private AdminAnswer answer(HttpExchange exchange, AdminPage page, Optional<Identity> caller) {
     String path = exchange.getRequestURI().getPath();
     try {
       String host = exchange.getRequestHeaders().getFirst("Host");
@@ -198,7 +298,8 @@ public final class AdminServer implements AutoCloseable {
               exchange.getRequestMethod(),
               path,
               query(exchange.getRequestURI().getRawQuery()),
-              new String(body, StandardCharsets.UTF_8)));
+              new String(body, StandardCharsets.UTF_8),
+              caller));
     } catch (IllegalArgumentException | LeaseFsException e) {
       return AdminAnswer.text(400, e.getMessage() + "\n");
     } catch (Exception e) {

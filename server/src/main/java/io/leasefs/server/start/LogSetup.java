@@ -132,7 +132,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     return console;
   }
 
-  private static OutputStreamAppender<ILoggingEvent> rollingFile(LoggerContext context, Path path) {
+  static OutputStreamAppender<ILoggingEvent> rollingFile(LoggerContext context, Path path) {
     RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
     file.setContext(context);
     file.setName("file");

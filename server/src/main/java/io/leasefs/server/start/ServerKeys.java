@@ -87,6 +87,20 @@ public final class ServerKeys {
   static final ConfigKey<Boolean> END_WITH_INPUT =
       ConfigKey.onOff("end-with-input", "exit when standard input closes");
 
+  static final ConfigKey<Path> AUDIT_FILE =
+      ConfigKey.path(
+              "audit.file",
+              "audit log of secure mode, instead of audit.jsonl in the data directory")
+          .optional();
+
+  static final ConfigKey<Long> MAX_CALLS =
+      ConfigKey.number(
+              "limit.calls",
+              "most open calls and streams of one user in secure mode",
+              16,
+              1_000_000)
+          .withDefault("4096");
+
   static final ConfigKey<Path> LOG_FILE =
       ConfigKey.path("log.file", "log file instead of stderr; rotated at 10 MiB, 10 kept")
           .optional();

@@ -6,14 +6,20 @@ import com.sun.management.ThreadMXBean;
 import io.leasefs.common.config.Config;
 import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.config.ConfigReader;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.Servers;
+import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.AccessControl;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.rpc.RpcMetrics;
 import io.leasefs.server.rpc.StandardServices;
 import io.leasefs.server.threads.TimerThread;
 import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
@@ -24,6 +30,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -69,6 +76,8 @@ public final class ServerProcess implements AutoCloseable {
 
   private final String role;
   private final Config config;
+  private final AccessControl access;
+  private final Optional<Tls> tls;
   private final PrometheusMeterRegistry metrics;
   private final StandardServices standardServices = new StandardServices();
   private final TimerThread monitor = new TimerThread("monitor");
@@ -91,6 +100,8 @@ public final class ServerProcess implements AutoCloseable {
   private ServerProcess(String role, Config config, boolean within) {
     this.role = role;
     this.config = config;
+    this.access = new AccessControl(config.get(ServerKeys.MAX_CALLS).intValue());
+    this.tls = ServerTls.load(config);
     this.within = within;
     this.metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
   }
@@ -191,6 +202,9 @@ public final class ServerProcess implements AutoCloseable {
   private static List<ConfigKey<?>> withCommonKeys(List<ConfigKey<?>> keys) {
     List<ConfigKey<?>> all = new ArrayList<>(keys);
     all.add(ServerKeys.ADMIN_HOSTS);
+    all.addAll(List.of(ServerTls.CERT, ServerTls.KEY, ServerTls.CA));
+    all.add(ServerKeys.AUDIT_FILE);
+    all.add(ServerKeys.MAX_CALLS);
     all.add(ServerKeys.END_WITH_INPUT);
     all.add(ServerKeys.LOG_FILE);
     all.add(ServerKeys.LOG_LEVEL);
@@ -201,7 +215,12 @@ public final class ServerProcess implements AutoCloseable {
    * Opens the admin port, under the advertised and configured host names, until the process stops.
    */
   public AdminServer startAdmin(List<String> advertisedHosts, Supplier<Health> health) {
-    AdminServer admin = AdminServer.start(config.get(ServerKeys.ADMIN), health, metrics);
+    AdminServer admin =
+        AdminServer.start(
+            config.get(ServerKeys.ADMIN),
+            health,
+            metrics,
+            tls.map(own -> new AdminServer.Security(own, access)));
     onStop("admin", admin);
     admin.allowHosts(advertisedHosts);
     config.find(ServerKeys.ADMIN_HOSTS).ifPresent(admin::allowHosts);
@@ -209,8 +228,12 @@ public final class ServerProcess implements AutoCloseable {
     return admin;
   }
 
-  /** Adds gRPC health, reflection and RPC metrics. Call it before the servers listen. */
+  /** Adds TLS, gRPC health, reflection and RPC metrics. Call it before the servers listen. */
   public void instrument(Servers servers) {
+    servers.secure(tls.orElse(null));
+    if (tls().isPresent()) {
+      servers.restrict(access);
+    }
     servers.extend(standardServices);
     servers.extend(new RpcMetrics(metrics));
   }
@@ -221,6 +244,55 @@ public final class ServerProcess implements AutoCloseable {
       task.run();
     } finally {
       var _ = monitor.after(MONITOR_NANOS, () -> monitor(task));
+    }
+  }
+
+  /** Present in secure mode. */
+  public Optional<Tls> tls() {
+    return tls;
+  }
+
+  /**
+   * Checks that the certificate is valid for this server, or warns if a plaintext server can be
+   * reached from other hosts.
+   *
+   * @param listeners its addresses besides the external and the admin one
+   */
+  public void checkTls(ServerId name, List<ServerAddress> listeners) {
+    if (tls.isPresent()) {
+      ServerTls.check(tls.get(), role, name);
+      Gauge.builder(
+              "leasefs.tls.certificate.expiry.seconds", () -> tls.get().expiry().getEpochSecond())
+          .description("when this server's certificate expires, in Unix time")
+          .register(metrics);
+    } else {
+      List<ServerAddress> all = new ArrayList<>(listeners);
+      config.find(ServerKeys.LISTEN_EXTERNAL).ifPresent(all::add);
+      all.add(config.get(ServerKeys.ADMIN));
+      ServerTls.warnIfExposed(all);
+    }
+  }
+
+  /** The revoked identities and the audit log. Used only in secure mode. */
+  public AccessControl access() {
+    return access;
+  }
+
+  /** In secure mode, opens the audit log. Call it before the servers listen. */
+  public void startAudit(Path dataDirectory) {
+    Optional<Path> configured = config.find(ServerKeys.AUDIT_FILE);
+    if (tls().isPresent()) {
+      AuditFile file = new AuditFile(configured.orElse(dataDirectory.resolve("audit.jsonl")));
+      onStop("audit log", file);
+      access.auditTo(file);
+      FunctionCounter.builder("leasefs.audit.dropped", file, AuditFile::dropped)
+          .description("audit events lost because the disk fell behind")
+          .register(metrics);
+    } else if (configured.isPresent()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "audit.file: the audit log needs secure mode",
+          "set tls.cert, tls.key and tls.ca");
     }
   }
 
@@ -330,6 +402,7 @@ public final class ServerProcess implements AutoCloseable {
   private void stop() {
     logger.info("stopping role={}", role);
     monitor.close();
+    tls.ifPresent(Tls::stopReloading);
     standardServices.stop();
     while (true) {
       Part part;

@@ -59,7 +59,7 @@ class DataFolderTest {
     FolderIdentity old = new FolderIdentity(1, "master", "m1", Optional.of("c1"));
     Files.write(temporary.resolve("VERSION"), old.toBytes());
     DataFolder.open(temporary, "master", "m1", Optional.empty()).close();
-    assertThat(temporary.resolve("VERSION")).content().startsWith("format: 5\nrole: master\n");
+    assertThat(temporary.resolve("VERSION")).content().startsWith("format: 6\nrole: master\n");
     try (DataFolder folder = DataFolder.open(temporary, "master", "m1", Optional.empty())) {
       assertThat(folder.cluster()).contains("c1");
     }

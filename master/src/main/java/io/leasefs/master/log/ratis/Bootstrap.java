@@ -52,10 +52,12 @@ record Bootstrap(
                         lost.get() ? PeerStatus.Phase.LOST : PeerStatus.Phase.STARTING,
                         hasLog))
             .addTo(
-                NettyServerBuilder.forAddress(
-                    new InetSocketAddress(
-                        InetAddress.getAllByName(settings.listen().host())[0],
-                        settings.listen().port())))
+                RaftTls.server(
+                    NettyServerBuilder.forAddress(
+                        new InetSocketAddress(
+                            InetAddress.getAllByName(settings.listen().host())[0],
+                            settings.listen().port())),
+                    settings.tls()))
             .build()
             .start();
     try {
@@ -78,15 +80,26 @@ record Bootstrap(
         .forEach(
             (id, address) -> {
               if (!id.equals(settings.self())) {
-                links.put(id, new PeerLink(id, address));
+                links.put(id, new PeerLink(id, address, settings.tls()));
               }
             });
     Map<ServerId, PeerStatus> answers = new ConcurrentHashMap<>();
+    Map<PeerLink, String> failures = new ConcurrentHashMap<>();
     try {
       for (long polls = 1; ; polls++) {
         for (PeerLink link : links.values()) {
           link.expire();
-          var _ = link.ask(true).thenAccept(status -> answers.put(status.id(), status));
+          var _ =
+              link.ask(true)
+                  .whenComplete(
+                      (status, failure) -> {
+                        if (failure == null) {
+                          answers.put(status.id(), status);
+                          failures.remove(link);
+                        } else {
+                          failures.put(link, String.valueOf(failure.getMessage()));
+                        }
+                      });
         }
         Thread.sleep(POLL);
         List<PeerStatus> known = List.copyOf(answers.values());
@@ -110,9 +123,10 @@ record Bootstrap(
         }
         if (polls % POLLS_PER_WARNING == 0) {
           logger.warn(
-              "this master has no log; waiting for a leader, or for all peers of a new cluster peers={} answered={}",
+              "this master has no log; waiting for a leader, or for all peers of a new cluster peers={} answered={} failures={}",
               links.keySet(),
-              answers.keySet());
+              answers.keySet(),
+              failures.values());
         }
       }
     } finally {

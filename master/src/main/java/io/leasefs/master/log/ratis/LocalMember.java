@@ -3,6 +3,7 @@ package io.leasefs.master.log.ratis;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.master.log.Voters;
 import io.leasefs.master.replicated.ReplicatedState;
 import java.util.Collection;
@@ -23,6 +24,7 @@ final class LocalMember {
 
   final ServerId id;
   final RaftServer.Division division;
+  final Optional<Tls> tls;
   private final ReplicatedState state;
   private volatile @Nullable Configuration cached;
   private volatile String cluster = "";
@@ -30,7 +32,13 @@ final class LocalMember {
   private volatile Optional<Endpoints> endpoints = Optional.empty();
   private volatile Optional<ServerAddress> admin = Optional.empty();
 
-  LocalMember(ServerId id, RaftServer.Division division, ReplicatedState state, boolean rejoining) {
+  LocalMember(
+      ServerId id,
+      RaftServer.Division division,
+      ReplicatedState state,
+      boolean rejoining,
+      Optional<Tls> tls) {
+    this.tls = tls;
     this.id = id;
     this.division = division;
     this.state = state;

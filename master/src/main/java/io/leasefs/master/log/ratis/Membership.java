@@ -68,7 +68,7 @@ final class Membership {
     String hint =
         "start " + id + " with an empty data directory and --peers, and wait until it is ready";
     PeerStatus status;
-    try (PeerLink link = new PeerLink(id, address)) {
+    try (PeerLink link = new PeerLink(id, address, self.tls)) {
       status = link.ask(false).orTimeout(PeerLink.TIMEOUT_NANOS, TimeUnit.NANOSECONDS).join();
     } catch (CompletionException e) {
       throw refusal(

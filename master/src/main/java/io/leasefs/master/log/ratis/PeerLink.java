@@ -3,9 +3,12 @@ package io.leasefs.master.log.ratis;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.rpc.tls.TlsFailures;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.apache.ratis.thirdparty.com.google.protobuf.BoolValue;
@@ -15,7 +18,6 @@ import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.jspecify.annotations.Nullable;
 
 /** A status stream to one peer, reopened on demand. Thread-safe; never blocks. */
@@ -27,6 +29,7 @@ final class PeerLink implements AutoCloseable {
 
   private final ServerId peer;
   private final ServerAddress address;
+  private final @Nullable Tls tls;
   private final ManagedChannel channel;
 
   /** Serializes all state and calls without a lock, because gRPC calls back on any thread. */
@@ -35,12 +38,12 @@ final class PeerLink implements AutoCloseable {
   private final Deque<Pending> pending = new ArrayDeque<>();
   private @Nullable ClientCall<BoolValue, BytesValue> stream;
 
-  PeerLink(ServerId peer, ServerAddress address) {
+  PeerLink(ServerId peer, ServerAddress address, Optional<Tls> tls) {
+    this.tls = tls.orElse(null);
     this.peer = peer;
     this.address = address;
     this.channel =
-        NettyChannelBuilder.forAddress(address.host(), address.port())
-            .usePlaintext()
+        RaftTls.channel(peer, address, tls)
             .directExecutor()
             .disableRetry()
             .proxyDetector(_ -> null)
@@ -94,7 +97,9 @@ final class PeerLink implements AutoCloseable {
                     fail(
                         status.getCode() == Status.Code.UNIMPLEMENTED
                             ? "not the Raft port of a master"
-                            : "no connection"));
+                            : TlsFailures.explain(tls, status.getDescription(), status.getCause())
+                                .map(Throwable::getMessage)
+                                .orElse("no connection")));
           }
 
           private void ifCurrent(Runnable task) {

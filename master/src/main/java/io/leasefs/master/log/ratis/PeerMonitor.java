@@ -38,8 +38,8 @@ final class PeerMonitor implements AutoCloseable {
     volatile boolean reachable;
     volatile boolean failed;
 
-    Peer(ServerId id, ServerAddress address) {
-      link = new PeerLink(id, address);
+    Peer(ServerId id, PeerLink link) {
+      this.link = link;
       status = PeerStatus.starting(id, PeerStatus.Phase.STARTING, false);
     }
   }
@@ -64,7 +64,7 @@ final class PeerMonitor implements AutoCloseable {
   }
 
   private Peer peer(ServerId id) {
-    return peers.computeIfAbsent(id, _ -> new Peer(id, address(id)));
+    return peers.computeIfAbsent(id, _ -> new Peer(id, new PeerLink(id, address(id), self.tls)));
   }
 
   /** Asks every peer for its status and passes on the answers. */

@@ -4,6 +4,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Role;
 import io.leasefs.master.log.BarrierBatch;
 import io.leasefs.master.log.GroupCommit;
 import io.leasefs.master.log.Operation;
@@ -91,7 +92,13 @@ public final class RatisOperationLog implements OperationLog {
               settings.self(),
               _ -> PeerStatus.starting(settings.self(), PeerStatus.Phase.STARTING, hasLog));
       Parameters parameters = new Parameters();
-      GrpcConfigKeys.Server.setServicesCustomizer(parameters, (server, _) -> service.addTo(server));
+      RaftTls.configure(parameters, settings.tls());
+      GrpcConfigKeys.Server.setServicesCustomizer(
+          parameters,
+          (server, _) ->
+              service
+                  .addTo(RaftTls.server(server, settings.tls()))
+                  .intercept(new RevokedPeers(state)));
       raft =
           RaftServer.newBuilder()
               .setServerId(RaftPeerId.valueOf(settings.self().name()))
@@ -108,7 +115,12 @@ public final class RatisOperationLog implements OperationLog {
       raft.getServerRpc().addRaftPeers(LocalMember.raftPeers(bootstrap.addresses()));
       raft.start();
       LocalMember member =
-          new LocalMember(settings.self(), raft.getDivision(GROUP), state, bootstrap.rejoining());
+          new LocalMember(
+              settings.self(),
+              raft.getDivision(GROUP),
+              state,
+              bootstrap.rejoining(),
+              settings.tls());
       if (!bootstrap.rejoining()) {
         StartupChecks.checkPeers(settings, member.addresses());
       }

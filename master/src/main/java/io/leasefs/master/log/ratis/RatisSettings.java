@@ -4,9 +4,11 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.tls.Tls;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -20,6 +22,7 @@ import java.util.TreeMap;
  * @param checkpointEvery ordinals between two checkpoints of a small state
  * @param listen where the Raft port is bound
  * @param electionTimeout the shortest silence of the leader after which an election starts
+ * @param tls empty for plaintext
  */
 public record RatisSettings(
     ServerId self,
@@ -27,7 +30,8 @@ public record RatisSettings(
     SortedMap<ServerId, ServerAddress> peers,
     long checkpointEvery,
     ServerAddress listen,
-    Duration electionTimeout) {
+    Duration electionTimeout,
+    Optional<Tls> tls) {
   /**
    * Ratis needs up to four times this to notice a dead leader, and failover should take under 2 s.
    */
@@ -59,7 +63,8 @@ public record RatisSettings(
         peers,
         checkpointEvery,
         peers.getOrDefault(self, ANY_PORT),
-        DEFAULT_ELECTION_TIMEOUT);
+        DEFAULT_ELECTION_TIMEOUT,
+        Optional.empty());
   }
 
   /** A group of one, on a free port of the loopback. */
@@ -70,11 +75,15 @@ public record RatisSettings(
   }
 
   public RatisSettings listeningAt(ServerAddress address) {
-    return new RatisSettings(self, folder, peers, checkpointEvery, address, electionTimeout);
+    return new RatisSettings(self, folder, peers, checkpointEvery, address, electionTimeout, tls);
   }
 
   public RatisSettings withElectionTimeout(Duration timeout) {
-    return new RatisSettings(self, folder, peers, checkpointEvery, listen, timeout);
+    return new RatisSettings(self, folder, peers, checkpointEvery, listen, timeout, tls);
+  }
+
+  public RatisSettings withTls(Optional<Tls> own) {
+    return new RatisSettings(self, folder, peers, checkpointEvery, listen, electionTimeout, own);
   }
 
   boolean isAlone() {

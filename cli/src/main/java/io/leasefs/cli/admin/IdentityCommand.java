@@ -1,0 +1,111 @@
+package io.leasefs.cli.admin;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.CommandGroup;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.IdentityApi;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.security.Identity;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs identity revoke|restore|revoked}. */
+@Command(
+    description = "Revoke identities and restore them.",
+    subcommands = {
+      IdentityCommand.Revoke.class,
+      IdentityCommand.Restore.class,
+      IdentityCommand.Revoked.class
+    },
+    footer =
+        """
+        Examples:
+          leasefs identity revoke etl
+          leasefs identity revoked
+        """)
+final class IdentityCommand extends CommandGroup {
+  @Command(
+      name = "revoke",
+      description = "Refuse every certificate with this name.",
+      footer =
+          """
+          Also ends the identity's open calls and streams. Its files remain, and its locks expire.
+
+          Examples:
+            leasefs identity revoke etl
+            leasefs identity revoke analyst --json
+          """)
+  static final class Revoke extends BaseCommand {
+    @Parameters(paramLabel = "NAME", description = "Name of a user or server.")
+    private String name = "";
+
+    @Override
+    protected int run() {
+      Identity.checkName(name);
+      IdentityApi identities = client().admin().identities();
+      await(identities.setRevoked(name, true));
+      if (await(identities.whoAmI()).isEmpty()) {
+        warn("this has no effect until the cluster uses TLS");
+      }
+      out().answer(Json.object("name", name, "revoked", true), name + " is revoked");
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "restore",
+      description = "Undo a revocation.",
+      footer =
+          """
+          Every unexpired certificate with this name works again. Exits with 3 if it is not revoked.
+
+          Examples:
+            leasefs identity revoke etl
+            leasefs identity restore etl
+          """)
+  static final class Restore extends BaseCommand {
+    @Parameters(paramLabel = "NAME", description = "A revoked name.")
+    private String name = "";
+
+    @Override
+    protected int run() {
+      Identity.checkName(name);
+      IdentityApi identities = client().admin().identities();
+      if (!await(identities.revoked(0)).names().contains(name)) {
+        throw new LeaseFsException(
+            ErrorCode.NOT_FOUND, name + " is not revoked", "see 'leasefs identity revoked'");
+      }
+      await(identities.setRevoked(name, false));
+      out().answer(Json.object("name", name, "revoked", false), name + " is no longer revoked");
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "revoked",
+      description = "List the revoked names.",
+      footer =
+          """
+          Examples:
+            leasefs identity revoked
+            leasefs identity revoked --json
+          """)
+  static final class Revoked extends BaseCommand {
+    @Override
+    protected int run() {
+      Listing listing = out().listing("NAME", "SINCE");
+      for (IdentityApi.Revocation entry :
+          await(client().admin().identities().revoked(0)).entries()) {
+        String since = Quantities.instant(entry.revokedMillis());
+        listing.add(
+            entry.name(), Json.object("name", entry.name(), "since", since), entry.name(), since);
+      }
+      listing.finish();
+      return ExitCode.DONE;
+    }
+  }
+}

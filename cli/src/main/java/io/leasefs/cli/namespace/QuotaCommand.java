@@ -1,0 +1,203 @@
+package io.leasefs.cli.namespace;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.CommandGroup;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs quota get|set|clear}. */
+@Command(
+    description = "Limit the bytes and files in a directory.",
+    subcommands = {QuotaCommand.Get.class, QuotaCommand.Set.class, QuotaCommand.Clear.class},
+    footer =
+        """
+        Bytes are counted before replication, and a chunk counts at its full size while it is open.
+        Files include directories. The trash does not count.
+
+        Examples:
+          leasefs mkdir -p /projects
+          leasefs quota set --bytes 10GiB --files 100000 /projects
+          leasefs quota get -h /projects
+        """)
+final class QuotaCommand extends CommandGroup {
+  private static final String NO_LIMIT = "none";
+
+  @Command(
+      name = "get",
+      description = "Show the quotas of directories and their use.",
+      footer =
+          """
+
+          Examples:
+            leasefs quota get -h /
+            leasefs quota get --json /
+          """)
+  static final class Get extends BaseCommand {
+    @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
+    private boolean human;
+
+    @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
+    private List<String> paths = new ArrayList<>();
+
+    @Override
+    protected int run() throws Exception {
+      Listing listing = out().listing(">BYTES", ">MAX-BYTES", ">FILES", ">MAX-FILES", "PATH");
+      int exit = each(paths, path -> add(listing, path, client().quota(path.text())));
+      listing.finish();
+      return exit;
+    }
+
+    private void add(Listing listing, FilePath path, QuotaUsage usage) {
+      listing.add(
+          path.text(),
+          json(path, usage),
+          cell(usage.usedBytes(), human),
+          cell(usage.quota().maxBytes(), human),
+          cell(usage.usedFiles(), false),
+          cell(usage.quota().maxFiles(), false),
+          path.text());
+    }
+
+    private static String cell(long value, boolean withUnit) {
+      if (value == Quota.UNLIMITED) {
+        return NO_LIMIT;
+      }
+      return withUnit ? Quantities.human(value) : Long.toString(value);
+    }
+  }
+
+  @Command(
+      name = "set",
+      description = "Set one or both limits of directories.",
+      footer =
+          """
+
+          Examples:
+            leasefs mkdir -p /projects
+            leasefs quota set --bytes 10GiB /projects
+            leasefs quota set --bytes none --files 5000 /projects
+          """)
+  static final class Set extends BaseCommand {
+    @Option(
+        names = "--bytes",
+        paramLabel = "SIZE",
+        description = "Total length of the files, or 'none'.")
+    private @Nullable String bytes;
+
+    @Option(
+        names = "--files",
+        paramLabel = "N",
+        description = "Number of files and directories, or 'none'.")
+    private @Nullable String files;
+
+    @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
+    private List<String> paths = new ArrayList<>();
+
+    @Override
+    protected int run() throws Exception {
+      if (bytes == null && files == null) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT, "no limit given", "pass --bytes, --files or both");
+      }
+      Quota _ = update(Quota.NONE); // Rejects an invalid limit once, not for each path.
+      return each(paths, this::set);
+    }
+
+    private void set(FilePath path) {
+      QuotaUsage before = client().quota(path.text());
+      Quota quota = update(before.quota());
+      client().setQuota(path.text(), quota);
+      out().answer(json(path, new QuotaUsage(quota, before.usedBytes(), before.usedFiles())), "");
+      long chunkBytes = client().greeting().chunkBytes();
+      if (exceeds(before.usedBytes(), quota.maxBytes())
+          || exceeds(before.usedFiles(), quota.maxFiles())) {
+        note("leasefs: warning: " + path + " already exceeds this quota");
+      } else if (exceeds(before.usedBytes() + chunkBytes, quota.maxBytes())) {
+        note(
+            "leasefs: warning: %s has no room for a chunk of %s; large files need a smaller --chunk-size"
+                .formatted(path, Quantities.human(chunkBytes)));
+      }
+    }
+
+    private Quota update(Quota current) {
+      return new Quota(
+          bytes == null ? current.maxBytes() : parseBytes(bytes),
+          files == null ? current.maxFiles() : parseFiles(files));
+    }
+
+    private static long parseBytes(String text) {
+      return text.equals(NO_LIMIT) ? Quota.UNLIMITED : Quantities.parseSize(text);
+    }
+
+    private static long parseFiles(String text) {
+      if (text.equals(NO_LIMIT)) {
+        return Quota.UNLIMITED;
+      }
+      if (!text.matches("[0-9]{1,18}")) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "--files: not a number of files: '" + text + "'",
+            "write it as 5000 or none");
+      }
+      return Long.parseLong(text);
+    }
+
+    private static boolean exceeds(long used, long limit) {
+      return limit != Quota.UNLIMITED && used > limit;
+    }
+  }
+
+  @Command(
+      name = "clear",
+      description = "Remove both limits of directories.",
+      footer =
+          """
+
+          Examples:
+            leasefs mkdir -p /projects
+            leasefs quota clear /projects
+            leasefs quota clear --json /projects
+          """)
+  static final class Clear extends BaseCommand {
+    @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
+    private List<String> paths = new ArrayList<>();
+
+    @Override
+    protected int run() throws Exception {
+      return each(
+          paths,
+          path -> {
+            client().setQuota(path.text(), Quota.NONE);
+            out().answer(json(path, client().quota(path.text())), "");
+          });
+    }
+  }
+
+  private static Map<String, Object> json(FilePath path, QuotaUsage usage) {
+    Quota quota = usage.quota();
+    return Json.object(
+        "path",
+        path.text(),
+        "usedBytes",
+        usage.usedBytes(),
+        "maxBytes",
+        quota.maxBytes() == Quota.UNLIMITED ? null : quota.maxBytes(),
+        "usedFiles",
+        usage.usedFiles(),
+        "maxFiles",
+        quota.maxFiles() == Quota.UNLIMITED ? null : quota.maxFiles());
+  }
+}

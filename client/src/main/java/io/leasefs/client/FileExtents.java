@@ -1,0 +1,92 @@
+package io.leasefs.client;
+
+import io.leasefs.client.data.AsyncReader;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileLayout;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/** Derives locations and checksums from a whole layout, asking replicas only for what it lacks. */
+final class FileExtents {
+  private final List<ChunkLayout> chunks;
+  private final AsyncReader reader;
+
+  FileExtents(FileLayout layout, AsyncReader reader) {
+    this.chunks = layout.chunks();
+    this.reader = reader;
+  }
+
+  List<ChunkLocation> locations(long offset, long length) {
+    checkNotNegative("offset", offset);
+    checkNotNegative("length", length);
+    List<ChunkLocation> found = new ArrayList<>();
+    for (ChunkLayout chunk : chunks) {
+      if (chunk.fileOffset() - offset >= length) {
+        break;
+      }
+      long bytes = lengthOf(chunk);
+      if (bytes > 0 && chunk.fileOffset() + bytes > offset) {
+        found.add(new ChunkLocation(chunk.fileOffset(), bytes, chunk.locations()));
+      }
+    }
+    return found;
+  }
+
+  FileChecksum checksum(long maxLength) {
+    checkNotNegative("length", maxLength);
+    long total = 0;
+    int crc = 0;
+    for (ChunkLayout chunk : chunks) {
+      if (total == maxLength) {
+        break;
+      }
+      long bytes = Math.min(lengthOf(chunk), maxLength - total);
+      int part =
+          chunk
+              .seal()
+              .filter(seal -> seal.lengthBytes() == bytes)
+              .map(ChunkSeal::checksum)
+              .orElseGet(() -> readChecksum(chunk.fileOffset(), bytes));
+      crc = Crc32c.combine(crc, part, bytes);
+      total += bytes;
+    }
+    return new FileChecksum(total, crc);
+  }
+
+  private long lengthOf(ChunkLayout chunk) {
+    if (chunk.seal().isPresent()) {
+      return chunk.seal().get().lengthBytes();
+    }
+    int next = chunk.index() + 1;
+    long end = next < chunks.size() ? chunks.get(next).fileOffset() : Waits.join(reader.length());
+    return Math.max(0, Math.min(end - chunk.fileOffset(), chunk.spec().capacityBytes()));
+  }
+
+  private int readChecksum(long offset, long length) {
+    CRC32C crc = new CRC32C();
+    ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(length, Frame.MAX_PAYLOAD));
+    for (long done = 0; done < length; done += buffer.limit()) {
+      buffer.clear().limit((int) Math.min(buffer.capacity(), length - done));
+      if (Waits.join(reader.read(offset + done, buffer)) < 0) {
+        throw new LeaseFsException(
+            ErrorCode.BUSY, reader.path() + ": was truncated during the checksum", "try again");
+      }
+      crc.update(buffer.flip());
+    }
+    return (int) crc.getValue();
+  }
+
+  private void checkNotNegative(String what, long value) {
+    if (value < 0) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, reader.path() + ": negative " + what + ": " + value);
+    }
+  }
+}

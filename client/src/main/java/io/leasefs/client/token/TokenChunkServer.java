@@ -1,0 +1,106 @@
+package io.leasefs.client.token;
+
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.api.ChunkTokens.Access;
+import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.DiskId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** Adds the right token to each call, and repeats a call whose token was stale. */
+record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges) implements ChunkApi {
+  @Override
+  public FrameStream mutate(Consumer<NamedAnswer> answers, Consumer<String> broken) {
+    return new TokenFrameStream(server, tokens, answers, broken);
+  }
+
+  @Override
+  public CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
+    return call(
+        Request.forRead(request.chunk(), request.lengthBytes()), api -> api.read(request, parts));
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return call(new Request(Access.STATUS, chunk), api -> api.sync(chunk, version, seal));
+  }
+
+  @Override
+  public CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
+    return call(new Request(Access.READ, chunk), api -> api.inspect(chunk, verify));
+  }
+
+  @Override
+  public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
+    return chunks.isEmpty()
+        ? server.storeChunks(disk, chunks)
+        : call(
+            new Request(Access.STORE, chunks.get(0).spec().handle()),
+            api -> api.storeChunks(disk, chunks));
+  }
+
+  @Override
+  public ChunkApi withAccessToken(String token) {
+    return server.withAccessToken(token);
+  }
+
+  @Override
+  public PeerStream peer(Consumer<PeerMessage> answers, Consumer<String> broken) {
+    return server.peer(answers, broken);
+  }
+
+  @Override
+  public CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts) {
+    return server.copy(request, parts);
+  }
+
+  @Override
+  public CompletableFuture<List<ClusterEvent>> events(long after, int limit) {
+    return server.events(after, limit);
+  }
+
+  @Override
+  public CompletableFuture<List<String>> fault(String command, List<String> arguments) {
+    return server.fault(command, arguments);
+  }
+
+  private <T> CompletableFuture<T> call(
+      Request needed, Function<ChunkApi, CompletableFuture<T>> call) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    attempt(needed, call, 1, result);
+    return result;
+  }
+
+  /** The pauses give a new leader's keys time to reach the server. */
+  private <T> void attempt(
+      Request needed,
+      Function<ChunkApi, CompletableFuture<T>> call,
+      int number,
+      CompletableFuture<T> result) {
+    Futures.onDone(
+        tokens.get(needed).thenCompose(token -> call.apply(server.withAccessToken(token.text()))),
+        result::complete,
+        failure -> {
+          if (ChunkTokens.isStale(failure.code(), failure.getMessage())
+              && RetryPolicy.DEFAULT.asksAgain(failure.code(), number)) {
+            tokens.invalidate(needed);
+            long pause = RetryPolicy.DEFAULT.pauseNanos(number, edges.random().nextLong());
+            edges.scheduler().after(pause, () -> attempt(needed, call, number + 1, result));
+          } else {
+            result.completeExceptionally(failure);
+          }
+        });
+  }
+}

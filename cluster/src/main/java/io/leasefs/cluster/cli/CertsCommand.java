@@ -1,0 +1,197 @@
+package io.leasefs.cluster.cli;
+
+import com.google.common.collect.Comparators;
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.CommandGroup;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Printable;
+import io.leasefs.common.config.Credentials;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
+import io.leasefs.server.certs.CertificateAuthority;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs certs init|issue}. */
+@Command(
+    description = "Create a CA and issue certificates for a secure cluster.",
+    subcommands = {CertsCommand.Init.class, CertsCommand.Issue.class},
+    footer =
+        """
+        These commands work on local files and do not contact a cluster.
+        Examples:
+          leasefs certs init --dir lab-ca
+          leasefs certs issue etl --dir lab-ca
+        """)
+public final class CertsCommand extends CommandGroup {
+  abstract static class InDirectory extends BaseCommand {
+    @Option(
+        names = "--dir",
+        paramLabel = "DIR",
+        description = "Directory of the CA. Default: certs.")
+    private String directory = "certs";
+
+    abstract void runIn(Path directory);
+
+    @Override
+    protected final int run() throws IOException {
+      try {
+        runIn(localPath(directory));
+      } catch (UncheckedIOException e) {
+        throw Objects.requireNonNull(e.getCause());
+      }
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "init",
+      description = "Create a certificate authority.",
+      footer =
+          """
+          Writes ca.crt and ca.key, valid for ten years. Whoever has ca.key controls the cluster;
+          servers and clients do not need it. An existing CA is never replaced.
+          Examples:
+            leasefs certs init
+            leasefs certs init --dir prod-ca
+          """)
+  static final class Init extends InDirectory {
+    @Override
+    void runIn(Path directory) {
+      Instant expiry = CertificateAuthority.create(directory).expiry();
+      out()
+          .answer(
+              Json.object(
+                  "ca", directory.resolve("ca.crt").toString(), "expires", expiry.toString()),
+              Printable.of("created a CA in " + directory + ", valid until " + expiry));
+    }
+  }
+
+  @Command(
+      name = "issue",
+      description = "Issue a certificate for a user or a server.",
+      footer =
+          """
+          Writes NAME.crt and NAME.key. A chunkserver's NAME is its --name, and a master's is
+          'master' followed by its --id. Running processes load a renewed certificate by themselves.
+          Examples:
+            leasefs certs init --dir pki && leasefs certs issue etl --dir pki --group data
+            leasefs certs issue master1 --dir pki --role master --host m1.example.org
+          """)
+  static final class Issue extends InDirectory {
+    @Parameters(paramLabel = "NAME", description = "Name of the user or server.")
+    private String name = "";
+
+    @Option(
+        names = "--role",
+        paramLabel = "ROLE",
+        description = "user, admin, chunkserver or master. Default: user.")
+    private String role = "user";
+
+    @Option(names = "--group", paramLabel = "GROUP", split = ",", description = "Groups of a user.")
+    private List<String> groups = new ArrayList<>();
+
+    @Option(
+        names = "--host",
+        paramLabel = "HOST",
+        split = ",",
+        description = "All DNS names and IP addresses of a server. Default: loopback.")
+    private List<String> hosts = new ArrayList<>();
+
+    @Option(
+        names = "--days",
+        paramLabel = "N",
+        description = "Validity, at most that of the CA. Default: 365.")
+    private int days = 365;
+
+    @Option(
+        names = "--out",
+        paramLabel = "DIR",
+        description = "Write the files here, with a copy of ca.crt. Default: --dir.")
+    private @Nullable String target;
+
+    @Option(names = "-f", description = "Replace an existing certificate and key.")
+    private boolean force;
+
+    @Override
+    void runIn(Path directory) {
+      Identity identity = new Identity(name, Role.parse(role), groups);
+      List<String> names = hostsOf(identity);
+      if (days < 1) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT, "--days must be at least 1, not " + days);
+      }
+      CertificateAuthority authority = CertificateAuthority.open(directory);
+      Path into = target == null ? directory : localPath(target);
+      Credentials files = Credentials.in(into, name);
+      if (!force && (Files.exists(files.cert()) || Files.exists(files.key()))) {
+        throw new LeaseFsException(
+            ErrorCode.ALREADY_EXISTS,
+            into + " already has a certificate or key for " + name,
+            "renew it with -f");
+      }
+      Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+      Instant expiry = Comparators.min(now.plus(Duration.ofDays(days)), authority.expiry());
+      if (expiry.isBefore(now)) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "the CA in " + directory + " expired at " + expiry,
+            "create a new one with 'leasefs certs init'");
+      }
+      authority.issue(identity, names, now.minus(CertificateAuthority.BACKDATING), expiry, into);
+      out()
+          .answer(
+              Json.object(
+                  "name",
+                  name,
+                  "role",
+                  role,
+                  "groups",
+                  identity.groups(),
+                  "hosts",
+                  names,
+                  "expires",
+                  expiry.toString(),
+                  "cert",
+                  files.cert().toString(),
+                  "key",
+                  files.key().toString(),
+                  "ca",
+                  files.ca().toString()),
+              "issued a certificate for %s, valid until %s%nuse it with %s"
+                  .formatted(identity, expiry, Printable.of(String.join(" ", files.flags()))));
+    }
+
+    private List<String> hostsOf(Identity identity) {
+      if (identity.role() == Role.MASTER && !name.matches("master[0-9]+")) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "'" + name + "' is not the name of a master",
+            "use master1 for the master with --id 1");
+      }
+      boolean server = identity.role() == Role.MASTER || identity.role() == Role.CHUNKSERVER;
+      if (!server && !hosts.isEmpty()) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "--host is only for servers",
+            "add --role master or --role chunkserver");
+      }
+      return server && hosts.isEmpty() ? CertificateAuthority.LOOPBACK : hosts;
+    }
+  }
+}

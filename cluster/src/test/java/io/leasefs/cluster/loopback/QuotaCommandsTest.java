@@ -1,0 +1,82 @@
+package io.leasefs.cluster.loopback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Quotas, owners and modes on a cluster without TLS. */
+class QuotaCommandsTest {
+  private static final int MIB = 1 << 20;
+  private static InProcessCluster cluster;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = InProcessCluster.start(3);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void writesStopAtTheLimitAndAFullDirectoryCanShrink() {
+    run("mkdir /q").mustBe(0);
+    run("quota set --bytes 2MiB /q").mustBe(0);
+    run("quota set --files 2 /q").mustBe(0);
+    pipe(3 * MIB, "put --chunk-size 1MiB - /big").mustBe(0);
+    run("mv /big /q/big").mustFail(9, "/q: quota exceeded");
+    run("touch /q/f /q/g").mustBe(0);
+    run("mkdir /q/d").mustFail(9, "2 of 2 files");
+    assertThat(pipe(3 * MIB, "append - /q/f").mustBe(9).err()).contains("quota exceeded");
+    run("truncate -s 10 /q/f").mustBe(0);
+    assertThat(run("quota get /q").outLines().getLast()).matches(" *10 +2097152 +2 +2 +/q");
+    run("quota clear /q").mustBe(0);
+    run("mv /big /q/big").mustBe(0);
+  }
+
+  @Test
+  void aSealedChunkIsNotReopenedWithoutRoom() {
+    pipe(10, "put -p - /small/f").mustBe(0);
+    assertThat(run("quota set --bytes 100 /small").mustBe(0).err()).contains("no room for a chunk");
+    pipe(200, "append - /small/f").mustBe(9);
+    pipe(200, "write --offset 5 - /small/f").mustBe(9);
+    pipe(200, "put -f - /small/f").mustBe(9);
+    pipe(MIB, "put -f - /small/f").mustBe(9);
+    assertThat(run("cat /small/f").outBytes()).hasSize(10);
+    pipe(100, "put -f - /small/f").mustBe(0);
+  }
+
+  @Test
+  void ownersAndModesAreStoredButNotEnforced() {
+    run("mkdir -p --mode 1777 /o/d").mustBe(0);
+    assertThat(run("ls -l /o").out()).matches("(?s)drwxrwxrwt +- +\\(admin\\) +\\(admin\\) .*");
+    run("chown -R etl:data /o").mustBe(0);
+    run("chown :ops /o/d").mustBe(0);
+    run("chmod -R a=,+t /o").mustBe(0);
+    assertThat(run("stat --format {owner}:{group}:{mode} /o /o/d").outLines())
+        .containsExactly("etl:data:1000", "etl:ops:1000");
+  }
+
+  @Test
+  void badInputIsRefused() {
+    run("touch /file").mustBe(0);
+    run("quota set --files 1 /file").mustFail(4, "not a directory");
+    run("quota get /missing").mustFail(3, "no such");
+    run("quota set /").mustFail(2, "no limit");
+    run("quota set --files many /").mustFail(2, "--files");
+    run("quota set --bytes -1 /").mustBe(2);
+    run("chown a/b /file").mustFail(2, "not a user or group name");
+    run("chmod 4755 /file").mustFail(2, "not a mode");
+  }
+
+  private static CommandLineRun run(String line) {
+    return pipe(0, line);
+  }
+
+  private static CommandLineRun pipe(int bytes, String line) {
+    return cluster.shell().pipe(new byte[bytes], line.split(" ", -1));
+  }
+}

@@ -1,0 +1,259 @@
+package io.leasefs.cluster.loopback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.base.Joiner;
+import io.leasefs.chunkserver.ChunkServerMain;
+import io.leasefs.client.CacheOptions;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileWriter;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.config.Credentials;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.MiniConfig;
+import io.leasefs.testkit.ServerChild;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Three masters and two chunkservers with mutual TLS, used through the command line. */
+@Tag("slow")
+@Timeout(300)
+class SecureClusterTest {
+  private static final Identity ETL = new Identity("etl", Role.USER);
+
+  @TempDir static Path directory;
+  @TempDir Path home;
+  private static MiniCluster cluster;
+  private static String masters;
+  private static Credentials admin;
+
+  @BeforeAll
+  static void start() throws IOException {
+    cluster =
+        MiniCluster.start(
+            MiniConfig.in(directory, 2, List.of("--replication", "2"), List.of())
+                .withMasters(3)
+                .withSecure(true)
+                .withJvmFlags("-XX:TieredStopAtLevel=1"));
+    masters = Joiner.on(',').join(cluster.masterAddresses());
+    admin = cluster.clientConfig().credentials().orElseThrow();
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.servers().forEach(ServerChild::kill);
+    cluster.close();
+  }
+
+  @Test
+  void anIssuedCertificateWorksThroughAContext() throws Exception {
+    String[] issue = {
+      "certs",
+      "issue",
+      "ops",
+      "--role",
+      "admin",
+      "--dir",
+      admin.ca().getParent().toString(),
+      "--out",
+      "mine"
+    };
+    shell().run(issue).mustBe(0);
+    shell().run(issue).mustFail(4, "already has a certificate");
+    run(Credentials.in(Path.of("mine"), "ops"), "context", "add", "prod", masters).mustBe(0);
+
+    byte[] data = new byte[6 << 20];
+    new Random(1).nextBytes(data);
+    Shell elsewhere = shell().in(directory);
+    elsewhere.pipe(data, "put", "-", "/data").mustBe(0);
+    assertThat(elsewhere.run("cat", "/data").mustBe(0).outBytes()).isEqualTo(data);
+  }
+
+  @Test
+  void oneCommandGivesAUserADirectoryThatOthersCannotChange() throws IOException {
+    Credentials owner = cluster.authority().issue(new Identity("loader", Role.USER));
+    Credentials other = cluster.authority().issue(new Identity("guest", Role.USER));
+    assertThat(as(owner, "mkdir /home").mustFail(5, "permission denied").err()).contains("--owner");
+    as(admin, "mkdir --owner loader /home").mustBe(0);
+    Files.write(home.resolve("large"), new byte[1 << 20]);
+    as(owner, "put -p large /home/a/large").mustBe(0);
+    as(owner, "chmod -R a-w /home/a").mustBe(0);
+    as(owner, "cp -r /home/a /home/b").mustBe(0);
+    as(owner, "setrep -w 2 /home/b/large").mustBe(0);
+    as(owner, "chmod -R 0 /home/a").mustBe(0);
+    as(owner, "chmod -R u+rX /home/a").mustBe(0);
+
+    assertThat(as(other, "ls -R -1 /home").mustBe(5).outLines())
+        .containsExactly("/home/a", "/home/b", "/home/b/large");
+    assertThat(as(other, "cat /home/b/large").mustBe(0).outBytes()).hasSize(1 << 20);
+    for (String line :
+        List.of(
+            "cat /home/a/large",
+            "stat /home/a/none",
+            "du -s /home",
+            "rm /home/b/large",
+            "chown guest /home")) {
+      as(other, line).mustFail(5, "permission denied");
+    }
+  }
+
+  @Test
+  void chmodOfADirectoryEndsCachedAccessBelowIt() {
+    Credentials reader = cluster.authority().issue(new Identity("reader", Role.USER));
+    try (LeaseFs owner = cluster.connect();
+        LeaseFs cached =
+            LeaseFs.connect(
+                cluster
+                    .clientConfig()
+                    .withCredentials(reader)
+                    .withCache(CacheOptions.named("reader")))) {
+      try (FileWriter writer =
+          owner.create("/cached/open", CreateOptions.DEFAULT.withParents(true).withMode(0600))) {
+        writer.write(new byte[1]);
+        writer.flush();
+        assertThat(cached.stat("/cached/open").owner()).isEqualTo("admin");
+        assertThat(owner.stat("/cached/open").owner()).isEqualTo("admin");
+      }
+      assertThatThrownBy(() -> cached.open("/cached/open"))
+          .hasMessageContaining("permission denied");
+      assertThatThrownBy(() -> cached.checkAccess("/cached", FileMode.WRITE))
+          .hasMessageContaining("permission denied");
+      owner.mkdirs("/cached/a/b");
+      while (cached.cacheStatistics().hits() == 0) {
+        assertThat(cached.exists("/cached/a/b")).isTrue();
+      }
+      owner.setMode("/cached", 0700);
+      assertThatThrownBy(() -> cached.stat("/cached/a/b"))
+          .hasMessageContaining("permission denied");
+    }
+  }
+
+  private CommandLineRun as(Credentials caller, String line) {
+    return run(caller, ("-m " + masters + " " + line).split(" ", -1));
+  }
+
+  @Test
+  void variablesGiveCredentials() {
+    new Shell(
+            Map.of(
+                "HOME",
+                home.toString(),
+                "LEASEFS_TLS_CERT",
+                admin.cert().toString(),
+                "LEASEFS_TLS_KEY",
+                admin.key().toString(),
+                "LEASEFS_TLS_CA",
+                admin.ca().toString()))
+        .run("-m", masters, "--stale-ok", "stat", "/")
+        .mustBe(0);
+  }
+
+  @Test
+  void badCredentialsEndACommandThatHasNoTimeout() {
+    String[] ls = {"-q", "--timeout", "0", "-m", masters, "ls", "/"};
+    shell().run(ls).mustFail(5, "the server requires TLS");
+    run(cluster.issueExpired(ETL), ls).mustFail(5, "etl.crt expired at");
+    run(cluster.issueForeign(ETL), ls).mustFail(5, "etl.crt was not issued by a CA in");
+    run(Credentials.in(home, "none"), ls).mustFail(2, "none.crt", "no such file");
+    shell()
+        .run("-m", masters, "ls", "/", "--tls-cert", "etl.crt")
+        .mustFail(2, "--tls-key is missing");
+  }
+
+  @Test
+  void theRaftPortAdmitsOnlyMasters() throws Exception {
+    ServerAddress raft;
+    try (LeaseFs client = cluster.connect()) {
+      raft = LeaseFs.join(client.admin().masters().list()).getFirst().raftAddress();
+    }
+    assertThat(speaksHttp2(raft, cluster.authority().issue(new Identity("master2", Role.MASTER))))
+        .isTrue();
+    for (Role role : List.of(Role.USER, Role.ADMIN, Role.CHUNKSERVER)) {
+      assertThat(speaksHttp2(raft, cluster.authority().issue(new Identity("master2", role))))
+          .as("%s", role)
+          .isFalse();
+    }
+    assertThat(speaksHttp2(raft, cluster.issueForeign(new Identity("master2", Role.MASTER))))
+        .isFalse();
+  }
+
+  @Test
+  void theAdminPortUsesHttpsAndDirectReadsAreOff() throws Exception {
+    URI metrics =
+        URI.create("https://" + cluster.chunkServers().getFirst().fact("admin") + "/metrics");
+    try (HttpClient http =
+        HttpClient.newBuilder().sslContext(Tls.load(admin).jdkContext()).build()) {
+      assertThat(http.send(HttpRequest.newBuilder(metrics).build(), BodyHandlers.ofString()).body())
+          .contains("leasefs_tls_certificate_expiry_seconds")
+          .doesNotContain("leasefs_direct_read");
+    }
+  }
+
+  @Test
+  void aServerDoesNotStartWithAnUnsuitableCertificate() {
+    Identity cs9 = new Identity("cs9", Role.CHUNKSERVER);
+    Map.of(
+            admin,
+            "is for admin admin, not for chunkserver cs9",
+            cluster.issueExpired(cs9),
+            "expired at",
+            cluster.issueForeign(cs9),
+            "was not issued by a CA in")
+        .forEach(
+            (files, reason) -> {
+              List<String> flags = new ArrayList<>(files.flags());
+              flags.addAll(
+                  List.of("--name", "cs9", "--data", home.toString(), "--master", masters));
+              assertThatThrownBy(() -> ChunkServerMain.within(flags)).hasMessageContaining(reason);
+            });
+  }
+
+  private static boolean speaksHttp2(ServerAddress server, Credentials files) {
+    try (SSLSocket socket =
+        (SSLSocket)
+            Tls.load(files)
+                .jdkContext()
+                .getSocketFactory()
+                .createSocket(server.host(), server.port())) {
+      SSLParameters parameters = socket.getSSLParameters();
+      parameters.setApplicationProtocols(new String[] {"h2"});
+      socket.setSSLParameters(parameters);
+      return socket.getInputStream().read() >= 0;
+    } catch (IOException refused) {
+      return false;
+    }
+  }
+
+  private Shell shell() {
+    return new Shell(Map.of("HOME", home.toString())).in(home);
+  }
+
+  private CommandLineRun run(Credentials files, String... arguments) {
+    return shell()
+        .run(Stream.concat(files.flags().stream(), Stream.of(arguments)).toArray(String[]::new));
+  }
+}

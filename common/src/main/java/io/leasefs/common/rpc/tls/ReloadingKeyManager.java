@@ -1,0 +1,151 @@
+package io.leasefs.common.rpc.tls;
+
+import io.leasefs.common.config.Credentials;
+import io.leasefs.common.error.LeaseFsException;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.lang.ref.WeakReference;
+import java.net.Socket;
+import java.security.Principal;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedKeyManager;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Presents the newest valid version of the files. An alias names a version, so a handshake never
+ * combines the certificate of one with the key of another. Thread-safe.
+ */
+final class ReloadingKeyManager extends X509ExtendedKeyManager {
+  private static final Logger log = LoggerFactory.getLogger(ReloadingKeyManager.class);
+  private static final long POLL_SECONDS = 1;
+
+  /** Handshakes run on event loops, which must not wait for a disk. */
+  private static final ScheduledThreadPoolExecutor POLLER =
+      new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("leasefs-tls-reload", true));
+
+  static {
+    POLLER.setKeepAliveTime(2 * POLL_SECONDS, TimeUnit.SECONDS);
+    POLLER.allowCoreThreadTimeOut(true);
+  }
+
+  private final Credentials files;
+  private volatile KeyMaterial current;
+  private volatile KeyMaterial previous;
+  private @Nullable String lastProblem;
+  private volatile boolean stopped;
+
+  ReloadingKeyManager(Credentials files) {
+    this.files = files;
+    current = new KeyMaterial(KeyMaterial.Source.read(files), 0);
+    previous = current;
+    poll(new WeakReference<>(this));
+  }
+
+  /** Polls until the manager is stopped, or no TLS context refers to it. */
+  private static void poll(WeakReference<ReloadingKeyManager> reference) {
+    Runnable task =
+        () -> {
+          ReloadingKeyManager keys = reference.get();
+          if (keys != null && !keys.stopped) {
+            poll(reference);
+            keys.reload();
+          }
+        };
+    var unused = POLLER.schedule(task, POLL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  void stop() {
+    stopped = true;
+  }
+
+  KeyMaterial current() {
+    return current;
+  }
+
+  /** Keeps the present version if the files are unusable, as they are while being replaced. */
+  synchronized void reload() {
+    try {
+      KeyMaterial.Source source = KeyMaterial.Source.read(files);
+      if (source.equals(current.source)) {
+        lastProblem = null;
+        return;
+      }
+      KeyMaterial next = new KeyMaterial(source, current.version + 1);
+      if (next.identity.role() != current.identity.role()
+          || !next.identity.name().equals(current.identity.name())) {
+        warn(files.cert() + " is for " + next.identity + ", not for " + current.identity);
+      } else {
+        next.problem().ifPresentOrElse(this::warn, () -> use(next));
+      }
+    } catch (LeaseFsException e) {
+      warn(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private void use(KeyMaterial next) {
+    previous = current;
+    current = next;
+    log.info("TLS files reloaded cert={} expires={}", files.cert(), next.expiry());
+  }
+
+  private void warn(String problem) {
+    if (!problem.equals(lastProblem)) {
+      lastProblem = problem;
+      log.warn("TLS files not reloaded reason=\"{}\"", problem);
+    }
+  }
+
+  private String alias() {
+    return Long.toString(current.version);
+  }
+
+  private KeyMaterial named(String alias) {
+    KeyMaterial newest = current;
+    return alias.equals(Long.toString(newest.version)) ? newest : previous;
+  }
+
+  @Override
+  public X509Certificate[] getCertificateChain(String alias) {
+    return named(alias).chain();
+  }
+
+  @Override
+  public PrivateKey getPrivateKey(String alias) {
+    return named(alias).key;
+  }
+
+  @Override
+  public String[] getClientAliases(String type, Principal[] issuers) {
+    return new String[] {alias()};
+  }
+
+  @Override
+  public String chooseClientAlias(String[] types, Principal[] issuers, Socket socket) {
+    return alias();
+  }
+
+  @Override
+  public String chooseEngineClientAlias(String[] types, Principal[] issuers, SSLEngine engine) {
+    return alias();
+  }
+
+  @Override
+  public String[] getServerAliases(String type, Principal[] issuers) {
+    return new String[] {alias()};
+  }
+
+  @Override
+  public String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
+    return alias();
+  }
+
+  @Override
+  public String chooseEngineServerAlias(String type, Principal[] issuers, SSLEngine engine) {
+    return alias();
+  }
+}

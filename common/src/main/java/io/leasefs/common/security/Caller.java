@@ -1,0 +1,45 @@
+package io.leasefs.common.security;
+
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Tells a service method who called it.
+ *
+ * <p>The identity is set only while the RPC layer calls into a service. Read it at the start of the
+ * method and pass it on as a value: in a callback or on another thread it is absent, or belongs to
+ * another request.
+ */
+public final class Caller {
+  private static final ThreadLocal<Optional<Identity>> CURRENT =
+      ThreadLocal.withInitial(Optional::empty);
+
+  private Caller() {}
+
+  /** Empty without TLS, and for calls that a server makes to itself. */
+  public static Optional<Identity> current() {
+    return CURRENT.get();
+  }
+
+  /** Runs {@code work} on this thread on behalf of {@code caller}. */
+  public static <T> T callAs(Optional<Identity> caller, Supplier<T> work) {
+    Optional<Identity> previous = CURRENT.get();
+    CURRENT.set(caller);
+    try {
+      return work.get();
+    } finally {
+      CURRENT.set(previous);
+    }
+  }
+
+  /** Like {@link #callAs}, without a result. */
+  public static void runAs(Optional<Identity> caller, Runnable work) {
+    Optional<Identity> previous = CURRENT.get();
+    CURRENT.set(caller);
+    try {
+      work.run();
+    } finally {
+      CURRENT.set(previous);
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package io.leasefs.common.token;
+
+import io.leasefs.common.api.ChunkTokens.Range;
+import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.model.ChunkHandle;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.util.Base64;
+import java.util.Optional;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * What a token states. Its text is the Base64 of these fields and of an HMAC-SHA256 over them and
+ * the holder's name. The name is not in the text: the verifier takes it from the connection.
+ *
+ * @param marginNanos how long before its key the token expires; no wall clocks are compared
+ */
+record Claims(long keyId, long marginNanos, byte access, Range chunks, long session) {
+  private static final String ALGORITHM = "HmacSHA256";
+  private static final int FIELD_BYTES = 4 * Long.BYTES + 1 + Integer.BYTES;
+  private static final int BYTES = FIELD_BYTES + 32;
+  private static final int CHARS = BYTES / 3 * 4;
+
+  /** Reads a token without verifying it; empty if it is malformed. */
+  static Optional<Claims> parse(String text) {
+    if (text.length() != CHARS) {
+      return Optional.empty();
+    }
+    try {
+      ByteBuffer in = ByteBuffer.wrap(Base64.getDecoder().decode(text));
+      return Optional.of(
+          new Claims(
+              in.getLong(),
+              in.getLong(),
+              in.get(),
+              new Range(new ChunkHandle(in.getLong()), in.getInt()),
+              in.getLong()));
+    } catch (IllegalArgumentException malformed) {
+      return Optional.empty();
+    }
+  }
+
+  @SuppressWarnings("EnumOrdinal") // Access documents that its order is fixed
+  static byte accessOf(Request request) {
+    return (byte) request.access().ordinal();
+  }
+
+  boolean allow(Request request) {
+    return access == accessOf(request)
+        && chunks.contains(request.chunk())
+        && session == request.session();
+  }
+
+  /** Returns the token's text. */
+  String sign(String secret, String holder) {
+    ByteBuffer out =
+        ByteBuffer.allocate(BYTES)
+            .putLong(keyId)
+            .putLong(marginNanos)
+            .put(access)
+            .putLong(chunks.first().value())
+            .putInt(chunks.count())
+            .putLong(session);
+    try {
+      Mac mac = Mac.getInstance(ALGORITHM);
+      mac.init(new SecretKeySpec(Base64.getDecoder().decode(secret), ALGORITHM));
+      mac.update(out.array(), 0, FIELD_BYTES);
+      out.put(mac.doFinal(holder.getBytes(StandardCharsets.UTF_8)));
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every JDK provides " + ALGORITHM, e);
+    }
+    return Base64.getEncoder().encodeToString(out.array());
+  }
+}

@@ -1,0 +1,167 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent><groupId>io.leasefs</groupId><artifactId>leasefs</artifactId><version>0.1.0-SNAPSHOT</version></parent>
+  <artifactId>leasefs-hadoop</artifactId>
+  <description>The Hadoop file system for leasefs:// URIs.</description>
+
+  <properties>
+    <java.release>17</java.release>
+    <!-- The testkit needs Java 25. -->
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
+    <hadoop.version>3.5.0</hadoop.version>
+  </properties>
+
+  <dependencies>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
+    <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <dependency><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><classifier>linux-x86_64</classifier><scope>runtime</scope></dependency>
+    <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><scope>runtime</scope></dependency>
+    <dependency><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-api</artifactId><version>${hadoop.version}</version><scope>provided</scope></dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-shade-plugin</artifactId><version>3.6.2</version>
+        <executions>
+          <execution>
+            <goals><goal>shade</goal></goals>
+            <configuration>
+              <shadedArtifactAttached>true</shadedArtifactAttached>
+              <createDependencyReducedPom>false</createDependencyReducedPom>
+              <artifactSet>
+                <!-- Hadoop provides SLF4J; the rest are annotations. -->
+                <excludes>
+                  <exclude>org.slf4j:*</exclude>
+                  <exclude>*:*annotations</exclude>
+                  <exclude>*:jspecify</exclude>
+                  <exclude>*:jsr305</exclude>
+                </excludes>
+              </artifactSet>
+              <filters>
+                <filter>
+                  <artifact>*:*</artifact>
+                  <includes>
+                    <include>com/**</include>
+                    <include>io/**</include>
+                    <include>META-INF/license/*</include>
+                    <include>META-INF/native/*.so</include>
+                    <include>META-INF/services/io.*</include>
+                    <include>META-INF/services/org.apache.hadoop.*</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>*:proto-google-common-protos</artifact>
+                  <includes><include>com/google/rpc/*</include></includes>
+                </filter>
+              </filters>
+              <relocations>
+                <relocation><pattern>com.google.</pattern><shadedPattern>io.leasefs.shaded.com.google.</shadedPattern></relocation>
+                <relocation><pattern>io.grpc.</pattern><shadedPattern>io.leasefs.shaded.io.grpc.</shadedPattern></relocation>
+                <relocation><pattern>io.netty.</pattern><shadedPattern>io.leasefs.shaded.io.netty.</shadedPattern></relocation>
+                <relocation><pattern>io.perfmark.</pattern><shadedPattern>io.leasefs.shaded.io.perfmark.</shadedPattern></relocation>
+                <!-- An application may use its own version of the client library. -->
+                <relocation><pattern>io.leasefs.client.</pattern><shadedPattern>io.leasefs.shaded.client.</shadedPattern></relocation>
+                <relocation><pattern>io.leasefs.common.</pattern><shadedPattern>io.leasefs.shaded.common.</shadedPattern></relocation>
+                <relocation><pattern>io.leasefs.proto.</pattern><shadedPattern>io.leasefs.shaded.proto.</shadedPattern></relocation>
+                <!-- Netty derives the names of its native libraries from its package. -->
+                <relocation><pattern>META-INF/native/libnetty</pattern><shadedPattern>META-INF/native/libio_leasefs_shaded_netty</shadedPattern></relocation>
+              </relocations>
+              <transformers>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer"/>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/LICENSE</resource><file>${project.basedir}/../LICENSE</file>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/NOTICE</resource><file>${project.basedir}/src/shaded/NOTICE</file>
+                </transformer>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/license/LICENSE.protobuf.txt</resource><file>${project.basedir}/src/shaded/LICENSE.protobuf.txt</file>
+                </transformer>
+              </transformers>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <shaded.jar>${project.build.directory}/${project.build.finalName}-shaded.jar</shaded.jar>
+            <hadoop.java.home>${java.home}</hadoop.java.home>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+
+  <profiles>
+    <!-- A build with -Dmaven.test.skip downloads none of this. -->
+    <profile>
+      <id>test-dependencies</id>
+      <activation><property><name>maven.test.skip</name><value>!true</value></property></activation>
+      <dependencies>
+        <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId><scope>test</scope></dependency>
+        <dependency><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-runtime</artifactId><version>${hadoop.version}</version><scope>test</scope></dependency>
+        <!-- The contract suites, followed by the libraries that they use. -->
+        <dependency>
+          <groupId>org.apache.hadoop</groupId><artifactId>hadoop-common</artifactId><version>${hadoop.version}</version>
+          <type>test-jar</type><scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency><groupId>ch.qos.reload4j</groupId><artifactId>reload4j</artifactId><version>1.2.22</version><scope>test</scope></dependency>
+        <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId><version>2.20.0</version><scope>test</scope></dependency>
+        <dependency><groupId>org.apache.commons</groupId><artifactId>commons-lang3</artifactId><version>3.18.0</version><scope>test</scope></dependency>
+        <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><version>4.11.0</version><scope>test</scope></dependency>
+        <dependency><groupId>org.eclipse.jetty</groupId><artifactId>jetty-util</artifactId><version>9.4.58.v20250814</version><scope>test</scope></dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <!-- The class path of "hadoop fs" in FsShellIT, with Hadoop's own version of SLF4J. -->
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <phase>pre-integration-test</phase><goals><goal>copy</goal></goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/hadoop-client</outputDirectory>
+                  <stripVersion>true</stripVersion><overWriteReleases>true</overWriteReleases>
+                  <artifactItems>
+                    <artifactItem><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-api</artifactId></artifactItem>
+                    <artifactItem><groupId>org.apache.hadoop</groupId><artifactId>hadoop-client-runtime</artifactId></artifactItem>
+                    <artifactItem><groupId>commons-logging</groupId><artifactId>commons-logging</artifactId><version>1.3.0</version></artifactItem>
+                    <artifactItem><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><version>1.7.36</version></artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- These two only order the build: the tests run the runtime's jars in other processes. -->
+    <profile>
+      <id>spark</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.leasefs</groupId><artifactId>leasefs-spark-runtime</artifactId><version>1</version>
+          <type>pom</type><scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>distcp</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.leasefs</groupId><artifactId>leasefs-hdfs-runtime</artifactId><version>1</version>
+          <type>pom</type><scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+</project>

@@ -1,0 +1,95 @@
+package io.leasefs.hadoop;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.EnumSet;
+import org.apache.hadoop.conf.Configuration;
+import org.apache.hadoop.fs.CreateFlag;
+import org.apache.hadoop.fs.DelegateToFileSystem;
+import org.apache.hadoop.fs.FSDataOutputStream;
+import org.apache.hadoop.fs.FileStatus;
+import org.apache.hadoop.fs.LocatedFileStatus;
+import org.apache.hadoop.fs.Options.ChecksumOpt;
+import org.apache.hadoop.fs.Options.Rename;
+import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.fs.RemoteIterator;
+import org.apache.hadoop.fs.impl.FileSystemMultipartUploaderBuilder;
+import org.apache.hadoop.fs.permission.FsAction;
+import org.apache.hadoop.fs.permission.FsPermission;
+import org.apache.hadoop.util.Progressable;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The binding for {@code FileContext}, named by {@code fs.AbstractFileSystem.leasefs.impl}. It
+ * overrides the operations that Hadoop's adapter would compose from several calls, or to which it
+ * would apply the umask a second time.
+ */
+public final class LeaseAbstractFileSystem extends DelegateToFileSystem {
+  private final LeaseFileSystem files;
+
+  /** Called by Hadoop. */
+  public LeaseAbstractFileSystem(URI uri, Configuration conf)
+      throws IOException, URISyntaxException {
+    super(uri, new LeaseFileSystem(true), conf, LeaseFileSystem.SCHEME, true);
+    this.files = (LeaseFileSystem) fsImpl;
+  }
+
+  @Override
+  public FSDataOutputStream createInternal(
+      Path path,
+      EnumSet<CreateFlag> flags,
+      FsPermission mode,
+      int bufferSize,
+      short replication,
+      long blockSize,
+      @Nullable Progressable progress,
+      @Nullable ChecksumOpt checksum,
+      boolean parents)
+      throws IOException {
+    checkPath(path);
+    return files.openForWrite(
+        path, flags, files.options(mode, replication, blockSize, parents), progress);
+  }
+
+  @Override
+  public void mkdir(Path path, FsPermission mode, boolean parents) throws IOException {
+    checkPath(path);
+    files.mkdir(path, mode, parents);
+  }
+
+  @Override
+  public void renameInternal(Path source, Path target, boolean overwrite) throws IOException {
+    checkPath(source);
+    checkPath(target);
+    files.rename(source, target, overwrite ? Rename.OVERWRITE : Rename.NONE);
+  }
+
+  @Override
+  public RemoteIterator<FileStatus> listStatusIterator(Path path) throws IOException {
+    checkPath(path);
+    return files.listStatusIterator(path);
+  }
+
+  @Override
+  public RemoteIterator<LocatedFileStatus> listLocatedStatus(Path path) throws IOException {
+    checkPath(path);
+    return files.listLocatedStatus(path);
+  }
+
+  @Override
+  public void access(Path path, FsAction action) throws IOException {
+    checkPath(path);
+    files.access(path, action);
+  }
+
+  @Override
+  public FileSystemMultipartUploaderBuilder createMultipartUploader(Path base) {
+    return files.createMultipartUploader(base);
+  }
+
+  @Override
+  public void msync() {
+    files.msync();
+  }
+}

@@ -1,0 +1,130 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.MasterApi.OpenFile;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationResult.Opened;
+import io.leasefs.master.log.OperationResult.Touched;
+import io.leasefs.master.reconfig.FileEdits;
+import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.FileEntry;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.term.LeaderContext;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves exclusive writers and the recovery of their leases. Thread-safe and non-blocking. */
+final class ExclusiveWriterService {
+  private final ControlLoop loop;
+  private final Layouts layouts;
+
+  ExclusiveWriterService(ControlLoop loop, Layouts layouts) {
+    this.loop = loop;
+    this.layouts = layouts;
+  }
+
+  CompletableFuture<OpenFile> open(RequestId id, FilePath path) {
+    return EditService.retriedWhileBusy(
+            loop.mutate(
+                id,
+                (_, call) -> new Operation.OpenExclusive(call, path),
+                (_, value) -> (Opened) value))
+        .thenCompose(
+            opened ->
+                prepareLastChunk(opened)
+                    .thenApply(
+                        context ->
+                            context.read(
+                                view -> opening(view, opened.file(), opened.openNumber()))));
+  }
+
+  private CompletableFuture<LeaderContext> prepareLastChunk(Opened opened) {
+    return loop.urgently(
+        (leader, reply) -> {
+          // A late retry must not reopen a file that has been recovered.
+          var _ = leader.context().read(view -> opening(view, opened.file(), opened.openNumber()));
+          leader
+              .opener()
+              .prepareLast(opened.chunk(), false, 0, _ -> reply.complete(leader.context()));
+        });
+  }
+
+  /** Checks the opening in the same view, so a former writer never learns of a newer version. */
+  OpenFile opening(StateView view, FileId id, long openNumber) {
+    FileEntry file =
+        view.file(id)
+            .orElseThrow(
+                () ->
+                    new LeaseFsException(ErrorCode.NOT_FOUND, "file " + id + " no longer exists"));
+    FileEntry.Opening opening =
+        file.openings().stream()
+            .filter(held -> held.openNumber() == openNumber)
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    new LeaseFsException(
+                        ErrorCode.FENCED,
+                        "the writer's lease has expired or was recovered",
+                        "open the file again"));
+    return new OpenFile(
+        view.stat(id).orElseThrow(),
+        opening.session(),
+        openNumber,
+        lastChunk(view, id).map(chunk -> layouts.chunk(view, chunk, loop.unreachable())),
+        Optional.empty());
+  }
+
+  /** The leader seals the last chunk of any file without writers; this waits briefly for that. */
+  CompletableFuture<Boolean> recover(RequestId id, FilePath path) {
+    return loop.mutate(
+            id,
+            (_, call) -> new Operation.RecoverLease(call, path),
+            (_, value) -> ((Touched) value).file())
+        .thenCompose(file -> loop.urgently((leader, reply) -> awaitClosed(leader, file, reply)));
+  }
+
+  private static void awaitClosed(
+      LeaderState leader, FileId file, CompletableFuture<Boolean> closed) {
+    LeaderContext context = leader.context();
+    Runnable answer = () -> closed.complete(context.read(view -> isClosed(view, file)));
+    context
+        .read(view -> lastChunk(view, file))
+        .ifPresentOrElse(
+            last ->
+                leader
+                    .changes()
+                    .waiters()
+                    .await(
+                        last.handle(),
+                        ChunkEntry::hasFinalLength,
+                        context.clock.nanos() + FileEdits.WAIT_NANOS,
+                        _ -> answer.run()),
+            answer);
+  }
+
+  static boolean isClosed(StateView view, FilePath path) {
+    FileId id = view.lookUp(path);
+    if (view.file(id).isEmpty()) {
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
+    }
+    return isClosed(view, id);
+  }
+
+  private static boolean isClosed(StateView view, FileId id) {
+    return view.file(id).map(file -> file.openings().isEmpty()).orElse(true)
+        && lastChunk(view, id).map(ChunkEntry::hasFinalLength).orElse(true);
+  }
+
+  private static Optional<ChunkEntry> lastChunk(StateView view, FileId id) {
+    return view.file(id)
+        .map(FileEntry::chunks)
+        .filter(chunks -> !chunks.isEmpty())
+        .flatMap(chunks -> view.chunk(chunks.getLast()));
+  }
+}

@@ -1,0 +1,77 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.api.ChunkTokens.Range;
+import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.log.OperationResult.Reserved;
+import io.leasefs.master.state.FileAccess;
+import io.leasefs.master.state.StateView;
+import java.util.Optional;
+
+/** Decides who gets which access token. */
+record TokenPolicy(StateView view, Identity caller) {
+  /** Returns the chunks that the token covers, or throws. */
+  Range grant(Request request) {
+    if (request.access() == ChunkTokens.Access.STORE) {
+      // BUSY makes the client reserve again without blaming a chunkserver.
+      Reserved reserved =
+          view.activeReservation(request.chunk())
+              .orElseThrow(
+                  () ->
+                      new LeaseFsException(
+                          ErrorCode.BUSY, "chunk " + request.chunk() + " is not reserved"));
+      require(owns(reserved.session()), request);
+      return new Range(new ChunkHandle(reserved.firstChunk()), reserved.count());
+    }
+    FileId file =
+        view.chunk(request.chunk())
+            .orElseThrow(
+                () ->
+                    new LeaseFsException(ErrorCode.NOT_FOUND, request.chunk() + ": no such chunk"))
+            .spec()
+            .file();
+    require(allows(request, file), request);
+    return new Range(request.chunk(), 1);
+  }
+
+  private boolean allows(Request request, FileId file) {
+    FileAccess access = view.access(Optional.of(caller));
+    return switch (request.access()) {
+      case READ -> access.mayRead(file);
+      case STATUS -> access.mayRead(file) || access.mayOpenForWrite(file);
+      case WRITE ->
+          access.mayOpenForWrite(file) && mayWrite(file, new SessionId(request.session()));
+      case STORE -> false;
+    };
+  }
+
+  private boolean mayWrite(FileId file, SessionId session) {
+    boolean open =
+        view.file(file).stream()
+            .flatMap(entry -> entry.openings().stream())
+            .anyMatch(opening -> opening.session().equals(session));
+    if (open) {
+      return owns(session);
+    }
+    // A writer that has lost its session or lease still asks what became of its earlier frames.
+    return view.session(session).isPresent()
+        ? owns(session)
+        : session.value() <= view.lastApplied();
+  }
+
+  private boolean owns(SessionId session) {
+    return view.identities().owner(session).equals(Optional.of(caller.name()));
+  }
+
+  private void require(boolean allowed, Request request) {
+    if (!allowed) {
+      throw new LeaseFsException(ErrorCode.PERMISSION, caller + " has no " + request);
+    }
+  }
+}

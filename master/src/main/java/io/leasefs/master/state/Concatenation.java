@@ -1,0 +1,109 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationResult;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Joins closed files in one step by moving their chunks (protocol, section 8). No data is copied.
+ */
+public final class Concatenation {
+  private static final int MAX_SOURCES = 10_000;
+
+  /** At three bytes each, the paths fit in one logged operation. */
+  private static final int MAX_PATH_CHARS = 1_000_000;
+
+  private Concatenation() {}
+
+  /** Refuses a request that is too large to log. */
+  public static void checkSize(List<FilePath> sources) {
+    if (sources.size() > MAX_SOURCES
+        || sources.stream().mapToLong(path -> path.text().length()).sum() > MAX_PATH_CHARS) {
+      throw invalid(
+          "concat takes at most "
+              + MAX_SOURCES
+              + " sources with "
+              + MAX_PATH_CHARS
+              + " characters of paths; use several calls");
+    }
+  }
+
+  static OperationResult.Value apply(
+      Namespace namespace, ChunkTable chunks, Operation.Concat operation) {
+    Inode.File target = requireClosed(namespace, chunks, operation.target());
+    Set<Inode.File> sources = checkSources(namespace, chunks, operation, target);
+    namespace.quotas().checkConcat(target, sources);
+    FileId id = new FileId(target.id);
+    int index = target.chunks.length;
+    long[] joined =
+        Arrays.copyOf(
+            target.chunks, index + sources.stream().mapToInt(file -> file.chunks.length).sum());
+    for (Inode.File source : sources) {
+      for (long handle : source.chunks) {
+        ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
+        // Removing it first takes its bytes out of the totals of the source's directories.
+        chunks.remove(chunk.handle());
+        chunks.put(chunk.movedTo(id, index));
+        joined[index++] = handle;
+      }
+      namespace.edit(source).chunks = new long[0];
+      namespace.edit(Objects.requireNonNull(source.parent)).modifiedMillis = operation.wallMillis();
+      // At once, so that a reader of the source gets an error instead of an empty file.
+      namespace.purge(source);
+    }
+    namespace.edit(target).chunks = joined;
+    namespace.edit(target).modifiedMillis = operation.wallMillis();
+    return new OperationResult.Touched(id);
+  }
+
+  private static Set<Inode.File> checkSources(
+      Namespace namespace, ChunkTable chunks, Operation.Concat operation, Inode.File target) {
+    if (operation.sources().isEmpty()) {
+      throw invalid(operation.target() + ": concat needs at least one source");
+    }
+    Set<Inode.File> sources = new LinkedHashSet<>();
+    for (FilePath path : operation.sources()) {
+      Inode.File source = requireClosed(namespace, chunks, path);
+      if (source == target || !sources.add(source)) {
+        throw invalid(path + ": is named twice in one concat");
+      }
+      if (source.durability() != target.durability()) {
+        throw invalid(path + ": its durability differs from that of " + operation.target());
+      }
+      if (source.chunkBytes() > target.chunkBytes()) {
+        throw invalid(path + ": its chunk size is larger than that of " + operation.target());
+      }
+    }
+    return sources;
+  }
+
+  private static Inode.File requireClosed(Namespace namespace, ChunkTable chunks, FilePath path) {
+    Inode.File file = namespace.requireFile(path);
+    FileId id = new FileId(file.id);
+    namespace.writers().checkNoWriter(path, id);
+    if (namespace.writers().fenceFloor(id) > 0) {
+      throw new LeaseFsException(
+          ErrorCode.FENCED, path + ": has a fencing token and cannot be concatenated");
+    }
+    for (long handle : file.chunks) {
+      ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
+      if (!chunk.hasFinalLength() || chunk.fixedLength() > 0) {
+        throw new LeaseFsException(ErrorCode.BUSY, path + ": is still being closed");
+      }
+    }
+    return file;
+  }
+
+  private static LeaseFsException invalid(String message) {
+    return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message);
+  }
+}

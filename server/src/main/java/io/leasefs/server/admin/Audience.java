@@ -1,0 +1,25 @@
+package io.leasefs.server.admin;
+
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
+import java.util.Optional;
+
+/** Who may call an HTTP route in secure mode. Without TLS, every route is open. */
+public enum Audience {
+  /** Needs neither a certificate nor a login. */
+  ANYONE,
+  /** Any role. */
+  AUTHENTICATED,
+  ADMIN,
+  /** The audience of a route that declares none. */
+  NOBODY;
+
+  boolean admits(Optional<Identity> caller) {
+    return switch (this) {
+      case ANYONE -> true;
+      case AUTHENTICATED -> caller.isPresent();
+      case ADMIN -> caller.isPresent() && caller.get().role() == Role.ADMIN;
+      case NOBODY -> false;
+    };
+  }
+}

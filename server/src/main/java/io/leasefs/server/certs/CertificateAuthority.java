@@ -1,0 +1,271 @@
+package io.leasefs.server.certs;
+
+import io.leasefs.common.config.Credentials;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.rpc.tls.Pem;
+import io.leasefs.common.security.Identity;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.security.spec.ECGenParameterSpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Date;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
+
+/**
+ * A CA whose certificate and key are ca.crt and ca.key in a directory. New keys use P-256, and only
+ * their owner can read them. Thread-safe. I/O errors are thrown as {@link UncheckedIOException}.
+ */
+public final class CertificateAuthority {
+  public static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
+  public static final Duration VALIDITY = Duration.ofDays(365);
+
+  /** Certificates start this much in the past, for hosts whose clocks are behind. */
+  public static final Duration BACKDATING = Duration.ofHours(1);
+
+  private static final String NAME = "ca";
+  private static final Duration CA_VALIDITY = Duration.ofDays(3650);
+  private static final Pattern DNS_NAME =
+      Pattern.compile("(\\*\\.)?[A-Za-z0-9][A-Za-z0-9.-]{0,252}");
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private final Path directory;
+  private final Pem bundle;
+  private final X509Certificate certificate;
+  private final PrivateKey key;
+
+  private CertificateAuthority(Path directory) {
+    Credentials own = Credentials.in(directory, NAME);
+    this.directory = directory;
+    this.bundle = Pem.read(own.cert());
+    this.certificate = bundle.certificates().getFirst();
+    this.key = Pem.read(own.key()).privateKey(certificate);
+  }
+
+  public static boolean existsIn(Path directory) {
+    Credentials own = Credentials.in(directory, NAME);
+    return Files.exists(own.cert()) || Files.exists(own.key());
+  }
+
+  /** Opens an existing CA, or fails with NOT_FOUND. */
+  public static CertificateAuthority open(Path directory) {
+    if (!existsIn(directory)) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND,
+          directory + " contains no CA",
+          "create one with 'leasefs certs init', or pass --dir");
+    }
+    return new CertificateAuthority(directory);
+  }
+
+  public static CertificateAuthority openOrCreate(Path directory) {
+    return existsIn(directory) ? open(directory) : create(directory);
+  }
+
+  /** Creates a CA that is valid for ten years, or fails with ALREADY_EXISTS. */
+  public static CertificateAuthority create(Path directory) {
+    if (existsIn(directory)) {
+      throw new LeaseFsException(
+          ErrorCode.ALREADY_EXISTS,
+          directory + " already contains a CA",
+          "use it with 'leasefs certs issue', or pass another --dir");
+    }
+    // A unique name tells the old and the new CA apart during a rotation.
+    X500Principal subject = new X500Principal("CN=LeaseFS CA %08x".formatted(RANDOM.nextInt()));
+    Instant now = Instant.now();
+    try {
+      KeyPair pair = newKeyPair();
+      X509v3CertificateBuilder draft =
+          draft(subject, subject, pair, now.minus(BACKDATING), now.plus(CA_VALIDITY))
+              .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
+              .addExtension(
+                  Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+      signAndSave(draft, pair.getPrivate(), pair, Credentials.in(directory, NAME));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (GeneralSecurityException | OperatorCreationException e) {
+      throw new IllegalStateException("cannot create a CA", e);
+    }
+    return open(directory);
+  }
+
+  public Instant expiry() {
+    return certificate.getNotAfter().toInstant();
+  }
+
+  /** Issues a certificate for a year and for loopback, in a new subdirectory. */
+  public Credentials issue(Identity identity) {
+    Instant now = Instant.now();
+    return issue(identity, LOOPBACK, now.minus(BACKDATING), now.plus(VALIDITY));
+  }
+
+  /** Issues a certificate in a new subdirectory. */
+  public Credentials issue(
+      Identity identity, List<String> hosts, Instant notBefore, Instant notAfter) {
+    return issue(
+        identity,
+        hosts,
+        notBefore,
+        notAfter,
+        directory.resolve("issued-%016x".formatted(RANDOM.nextLong())));
+  }
+
+  /**
+   * Writes or replaces NAME.crt and NAME.key in {@code out}, and adds ca.crt if it is missing.
+   *
+   * @param hosts the DNS names and IP addresses of a server; empty for a client
+   */
+  public Credentials issue(
+      Identity identity, List<String> hosts, Instant notBefore, Instant notAfter, Path out) {
+    if (identity.name().equalsIgnoreCase(NAME)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "the name 'ca' is reserved", "choose another name");
+    }
+    Credentials files = Credentials.in(out, identity.name());
+    try {
+      KeyPair pair = newKeyPair();
+      KeyPurposeId[] purposes =
+          hosts.isEmpty()
+              ? new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth}
+              : new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth, KeyPurposeId.id_kp_serverAuth};
+      X509v3CertificateBuilder draft =
+          draft(
+                  certificate.getSubjectX500Principal(),
+                  identity.subject(),
+                  pair,
+                  notBefore,
+                  notAfter)
+              .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+              .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
+              .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
+              .addExtension(
+                  Extension.authorityKeyIdentifier,
+                  false,
+                  new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(certificate));
+      if (!hosts.isEmpty()) {
+        GeneralName[] names =
+            hosts.stream()
+                .distinct()
+                .map(CertificateAuthority::hostName)
+                .toArray(GeneralName[]::new);
+        draft.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
+      }
+      signAndSave(draft, key, pair, files);
+      if (Files.notExists(files.ca())) {
+        StringBuilder trusted = new StringBuilder();
+        for (X509Certificate authority : bundle.certificates()) {
+          trusted.append(pem("CERTIFICATE", authority.getEncoded()));
+        }
+        replace(files.ca(), trusted.toString(), "rw-r--r--");
+      }
+      return files;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (GeneralSecurityException | OperatorCreationException e) {
+      throw new IllegalStateException("cannot issue a certificate for " + identity, e);
+    }
+  }
+
+  private static GeneralName hostName(String host) {
+    if (IPAddress.isValid(host)) {
+      return new GeneralName(GeneralName.iPAddress, host);
+    }
+    if (!DNS_NAME.matcher(host).matches()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "not a host name or IP address: '" + host + "'",
+          "write it without a port or underscores, such as cs1.example.org");
+    }
+    return new GeneralName(GeneralName.dNSName, host);
+  }
+
+  private static KeyPair newKeyPair() throws GeneralSecurityException {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+    generator.initialize(new ECGenParameterSpec("secp256r1"));
+    return generator.generateKeyPair();
+  }
+
+  private static X509v3CertificateBuilder draft(
+      X500Principal issuer,
+      X500Principal subject,
+      KeyPair pair,
+      Instant notBefore,
+      Instant notAfter)
+      throws IOException, GeneralSecurityException {
+    return new JcaX509v3CertificateBuilder(
+            issuer,
+            new BigInteger(127, RANDOM),
+            Date.from(notBefore),
+            Date.from(notAfter),
+            subject,
+            pair.getPublic())
+        .addExtension(
+            Extension.subjectKeyIdentifier,
+            false,
+            new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
+  }
+
+  private static void signAndSave(
+      X509v3CertificateBuilder draft, PrivateKey signer, KeyPair pair, Credentials files)
+      throws IOException, OperatorCreationException {
+    byte[] signed =
+        draft
+            .build(new JcaContentSignerBuilder(Pem.signatureAlgorithm(signer)).build(signer))
+            .getEncoded();
+    replace(files.key(), pem("PRIVATE KEY", pair.getPrivate().getEncoded()), "rw-------");
+    replace(files.cert(), pem("CERTIFICATE", signed), "rw-r--r--");
+  }
+
+  private static String pem(String label, byte[] der) {
+    String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
+    return "-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n";
+  }
+
+  /** The file has its mode before it has any content. */
+  private static void replace(Path file, String text, String mode) throws IOException {
+    Path parent =
+        Files.createDirectories(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+    Path fresh =
+        Files.createTempFile(
+            parent,
+            ".",
+            ".new",
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode)));
+    try {
+      Files.writeString(fresh, text, StandardOpenOption.SYNC);
+      Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(fresh);
+    }
+  }
+}

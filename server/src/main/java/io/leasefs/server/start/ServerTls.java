@@ -1,0 +1,76 @@
+package io.leasefs.server.start;
+
+import io.leasefs.common.config.Config;
+import io.leasefs.common.config.ConfigKey;
+import io.leasefs.common.config.Credentials;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A server's TLS settings, and the checks of its own certificate. */
+final class ServerTls {
+  static final ConfigKey<Path> CERT =
+      ConfigKey.path("tls.cert", "PEM certificate of this server; turns on secure mode").optional();
+  static final ConfigKey<Path> KEY =
+      ConfigKey.path("tls.key", "PEM private key of that certificate").optional();
+  static final ConfigKey<Path> CA =
+      ConfigKey.path("tls.ca", "PEM certificates of the trusted authorities").optional();
+
+  private static final Logger logger = LoggerFactory.getLogger(ServerTls.class);
+
+  private ServerTls() {}
+
+  static Optional<Tls> load(Config config) {
+    return Credentials.of(config.find(CERT), config.find(KEY), config.find(CA))
+        .map(files -> Tls.load(files));
+  }
+
+  /** Refuses to start with a certificate that no peer would accept from this server. */
+  static void check(Tls tls, String role, ServerId name) {
+    Identity identity = tls.identity();
+    Optional<String> problem =
+        identity.role() == Role.parse(role) && identity.name().equals(name.name())
+            ? tls.problem()
+            : Optional.of(
+                "the certificate %s is for %s, not for %s %s"
+                    .formatted(tls.credentials().cert(), identity, role, name));
+    if (problem.isPresent()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          problem.get(),
+          "create one with 'leasefs certs issue %s --role %s --host HOST'".formatted(name, role));
+    }
+    logger.info("TLS is on provider={} expires={}", Tls.provider(), tls.expiry());
+  }
+
+  static void warnIfExposed(List<ServerAddress> listeners) {
+    List<ServerAddress> exposed = listeners.stream().filter(ServerTls::isExposed).toList();
+    if (!exposed.isEmpty()) {
+      logger.warn(
+          "listening beyond loopback without TLS: anyone who can connect can read and delete all"
+              + " data; set tls.cert, tls.key and tls.ca addresses={}",
+          exposed);
+    }
+  }
+
+  private static boolean isExposed(ServerAddress address) {
+    try {
+      return !Stream.of(InetAddress.getAllByName(address.host()))
+          .allMatch(InetAddress::isLoopbackAddress);
+    } catch (UnknownHostException e) {
+      return false; // Binding reports this.
+    }
+  }
+}
