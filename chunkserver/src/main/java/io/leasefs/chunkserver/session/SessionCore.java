@@ -327,12 +327,20 @@ public final class SessionCore {
   }
 
   private void answered(SessionEvent.Answered answer, long now) {
-    if (phase == Phase.CONNECTED
-        && answer.connection() == connection
-        && answer.response().clusterId().equals(self.clusterId())) {
-      log.offer(answer.response());
-      processResponses(now);
+    Heartbeat.Response response = answer.response();
+    if (phase != Phase.CONNECTED
+        || answer.connection() != connection
+        || !response.clusterId().equals(self.clusterId())) {
+      return;
     }
+    if (response.status() == Heartbeat.Status.NOT_LEADER && response.term() < log.term()) {
+      // Its hint is out of date, but waiting for a timeout here would use up the leases.
+      disconnect();
+      nextMaster(now);
+      return;
+    }
+    log.offer(response);
+    processResponses(now);
   }
 
   private void termStored(long term, long now) {

@@ -302,6 +302,19 @@ class SessionCoreTest {
     assertThat(all(SessionAction.RaiseIncarnation.class)).hasSize(1);
   }
 
+  @Test
+  void masterThatRefusesInALowerTermIsLeftAtOnceAndItsHintIgnored() {
+    connect();
+    pass(200);
+    answer(5, Status.OK, Optional.empty(), List.of());
+    step(new SessionEvent.TermStored(5));
+    pass(200);
+    answer(4, Status.NOT_LEADER, Optional.of(ServerAddress.parse("deposed:1")), List.of());
+    assertThat(all(SessionAction.Connect.class))
+        .extracting(SessionAction.Connect::master)
+        .containsExactly(M1, M2);
+  }
+
   private static Heartbeat.Command commandOf(Class<?> kind) {
     Member self = new Member(SELF, new DiskId("d1"), new ReplicaId(9));
     ChunkSpec spec = grant(8).spec();
