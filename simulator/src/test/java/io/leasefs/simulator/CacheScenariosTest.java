@@ -7,10 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.StateView;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -145,6 +149,32 @@ class CacheScenariosTest {
     script.until(65 * SECOND, "no session", () -> sessions().isEmpty());
     await(SECOND, reader.cache.stat(CACHED));
     assertThat(isCached()).isTrue();
+  }
+
+  @Test
+  void smallContentThatArrivesAfterItsOpeningEndedRevokesTheLease() {
+    start(new Script(7, 3));
+    FilePath path = DIRECTORY.child("late");
+    var create = new MasterApi.CreateFile(path, false, 3, 0, Durability.REPLICATED, 0644, false);
+    MasterApi.OpenFile open =
+        await(SECOND, writer.router.change("create", (master, id) -> master.create(id, create)));
+    script.pass(40 * SECOND); // nothing renews the writer's session
+    assertThat(await(SECOND, reader.cache.stat(path)).openWriters()).isZero();
+    assertThat(reader.cache.cachedStatus(path.text())).isNotNull();
+
+    SmallFiles.Reservation reserved =
+        await(
+            SECOND,
+            writer.router.change(
+                "reserve", (master, id) -> master.reserveChunks(id, 1, 3, List.of())));
+    var content = new SmallFiles.Content(reserved.firstChunk(), 100, 0);
+    var close =
+        new SmallFiles.Close(
+            open.status().id(), open.openNumber(), Optional.of(content), Optional.empty());
+    var batch = new SmallFiles.Batch(List.of(close), List.of(), false);
+    await(SECOND, writer.router.change("close", (master, id) -> master.writeFiles(id, batch)));
+
+    assertThat(await(SECOND, reader.cache.stat(path)).lengthBytes()).isEqualTo(100);
   }
 
   private CacheWorkload client(int host) {

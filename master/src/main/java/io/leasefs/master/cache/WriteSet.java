@@ -102,8 +102,13 @@ final class WriteSet {
       case SmallFiles.Create create when create.overwrite() -> replaces(view, create.path());
       case SmallFiles.Create create -> creates(view, create.path());
       case SmallFiles.Put put -> replaces(view, put.file().path());
-      case SmallFiles.Close close ->
-          close.publication().ifPresent(to -> publishes(view, close.file(), to.target()));
+      case SmallFiles.Close close -> {
+        if (close.content().isPresent()) {
+          // The file may be leased, because the content is accepted after its opening has expired.
+          modifies(view, close.file());
+        }
+        close.publication().ifPresent(to -> publishes(view, close.file(), to.target()));
+      }
     }
   }
 
