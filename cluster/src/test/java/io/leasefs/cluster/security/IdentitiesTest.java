@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.IdentityApi;
@@ -122,6 +123,28 @@ class IdentitiesTest {
         },
         ErrorCode.PERMISSION,
         "revoked");
+  }
+
+  @Test
+  void repeatedOpenGainsNeitherALargerTokenNorLostAccess() {
+    FilePath path = new FilePath("/shared/reopened");
+    admin.create(path.text(), CreateOptions.DEFAULT.withMode(0666)).close();
+    ClientId client = new ClientId(7, 7);
+    RequestId opening = new RequestId(client, 1, 1, 0);
+    MasterApi.OpenFile open = ask(etl, m -> m.openForWrite(opening, path, 5));
+    assertRefused(
+        () -> ask(etl, m -> m.openForWrite(opening, path, Long.MAX_VALUE)),
+        ErrorCode.INVALID_ARGUMENT,
+        "smaller token");
+
+    RequestId closing = new RequestId(client, 2, 1, 0);
+    FileId file = open.status().id();
+    ask(
+        etl,
+        m -> m.close(closing, file, open.openNumber(), Optional.empty(), Optional.empty(), false));
+    admin.setMode(path.text(), 0600);
+    assertRefused(
+        () -> ask(etl, m -> m.openForWrite(opening, path, 5)), ErrorCode.PERMISSION, "denied");
   }
 
   @Test

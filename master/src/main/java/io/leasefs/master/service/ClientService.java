@@ -190,14 +190,33 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<OpenFile> openForWrite(RequestId id, FilePath path, long token) {
+    Optional<Identity> caller = Caller.current();
     return loop.mutate(
             id,
             (_, call) -> new OpenForWrite(call, path, token, wallMillis.getAsLong()),
             (_, value) -> (Opened) value)
+        .thenApply(opened -> state.read(view -> checkRepeat(view, opened, token, caller)))
         .thenCompose(
             opened ->
                 loop.urgently(
                     (leader, reply) -> forward(prepare(leader, opened, path, token), reply)));
+  }
+
+  /**
+   * A repeated request id returns the first result without being logged, so the log has checked
+   * neither this request's token nor the caller's present access.
+   */
+  private static Opened checkRepeat(
+      StateView view, Opened opened, long token, Optional<Identity> caller) {
+    FileEntry file = view.file(opened.file()).orElseThrow(() -> gone(opened.file()));
+    view.access(caller).checkOpenForWrite(opened.file());
+    if (token > file.fenceFloor()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "file " + opened.file() + ": the request id was first used with a smaller token",
+          "use a new request id");
+    }
+    return opened;
   }
 
   private CompletableFuture<OpenFile> prepare(

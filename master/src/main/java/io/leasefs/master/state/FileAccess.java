@@ -99,6 +99,12 @@ public final class FileAccess {
     return mayWrite(file) || (inode != null && mayAccess(inode, owns(inode) ? 0 : FileMode.WRITE));
   }
 
+  public void checkOpenForWrite(FileId file) {
+    if (!mayOpenForWrite(file)) {
+      throw denied(file);
+    }
+  }
+
   /** Readers and writers may locate a file's chunks and report their failures. */
   public void checkLocate(FileId file) {
     if (!mayRead(file) && !mayOpenForWrite(file)) {
