@@ -21,8 +21,13 @@ final class CacheSession {
     }
   }
 
-  /** A leased lookup; {@code found} is empty if the path does not exist. */
-  record Entry(Optional<FileLayout> found, long fetchedNanos) {}
+  /**
+   * A leased lookup.
+   *
+   * @param found empty if the path does not exist
+   * @param located whether chunks were requested, which needs permission to read the file
+   */
+  record Entry(Optional<FileLayout> found, boolean located, long fetchedNanos) {}
 
   final Caching.Session id;
   private final Clock clock;
@@ -50,9 +55,9 @@ final class CacheSession {
   }
 
   /** Keeps a leased reply, unless its revocation may have arrived first. */
-  synchronized void put(FilePath path, Caching.Lookup reply, long now) {
+  synchronized void put(FilePath path, Caching.Lookup reply, boolean located, long now) {
     if (reply.leased() && !ended && revocations <= reply.revocations()) {
-      entries.put(path.text(), new Entry(reply.found(), now));
+      entries.put(path.text(), new Entry(reply.found(), located, now));
     }
   }
 

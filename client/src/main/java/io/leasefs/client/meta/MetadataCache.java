@@ -136,10 +136,7 @@ public final class MetadataCache {
 
   private boolean hasLocations(Entry entry) {
     return edges.clock().nanos() - entry.fetchedNanos() < LOCATION_NANOS
-        && entry
-            .found()
-            .map(layout -> layout.complete() || !layout.chunks().isEmpty())
-            .orElse(true);
+        && (entry.located() || entry.found().isEmpty());
   }
 
   private <T> CompletableFuture<T> lookUp(
@@ -175,7 +172,7 @@ public final class MetadataCache {
         .ask(what, master -> master.cacheLookup(session.id, path, maxChunks))
         .thenApply(
             reply -> {
-              session.put(path, reply, edges.clock().nanos());
+              session.put(path, reply, maxChunks > 0, edges.clock().nanos());
               return reply.found();
             });
   }

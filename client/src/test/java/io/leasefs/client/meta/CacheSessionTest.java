@@ -22,9 +22,9 @@ class CacheSessionTest {
             new Caching.Session(new SessionId(1), new ClientId(0, 1), Long.MAX_VALUE), clock, now);
     FilePath path = new FilePath("/a");
     session.apply(new Caching.Renewal(false, true, List.of(path)), now);
-    session.put(path, new Caching.Lookup(Optional.empty(), true, 0), 0);
+    session.put(path, new Caching.Lookup(Optional.empty(), true, 0), false, 0);
     assertThat(session.get("/a")).isNull();
-    session.put(path, new Caching.Lookup(Optional.empty(), true, 1), 0);
+    session.put(path, new Caching.Lookup(Optional.empty(), true, 1), false, 0);
     assertThat(session.get("/a")).isNotNull();
   }
 }

@@ -142,8 +142,14 @@ class SecureClusterTest {
           .hasMessageContaining("permission denied");
       assertThatThrownBy(() -> cached.checkAccess("/cached", FileMode.WRITE))
           .hasMessageContaining("permission denied");
-      owner.mkdirs("/cached/a/b");
+      owner.create("/cached/empty", CreateOptions.DEFAULT.withMode(0600)).close();
       while (cached.cacheStatistics().hits() == 0) {
+        assertThat(cached.exists("/cached/empty")).isTrue();
+      }
+      assertThatThrownBy(() -> cached.open("/cached/empty"))
+          .hasMessageContaining("permission denied");
+      owner.mkdirs("/cached/a/b");
+      for (long hits = cached.cacheStatistics().hits(); cached.cacheStatistics().hits() == hits; ) {
         assertThat(cached.exists("/cached/a/b")).isTrue();
       }
       owner.setMode("/cached", 0700);
