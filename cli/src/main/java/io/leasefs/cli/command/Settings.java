@@ -138,10 +138,14 @@ public final class Settings {
     return byContext() ? context(value(CONTEXT).text()).cluster() : Optional.empty();
   }
 
-  /** Other masters than a context's get its credentials only if --context names it. */
+  /**
+   * Other masters than a context's get its credentials only if --context names it. With those
+   * masters, a context that does not exist is no error.
+   */
   private Sourced contextCredential(String key) {
     String name = byContext() || options.context != null ? value(CONTEXT).text() : "";
-    Credentials files = name.isEmpty() ? null : context(name).credentials().orElse(null);
+    ContextFile.Context context = name.isEmpty() ? null : snapshot().contexts().get(name);
+    Credentials files = context == null ? null : context.credentials().orElse(null);
     if (files == null) {
       return new Sourced("", "default");
     }
