@@ -11,6 +11,8 @@
     <!-- The testkit needs Java 25. -->
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <hadoop.version>3.5.0</hadoop.version>
+    <!-- Hadoop's suites are compiled against this version; later ones are not binary compatible. -->
+    <assertj.version>3.12.2</assertj.version>
   </properties>
 
   <dependencies>
@@ -113,6 +115,7 @@
           <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
         </dependency>
         <dependency><groupId>ch.qos.reload4j</groupId><artifactId>reload4j</artifactId><version>1.2.22</version><scope>test</scope></dependency>
+        <dependency><groupId>commons-codec</groupId><artifactId>commons-codec</artifactId><version>1.18.0</version><scope>test</scope></dependency>
         <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId><version>2.20.0</version><scope>test</scope></dependency>
         <dependency><groupId>org.apache.commons</groupId><artifactId>commons-lang3</artifactId><version>3.18.0</version><scope>test</scope></dependency>
         <dependency><groupId>org.mockito</groupId><artifactId>mockito-core</artifactId><version>4.11.0</version><scope>test</scope></dependency>

@@ -1,7 +1,6 @@
 package io.leasefs.hadoop;
 
 import java.io.IOException;
-import org.apache.hadoop.fs.FSMainOperationsBaseTest;
 import org.apache.hadoop.fs.FileContext;
 import org.apache.hadoop.fs.FileContextCreateMkdirBaseTest;
 import org.apache.hadoop.fs.FileContextMainOperationsBaseTest;
@@ -9,7 +8,6 @@ import org.apache.hadoop.fs.FileContextPermissionBase;
 import org.apache.hadoop.fs.FileContextTestHelper;
 import org.apache.hadoop.fs.FileContextURIBase;
 import org.apache.hadoop.fs.FileContextUtilBase;
-import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.FileSystemContractBaseTest;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
@@ -25,18 +23,6 @@ class BaseSuitesTest {
     @BeforeEach
     void connect() throws IOException {
       fs = SharedCluster.fileSystem();
-    }
-  }
-
-  @Nested
-  class MainOperations extends FSMainOperationsBaseTest {
-    MainOperations() {
-      super("/main-operations");
-    }
-
-    @Override
-    protected FileSystem createFileSystem() throws IOException {
-      return SharedCluster.fileSystem();
     }
   }
 

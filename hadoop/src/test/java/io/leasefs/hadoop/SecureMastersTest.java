@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 @Timeout(120)
 class SecureMastersTest {
-  private static final URI CLUSTER = URI.create("leasefs://prod");
+  static final URI CLUSTER = URI.create("leasefs://prod");
   private static MiniCluster cluster;
 
   @BeforeAll
@@ -51,7 +51,7 @@ class SecureMastersTest {
     return new Identity(name, Role.USER, List.of("data"));
   }
 
-  private static Configuration configuration(Credentials credentials) {
+  static Configuration configuration(MiniCluster cluster, Credentials credentials) {
     Configuration conf = new Configuration(false);
     conf.setStrings(
         "fs.leasefs.prod.masters",
@@ -64,7 +64,8 @@ class SecureMastersTest {
   }
 
   private static FileSystem connect(String name) throws IOException {
-    return FileSystem.newInstance(CLUSTER, configuration(cluster.authority().issue(user(name))));
+    return FileSystem.newInstance(
+        CLUSTER, configuration(cluster, cluster.authority().issue(user(name))));
   }
 
   @Test
@@ -121,7 +122,7 @@ class SecureMastersTest {
 
   @Test
   void aCertificateFromAnotherAuthorityIsRefused() throws IOException {
-    Configuration conf = configuration(cluster.issueForeign(user("etl")));
+    Configuration conf = configuration(cluster, cluster.issueForeign(user("etl")));
     assertThatThrownBy(() -> FileSystem.newInstance(CLUSTER, conf))
         .isInstanceOf(AccessControlException.class);
   }

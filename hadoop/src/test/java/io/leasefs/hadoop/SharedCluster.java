@@ -54,6 +54,7 @@ final class SharedCluster implements BeforeAllCallback {
   static Configuration configuration() {
     Configuration conf = new Configuration(false);
     conf.set("fs.defaultFS", uri().toString());
+    conf.set("fs.permissions.umask-mode", "022");
     conf.set("fs.AbstractFileSystem.leasefs.impl", LeaseAbstractFileSystem.class.getName());
     conf.set("fs.AbstractFileSystem.file.impl", "org.apache.hadoop.fs.local.LocalFs");
     return conf;
