@@ -100,7 +100,7 @@ class LauncherIT {
         "version");
     assertThat(temporary.resolve("lease fs/lib/aot/service.log"))
         .content()
-        .contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
+        .contains("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching", "-Dsun.net.inetaddr.ttl=1");
   }
 
   @Test

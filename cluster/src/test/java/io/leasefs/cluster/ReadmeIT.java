@@ -43,7 +43,8 @@ class ReadmeIT {
     map.put("bin/leasefs version", out -> assertThat(out).startsWith("leasefs "));
     map.put(
         "cat \"$tour/mini.out\"",
-        out -> assertThat(out).contains("cluster ready: 1 master", "4 chunkservers"));
+        out ->
+            assertThat(out).contains("cluster ready: 1 master", "4 chunkservers", "console: http"));
     map.put("bin/leasefs ls -h /tour", out -> assertThat(out).contains("/tour/numbers.txt"));
     map.put(
         "bin/leasefs tail -n 3 /tour/numbers.txt",

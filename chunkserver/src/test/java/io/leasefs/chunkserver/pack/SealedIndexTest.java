@@ -9,6 +9,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ReplicaId;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,10 @@ class SealedIndexTest {
   }
 
   private PackEntry entry(long handle) {
+    return entry(handle, number(), random.nextInt(), random.nextInt());
+  }
+
+  private PackEntry entry(long handle, long lengthBytes, int offset, int stateBytes) {
     ChunkSpec spec =
         new ChunkSpec(
             new ChunkHandle(handle),
@@ -34,11 +39,10 @@ class SealedIndexTest {
             number(),
             number(),
             number(),
-            new ChunkSeal(number(), number(), random.nextInt()),
+            new ChunkSeal(number(), lengthBytes, random.nextInt()),
             random.nextBoolean(),
             random.nextBoolean());
-    return new PackEntry(
-        summary, random.nextInt(), random.nextInt(), random.nextInt(), random.nextInt());
+    return new PackEntry(summary, random.nextInt(), random.nextInt(), offset, stateBytes);
   }
 
   @Test
@@ -62,8 +66,21 @@ class SealedIndexTest {
   }
 
   @Test
+  void entriesWithImpossibleSizesAreRejectedDespiteTheirChecksum() {
+    for (PackEntry entry :
+        List.of(
+            entry(7, ChunkSpec.MAX_CAPACITY + 1, 0, 8),
+            entry(7, 1, -1, 8),
+            entry(7, 1, 0, 3),
+            entry(7, 1, 0, Integer.MAX_VALUE))) {
+      ByteBuffer bytes = PackCodec.encode(new PackCodec.Slot(entry, false));
+      assertThat(PackCodec.decode(bytes, entry.pack(), entry.slot())).isNull();
+    }
+  }
+
+  @Test
   void entriesOnDiskKeepEveryFieldAndDetectEveryChangedByte() {
-    PackEntry entry = entry(7);
+    PackEntry entry = entry(7, 987_654, 0x12345678, 0x1020304);
     PackCodec.Slot slot = new PackCodec.Slot(entry, true);
     assertThat(PackCodec.decode(PackCodec.encode(slot), entry.pack(), entry.slot()))
         .isEqualTo(slot);

@@ -1,6 +1,5 @@
 package io.leasefs.cli.command;
 
-
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.common.error.ErrorCode;

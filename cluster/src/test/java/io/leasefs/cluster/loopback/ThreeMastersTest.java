@@ -21,6 +21,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.Channels;
 import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.master.lease.LeaderLease;
 import io.leasefs.testkit.FreePorts;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
@@ -126,6 +127,8 @@ class ThreeMastersTest {
     ServerChild old = cluster.leader();
     Probe probe = new Probe(old, "/isolated");
     links.isolate(old);
+    // Until its leader lease ends, no successor serves and the old leader may still answer.
+    Thread.sleep(Duration.ofNanos(3 * LeaderLease.TTL_NANOS));
     assertRefused(probe.send()); // sent while Ratis still considers it the leader
     client.delete("/isolated");
     assertRefused(probe.send());

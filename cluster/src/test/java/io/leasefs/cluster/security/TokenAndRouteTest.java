@@ -113,9 +113,9 @@ class TokenAndRouteTest {
           .isEqualTo(100);
 
       for (Access access : List.of(Access.READ, Access.STATUS, Access.WRITE)) {
-assertDenied(asOther.chunkToken(new Request(access, chunk.handle())));
-}
-ChunkApi server = other.chunkServer(at.address());
+        assertDenied(asOther.chunkToken(new Request(access, chunk.handle())));
+      }
+      ChunkApi server = other.chunkServer(at.address());
       for (ReadMode mode : ReadMode.values()) {
         assertDenied(read(server, chunk, 1, mode));
         assertDenied(read(server, chunk, 0, mode));

@@ -13,6 +13,8 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
+import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -39,6 +41,7 @@ class RatisGroupTest {
   private final TreeMap<ServerId, ServerAddress> peers = new TreeMap<>();
   private final List<RatisOperationLog> logs = new CopyOnWriteArrayList<>();
   private final List<String> fatal = new CopyOnWriteArrayList<>();
+  private int port = 18_000;
 
   @AfterEach
   void closeAll() {
@@ -46,12 +49,21 @@ class RatisGroupTest {
     logs.clear();
   }
 
+  /** A port below the ephemeral range, so that no connection takes it while its master is down. */
+  private ServerAddress nextFreeAddress() throws IOException {
+    while (true) {
+      try (ServerSocket free = new ServerSocket(++port, 1, InetAddress.getLoopbackAddress())) {
+        return new ServerAddress("127.0.0.1", free.getLocalPort());
+      } catch (BindException inUse) {
+        assertThat(port).isLessThan(20_000);
+      }
+    }
+  }
+
   @Test
   void wipedMasterWaitsForALeaderAndCatchesUpFromACheckpoint() throws Exception {
     for (String name : List.of("a", "b", "c")) {
-      try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-        peers.put(new ServerId(name), new ServerAddress("127.0.0.1", free.getLocalPort()));
-      }
+      peers.put(new ServerId(name), nextFreeAddress());
     }
     int made = 0;
     openAll();

@@ -3,6 +3,9 @@ package io.leasefs.master.log.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
@@ -37,6 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 @Timeout(60)
 class RatisOperationLogTest {
@@ -472,13 +476,24 @@ class RatisOperationLogTest {
     TreeMap<ServerId, ServerAddress> peers =
         new TreeMap<>(RatisSettings.alone(SELF, folder).peers());
     peers.put(new ServerId("m2"), new ServerAddress("127.0.0.1", 0));
+    Logger checks = (Logger) LoggerFactory.getLogger(StartupChecks.class);
+    ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+    warnings.start();
+    checks.addAppender(warnings);
     try (RatisOperationLog log =
         RatisOperationLog.open(
             new RatisSettings(SELF, folder, peers, 100),
             new ReplicatedState(),
             (line, cause) -> fatal.add(line))) {
       assertThat(log.alone()).isTrue();
+    } finally {
+      checks.detachAppender(warnings);
     }
+    assertThat(warnings.list)
+        .extracting(ILoggingEvent::getFormattedMessage)
+        .singleElement()
+        .asString()
+        .startsWith("m2 is in --peers but not a member; add it with 'leasefs masters add m2=");
     assertThat(open(1_000_000).alone()).isTrue();
     assertThat(fatal).isEmpty();
   }
