@@ -40,9 +40,9 @@ class FsShellIT {
       var list = hadoop.fs("-ls", root, root + "missing");
       var cat = hadoop.fs("-cat", "leasefs://test/data");
       assertThat(list.awaitExit(1)).contains("missing': No such file or directory");
-      assertThat(list.out()).content().contains("-rw-r--r--", " 3000000 ", root + "data");
+      assertThat(Files.readString(list.out())).contains("-rw-r--r--", " 3000000 ", root + "data");
       cat.awaitExit(0);
-      assertThat(cat.out()).hasSameBinaryContentAs(local);
+      assertThat(Files.mismatch(cat.out(), local)).isEqualTo(-1);
     }
   }
 }

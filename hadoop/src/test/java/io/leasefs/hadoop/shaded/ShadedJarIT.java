@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.ByteBuffer;
@@ -55,7 +56,7 @@ class ShadedJarIT {
   void serviceFilesNameRelocatedClasses() {
     assertThat(files)
         .filteredOn(name -> name.startsWith("META-INF/services/"))
-        .flatMap(name -> new String(read(name), UTF_8).lines().toList())
+        .flatExtracting(name -> new String(read(name), UTF_8).lines().toList())
         .filteredOn(line -> !line.isBlank() && !line.startsWith("#"))
         .isNotEmpty()
         .allMatch(provider -> files.contains(provider.replace('.', '/') + ".class"));
@@ -74,9 +75,11 @@ class ShadedJarIT {
     }
   }
 
-  private byte[] read(String name) throws IOException {
+  private byte[] read(String name) {
     try (var in = jar.getInputStream(jar.getEntry(name))) {
       return in.readAllBytes();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }
