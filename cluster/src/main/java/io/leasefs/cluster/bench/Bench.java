@@ -6,6 +6,7 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.RecordAppender;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.testkit.MiniCluster;
@@ -22,17 +23,18 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The workloads: w1, w2 (sequential writes, 1 and 4 writers), r1, r2 (the same back), r3 (64 KiB
- * positional reads), a1, a4 (1 KiB append and flush, 1 and 4 files), s1 (small files), m1
- * (metadata). Everything lies in a new directory, which is removed at the end. One thread; the work
- * itself runs on threads of its own.
+ * positional reads), a1, a4 (1 KiB append and flush, 1 and 4 files), a16 (1 KiB records from 16
+ * clients to one file), s1 (small files), m1 (metadata). Everything lies in a new directory, which
+ * is removed at the end. One thread; the work itself runs on threads of its own.
  */
 public final class Bench {
   /** Names of all, in a good order. */
   public static final List<String> ALL =
-      List.of("w1", "w2", "r1", "r2", "r3", "a1", "a4", "s1", "m1");
+      List.of("w1", "w2", "r1", "r2", "r3", "a1", "a4", "a16", "s1", "m1");
 
   private static final int PIECE = 1 << 20;
   private static final int PREAD = 64 << 10;
@@ -40,10 +42,12 @@ public final class Bench {
   private static final int SMALL = 4 << 10;
   private static final int FOLDERS = 100;
   private static final int METADATA_THREADS = 8;
+  private static final int RECORD_CLIENTS = 16;
 
   private final String base = "/bench-" + UUID.randomUUID();
 
   private final LeaseFs client;
+  private final Supplier<LeaseFs> newClient;
   private final int mebibytes;
   private final int operations;
   private final int files;
@@ -71,6 +75,7 @@ public final class Bench {
   /**
    * A bench on this cluster.
    *
+   * @param newClient connects further clients, which the benchmark closes
    * @param mebibytes total size of sequential writes and reads
    * @param operations positional reads and appends
    * @param files small and empty files
@@ -79,12 +84,14 @@ public final class Bench {
    */
   public Bench(
       LeaseFs client,
+      Supplier<LeaseFs> newClient,
       int mebibytes,
       int operations,
       int files,
       int replication,
       ServerHeap serverHeap) {
     this.client = client;
+    this.newClient = newClient;
     this.serverHeap = serverHeap;
     this.mebibytes = mebibytes;
     this.operations = operations;
@@ -104,6 +111,7 @@ public final class Bench {
       case "r3" -> results.accept(pread());
       case "a1" -> results.accept(append(1));
       case "a4" -> results.accept(append(4));
+      case "a16" -> results.accept(records());
       case "s1" -> small(results);
       case "m1" -> metadata(results);
       default ->
@@ -258,6 +266,45 @@ public final class Bench {
             }
           };
         });
+  }
+
+  /** As many records as a4 writes. Each client has its own connections and session. */
+  private BenchResult records() throws InterruptedException {
+    String path = base + "/records";
+    removeIfThere(path);
+    var _ = client.touch(path, options(), 0);
+    int each = Math.max(1, operations / 4);
+    long bytes = (long) APPEND * each * RECORD_CLIENTS;
+    List<LeaseFs> clients = new ArrayList<>();
+    try {
+      List<RecordAppender> appenders = new ArrayList<>();
+      for (int i = 0; i < RECORD_CLIENTS; i++) {
+        clients.add(newClient.get());
+        appenders.add(clients.getLast().recordAppender(path));
+      }
+      BenchResult result =
+          timed(
+              "record1k",
+              RECORD_CLIENTS,
+              each,
+              bytes,
+              worker ->
+                  number -> {
+                    var _ =
+                        appenders
+                            .get(worker)
+                            .append(ByteBuffer.wrap(pattern, number & 0xfff, APPEND));
+                  });
+      appenders.forEach(RecordAppender::close);
+      long stored = client.stat(path).lengthBytes();
+      if (stored != bytes) {
+        throw new LeaseFsException(
+            ErrorCode.CORRUPT, path + ": has " + stored + " bytes instead of " + bytes);
+      }
+      return result;
+    } finally {
+      clients.forEach(LeaseFs::close);
+    }
   }
 
   private String path(int number) {

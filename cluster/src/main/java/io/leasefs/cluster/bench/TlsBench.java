@@ -31,8 +31,10 @@ public final class TlsBench {
         MiniCluster secureCluster = start(true);
         LeaseFs plainClient = plainCluster.connect();
         LeaseFs secureClient = secureCluster.connect()) {
-      Bench plain = new Bench(plainClient, mebibytes, 1, 1, replication, () -> -1);
-      Bench secure = new Bench(secureClient, mebibytes, 1, 1, replication, () -> -1);
+      Bench plain =
+          new Bench(plainClient, plainCluster::connect, mebibytes, 1, 1, replication, () -> -1);
+      Bench secure =
+          new Bench(secureClient, secureCluster::connect, mebibytes, 1, 1, replication, () -> -1);
       for (String workload : List.of("w1", "r1")) {
         List<BenchResult> without = new ArrayList<>();
         List<BenchResult> with = new ArrayList<>();

@@ -30,17 +30,17 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Workloads: w1 w2 (write, 1 and 4 writers), r1 r2 (read), r3 (64 KiB positional reads),",
-      "a1 a4 (1 KiB append and flush), s1 (4 KiB files), m1 (metadata). Default: all of these.",
+      "a1 a4 (1 KiB append and flush), a16 (1 KiB records from 16 clients to one file),",
+      "s1 (4 KiB files), m1 (metadata). Default: all of these.",
       "They use a new directory on the current cluster and remove it at the end.",
       "cpu is the whole machine's busy time: client, servers and kernel.",
       "heap is the bytes allocated per payload byte; chunkservers report it with --mini only.",
       "",
-      "These workloads run alone, on temporary clusters:",
-      "masters  warm stat and create rates of one master and of three.",
-      "tls    streaming writes and reads with TLS, as ratios to plaintext.",
-      "ttl    lease renewals and failover gaps for each of --ttls.",
-      "scale  memory, write rate, idle CPU and restart time with --files files of 4 KiB, then one",
-      "       master with synthetic chunkservers. The defaults need 14 GB of disk and 8 GB of RAM.",
+      "These workloads run alone, on temporary clusters: masters (warm stat and create rates of one",
+      "master and of three), tls (streaming with TLS, as ratios to plaintext), ttl (lease renewals",
+      "and failover gaps for each of --ttls) and scale (memory, write rate, idle CPU and restart",
+      "time with --files files of 4 KiB, then one master with synthetic chunkservers). The defaults",
+      "of scale need 14 GB of disk and 8 GB of RAM.",
       "",
       "Examples:",
       "  leasefs bench w1 r1",
@@ -200,7 +200,14 @@ public final class BenchCommand extends BaseCommand {
       throws InterruptedException {
     int mebibytes = (int) (Quantities.parseSize(size) >> 20);
     try (LeaseFs cluster = LeaseFs.connect(config)) {
-      new Bench(cluster, mebibytes, operations, files.orElse(10_000), replication, serverHeap)
+      new Bench(
+              cluster,
+              () -> LeaseFs.connect(config),
+              mebibytes,
+              operations,
+              files.orElse(10_000),
+              replication,
+              serverHeap)
           .runAll(
               workloads.isEmpty() ? Bench.ALL : workloads,
               warmUp,
