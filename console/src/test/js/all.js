@@ -36,6 +36,8 @@ let page;
 /** Script errors, policy violations and requests to other origins. @type {string[]} */
 const problems = [];
 let origin = "";
+/** The one other origin that a test opens. @type {string | undefined} */
+let otherSite;
 let killed = "";
 let gapSeconds = 0;
 
@@ -102,7 +104,10 @@ async function openBrowser() {
     "console",
     (line) => /Content.Security.Policy/.test(line.text()) && problems.push(line.text()),
   );
-  page.on("request", (request) => request.url().startsWith(origin) || problems.push(request.url()));
+  page.on("request", (request) => {
+    const url = request.url();
+    if (!url.startsWith(origin) && !url.startsWith(otherSite ?? origin)) problems.push(url);
+  });
 }
 
 describe("a mini-cluster", () => {
@@ -168,10 +173,10 @@ describe("a mini-cluster", () => {
     t.after(() => site.close());
     await once(site.listen(0, "127.0.0.1"), "listening");
     const { port } = /** @type {import("node:net").AddressInfo} */ (site.address());
-    const other = await page.context().newPage();
-    await other.goto(`http://127.0.0.1:${port}/`);
-    const [response] = await Promise.all([other.waitForResponse(action), other.click("button")]);
-    await other.close();
+    otherSite = `http://127.0.0.1:${port}/`;
+    await page.goto(otherSite);
+    const [response] = await Promise.all([page.waitForResponse(action), page.click("button")]);
+    await page.waitForURL((url) => url.href === action);
     assert.equal(response.status(), 403);
     assert.equal((await overview()).writer, undefined);
   });
