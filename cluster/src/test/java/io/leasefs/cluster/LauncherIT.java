@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -110,6 +112,26 @@ class LauncherIT {
           run(Map.of("LEASEFS_NO_AOT", "1", "LC_ALL", locale), script.toString(), "lös");
       assertThat(outcome.exitCode()).isEqualTo(2);
       assertThat(outcome.err()).as(locale).contains("lös");
+    }
+  }
+
+  @Test
+  void tlsLibrariesDoNotLogToStandardError() throws Exception {
+    String certs = temporary.resolve("certs").toString();
+    Map<String, String> environment =
+        Map.of(
+            "LEASEFS_NO_AOT", "1",
+            "LEASEFS_TLS_CERT", certs + "/etl.crt",
+            "LEASEFS_TLS_KEY", certs + "/etl.key",
+            "LEASEFS_TLS_CA", certs + "/ca.crt");
+    run(environment, script.toString(), "certs", "init", "--dir", certs);
+    run(environment, script.toString(), "certs", "issue", "etl", "--dir", certs);
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String master = "127.0.0.1:" + silent.getLocalPort();
+      Outcome outcome =
+          run(environment, script.toString(), "-m", master, "--timeout", "1s", "whoami");
+      assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(6);
+      assertThat(outcome.err()).doesNotContain("io.netty");
     }
   }
 
