@@ -11,9 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.nio.NioEventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketChannel;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,33 +46,38 @@ record Bootstrap(
       return new Bootstrap(settings.peers(), settings.peers(), false);
     }
     AtomicBoolean lost = new AtomicBoolean();
-    // Binding also finds a port in use, for which Ratis would end the JVM.
-    Server server =
+    PeerService service =
         new PeerService(
-                settings.self(),
-                _ ->
-                    PeerStatus.starting(
-                        settings.self(),
-                        lost.get() ? PeerStatus.Phase.LOST : PeerStatus.Phase.STARTING,
-                        hasLog))
-            .addTo(
-                RaftTls.server(
-                    NettyServerBuilder.forAddress(
-                        new InetSocketAddress(
-                            InetAddress.getAllByName(settings.listen().host())[0],
-                            settings.listen().port())),
-                    settings.tls()))
-            .build()
-            .start();
+            settings.self(),
+            _ ->
+                PeerStatus.starting(
+                    settings.self(),
+                    lost.get() ? PeerStatus.Phase.LOST : PeerStatus.Phase.STARTING,
+                    hasLog));
+    InetSocketAddress address =
+        new InetSocketAddress(
+            InetAddress.getAllByName(settings.listen().host())[0], settings.listen().port());
+    // gRPC's shutdown can miss a connection that it has just accepted, and then never terminates.
+    // Stopping the event loop closes every connection, and the port.
+    EventLoopGroup loop = new NioEventLoopGroup(1);
     try {
+      NettyServerBuilder builder =
+          NettyServerBuilder.forAddress(address)
+              .channelType(NioServerSocketChannel.class)
+              .bossEventLoopGroup(loop)
+              .workerEventLoopGroup(loop);
+      // Binding also finds a port in use, for which Ratis would end the JVM.
+      Server server = service.addTo(RaftTls.server(builder, settings.tls())).build().start();
       try {
         return hasLog ? new Bootstrap(Map.of(), settings.peers(), false) : askPeers(settings, lost);
       } finally {
-        server.shutdownNow().awaitTermination();
+        server.shutdownNow();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while waiting for the other masters", e);
+    } finally {
+      var _ = loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     }
   }
 
