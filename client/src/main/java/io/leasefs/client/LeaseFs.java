@@ -91,6 +91,7 @@ public final class LeaseFs implements AutoCloseable {
   private final BufferPool pool = new BufferPool(Frame.MAX_PAYLOAD, KEPT_BUFFERS);
   private final Callbacks callbacks = new Callbacks();
   private final OpenWriters openWriters = new OpenWriters();
+  private final FileLengths lengths = new FileLengths(this::reader);
   private final AtomicBoolean disconnected = new AtomicBoolean();
   private volatile boolean greeted;
 
@@ -252,7 +253,7 @@ public final class LeaseFs implements AutoCloseable {
     FileWriter writer =
         writer(opened(openFiles.openExclusive(FilePath.parse(path))), true, config.shortLived());
     try {
-      writer.setStatus(withFlushedLength(writer.status()));
+      writer.setStatus(lengths.withFlushedLength(writer.status()));
       return writer;
     } catch (LeaseFsException failure) {
       writer.abort();
@@ -589,24 +590,12 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Returns the status of a file or directory, or fails with NOT_FOUND. The length includes what
-   * open writers have flushed, if the caller may read or write the file.
+   * writers have flushed to an open last chunk. It is {@linkplain FileStatus#lengthIncomplete
+   * incomplete} if the caller may neither read nor write the file, or if the file is closed and that
+   * chunk is unavailable.
    */
   public FileStatus stat(String path) {
-    return withFlushedLength(loggedStatus(path));
-  }
-
-  private FileStatus withFlushedLength(FileStatus status) {
-    if (status.folder() || status.openWriters() == 0 || status.chunkCount() == 0) {
-      return status;
-    }
-    try {
-      return status.withLength(Waits.join(reader(status).length()));
-    } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.PERMISSION) {
-        return status;
-      }
-      throw failure;
-    }
+    return lengths.withFlushedLength(loggedStatus(path));
   }
 
   private AsyncReader reader(FileStatus status) {
@@ -664,12 +653,13 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Returns up to {@code limit} entries of a directory whose names sort after {@code after}.
-   * Listing a file returns that file.
+   * Listing a file returns that file. Closed files have the same length as in {@link #stat}; that of
+   * a file with writers may be {@linkplain FileStatus#lengthIncomplete incomplete}.
    */
   public List<FileStatus> list(String path, String after, int limit) {
     beforeRequest();
     FilePath parsed = FilePath.parse(path);
-    return Waits.join(router.ask("list " + path, master -> master.list(parsed, after, limit)));
+    return lengths.withClosedLengths(Waits.join(router.ask("list " + path, master -> master.list(parsed, after, limit))));
   }
 
   /**

@@ -114,7 +114,7 @@ final class LsCommand extends WalkingCommand {
         status.folder() ? "-" : Integer.toString(status.replication()),
         FileStatus.displayName(status.owner()),
         FileStatus.displayName(status.group()),
-        status.openWriters() > 0 ? "open" : "",
+        status.openWriters() > 0 || status.lengthIncomplete() ? "open" : "",
         FileRows.size(status, human),
         Quantities.minute(status.modifiedMillis()),
         status.folder()

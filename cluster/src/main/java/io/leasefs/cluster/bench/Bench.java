@@ -295,6 +295,7 @@ public final class Bench {
                             .get(worker)
                             .append(ByteBuffer.wrap(pattern, number & 0xfff, APPEND));
                   });
+      appenders.forEach(RecordAppender::close);
       long stored = client.stat(path).lengthBytes();
       if (stored != bytes) {
         throw new LeaseFsException(

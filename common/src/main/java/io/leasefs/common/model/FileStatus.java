@@ -6,7 +6,7 @@ package io.leasefs.common.model;
  * @param path where it was found
  * @param id its identity
  * @param folder true for a folder
- * @param lengthBytes of a file: sum of logged seals (an open last chunk is not counted here)
+ * @param lengthBytes of a file; a lower bound if {@code lengthIncomplete}
  * @param replication goal: copies wanted
  * @param chunkBytes capacity of its chunks
  * @param durability of its mutations
@@ -17,6 +17,7 @@ package io.leasefs.common.model;
  * @param chunkCount of a file; of a folder: the number of entries
  * @param owner empty if it belongs to the administrators, like everything created without TLS
  * @param group empty if it belongs to the administrators
+ * @param lengthIncomplete whether {@code lengthBytes} leaves out an open last chunk
  */
 public record FileStatus(
     FilePath path,
@@ -32,7 +33,42 @@ public record FileStatus(
     int openWriters,
     int chunkCount,
     String owner,
-    String group) {
+    String group,
+    boolean lengthIncomplete) {
+
+  /** A status whose length is complete. */
+  public FileStatus(
+      FilePath path,
+      FileId id,
+      boolean folder,
+      long lengthBytes,
+      int replication,
+      long chunkBytes,
+      Durability durability,
+      int mode,
+      long modifiedMillis,
+      long createdMillis,
+      int openWriters,
+      int chunkCount,
+      String owner,
+      String group) {
+    this(
+        path,
+        id,
+        folder,
+        lengthBytes,
+        replication,
+        chunkBytes,
+        durability,
+        mode,
+        modifiedMillis,
+        createdMillis,
+        openWriters,
+        chunkCount,
+        owner,
+        group,
+        false);
+  }
 
   /** The status of a file or directory that belongs to the administrators. */
   public FileStatus(
@@ -65,7 +101,7 @@ public record FileStatus(
         "");
   }
 
-  /** Returns a copy with this length. */
+  /** Returns a copy with this length, which counts as complete. */
   public FileStatus withLength(long bytes) {
     return new FileStatus(
         path,

@@ -332,6 +332,7 @@ public final class ProtoCodec {
         .setChunkCount(value.chunkCount())
         .setOwner(value.owner())
         .setGroup(value.group())
+        .setLengthIncomplete(value.lengthIncomplete())
         .build();
   }
 
@@ -350,7 +351,8 @@ public final class ProtoCodec {
         value.getOpenWriters(),
         value.getChunkCount(),
         value.getOwner(),
-        value.getGroup());
+        value.getGroup(),
+        value.getLengthIncomplete());
   }
 
   public static QuotaProto toProto(Quota value) {

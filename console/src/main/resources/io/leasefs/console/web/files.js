@@ -33,9 +33,10 @@ function pathInput() {
 }
 
 /** @param {FileStatus} file */
-function size({ folder, chunkCount, lengthBytes, openWriters }) {
+function size({ folder, chunkCount, lengthBytes, lengthIncomplete, openWriters }) {
   if (folder) return count(chunkCount, "entry", "entries");
-  return openWriters ? `at least ${bytes(lengthBytes)}, being written` : bytes(lengthBytes);
+  if (openWriters) return `at least ${bytes(lengthBytes)}, being written`;
+  return lengthIncomplete ? `at least ${bytes(lengthBytes)}` : bytes(lengthBytes);
 }
 
 /** @param {FileStatus} file */

@@ -94,6 +94,7 @@ export interface FileStatus {
   replication: number;
   durability: string;
   modifiedMillis: number;
+  lengthIncomplete: boolean;
   openWriters: number;
   chunkCount: number;
 }

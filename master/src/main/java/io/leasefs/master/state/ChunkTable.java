@@ -201,6 +201,12 @@ final class ChunkTable {
     return entry == null ? 0 : reservedBytes(entry);
   }
 
+  /** Whether only the chunk's replicas know its length. Packed chunks are all sealed. */
+  boolean lacksLength(ChunkHandle handle) {
+    ChunkEntry entry = active.get(handle);
+    return entry != null && entry.loggedLength().isEmpty();
+  }
+
   private static long reservedBytes(ChunkEntry entry) {
     boolean canGrow =
         entry.fixedLength() == 0 && (!entry.isSealed() || entry.pending().isPresent());

@@ -69,7 +69,9 @@ final class FileReads {
                       .count(),
               file.chunks.length,
               inode.attributes.owner(),
-              inode.attributes.group());
+              inode.attributes.group(),
+              file.chunks.length > 0
+                  && chunks.lacksLength(new ChunkHandle(file.chunks[file.chunks.length - 1])));
     };
   }
 

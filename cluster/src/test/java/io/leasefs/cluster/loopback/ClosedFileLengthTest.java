@@ -1,0 +1,72 @@
+package io.leasefs.cluster.loopback;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.client.CacheOptions;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.RecordAppender;
+import io.leasefs.common.model.FileStatus;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The length of a file whose writers have closed it without sealing the last chunk. */
+class ClosedFileLengthTest {
+  private InProcessCluster cluster;
+  private LeaseFs files;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = InProcessCluster.start(1);
+    files = cluster.client();
+    var _ = files.touch("/log", CreateOptions.DEFAULT.withReplication(1), 0);
+  }
+
+  @AfterEach
+  void stop() {
+    files.close();
+    cluster.close();
+  }
+
+  @Test
+  void statAndListingsCountTheLastChunk() {
+    try (LeaseFs cached = LeaseFs.connect(config().withCache(CacheOptions.named("reader")))) {
+      assertThat(cached.stat("/log").lengthBytes()).isZero();
+      appendRecord().close();
+      assertThat(files.list("/").next().lengthBytes()).isEqualTo(100);
+      appendRecord().close();
+      assertThat(files.stat("/log").lengthBytes()).isEqualTo(200);
+      appendRecord().close();
+      assertThat(cached.stat("/log").lengthBytes()).isEqualTo(300);
+      assertThat(cluster.shell().run("ls", "--json", "/").out()).contains("\"lengthBytes\": 300");
+    }
+  }
+
+  @Test
+  void anUnavailableLastChunkLeavesTheLengthIncomplete() {
+    RecordAppender records = appendRecord();
+    assertThat(files.stat("/log").lengthIncomplete()).isFalse();
+    cluster.stopChunkServer(cluster.names().getFirst());
+    records.close();
+    try (LeaseFs impatient = LeaseFs.connect(config().withTimeout(Duration.ofMillis(700)))) {
+      FileStatus listed = impatient.list("/").next();
+      assertThat(listed.lengthIncomplete()).isTrue();
+      assertThat(listed.lengthBytes()).isZero();
+      assertThat(impatient.stat("/log")).isEqualTo(listed);
+    }
+  }
+
+  private LeaseFsConfig config() {
+    return LeaseFsConfig.of(cluster.masterAddress().toString());
+  }
+
+  private RecordAppender appendRecord() {
+    RecordAppender records = files.recordAppender("/log");
+    var _ = records.append(ByteBuffer.allocate(100));
+    return records;
+  }
+}
