@@ -51,6 +51,7 @@ public final class MiniCluster implements AutoCloseable {
   private final List<ServerChild> masters;
   private final List<ServerChild> chunkServers;
   private final Thread hook;
+  private volatile boolean temporary;
   private final Map<ServerChild, ServerAddress> masterAddresses = new ConcurrentHashMap<>();
   private @Nullable LeaseFsException shortage;
   private volatile boolean over;
@@ -64,7 +65,8 @@ public final class MiniCluster implements AutoCloseable {
     this.masters = masters;
     this.chunkServers = Collections.unmodifiableList(chunkServers);
 
-    this.hook = new Thread(() -> end(config.temporary()), "stop the mini-cluster");
+    this.temporary = config.temporary();
+    this.hook = new Thread(() -> end(temporary), "stop the mini-cluster");
   }
 
   /**
@@ -427,13 +429,18 @@ public final class MiniCluster implements AutoCloseable {
     return over;
   }
 
+  /** Keeps the directory, with the logs, when the cluster stops, even if it is temporary. */
+  public void keepFolder() {
+    temporary = false;
+  }
+
   /**
    * Stops all: the chunkservers first, so that they can give their leases back. Then a temporary
    * folder is removed.
    */
   @Override
   public void close() {
-    close(config.temporary());
+    close(temporary);
   }
 
   private void close(boolean remove) {

@@ -33,7 +33,8 @@ import picocli.CommandLine.Parameters;
         Exit 0: no record was lost, duplicated or reordered, reads were consistent, no two
         primaries overlapped, replicas match, and the cluster recovered. Otherwise the exit
         code is 10. A run that does not reach 50 appends a second in its first minute injects
-        nothing, reports VOID and also exits with 10.
+        nothing, reports VOID and also exits with 10. A run that does not pass keeps the
+        cluster's directory, with the logs, and prints its path.
 
         Examples:
           leasefs torture 2m
@@ -68,7 +69,7 @@ public final class TortureCommand extends BaseCommand {
       description = "Faults to inject. Default: all.")
   private @Nullable String faults;
 
-  @Option(names = "--keep", description = "Keep the cluster's directory.")
+  @Option(names = "--keep", description = "Keep the cluster's directory even if the run passes.")
   private boolean keep;
 
   @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")

@@ -113,7 +113,7 @@ public final class Torture {
   /**
    * Runs it.
    *
-   * @param keep whether the cluster's folder stays
+   * @param keep whether the cluster's directory is kept even if the run passes
    * @param secure whether it uses mutual TLS
    */
   public TortureVerdict run(boolean keep, boolean secure) throws IOException, InterruptedException {
@@ -142,8 +142,35 @@ public final class Torture {
     }
     try (RaftLinks links = new RaftLinks();
         MiniCluster cluster = MiniCluster.start(links.connect(config))) {
-      return runOn(cluster, links);
+      return keepUnlessPassed(cluster, () -> runOn(cluster, links));
     }
+  }
+
+  /** The part of a run that needs the cluster. */
+  interface Trial {
+    TortureVerdict run() throws IOException, InterruptedException;
+  }
+
+  /** Keeps the cluster's logs unless the trial passes or the user interrupts it. */
+  TortureVerdict keepUnlessPassed(MiniCluster cluster, Trial trial)
+      throws IOException, InterruptedException {
+    try {
+      TortureVerdict verdict = trial.run();
+      if (!verdict.passed()) {
+        keepLogs(cluster);
+      }
+      return verdict;
+    } catch (IOException | RuntimeException | Error failure) {
+      if (!Thread.currentThread().isInterrupted()) {
+        keepLogs(cluster);
+      }
+      throw failure;
+    }
+  }
+
+  private void keepLogs(MiniCluster cluster) {
+    cluster.keepFolder();
+    tell("the run did not pass; its logs and data are kept in " + cluster.folder());
   }
 
   private TortureVerdict runOn(MiniCluster cluster, RaftLinks links)

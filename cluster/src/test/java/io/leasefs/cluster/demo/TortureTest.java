@@ -1,18 +1,28 @@
 package io.leasefs.cluster.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.MiniConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The long one: an hour of {@code leasefs torture}, or what {@code -Dleasefs.torture=DURATION}
  * says. In the profile {@code torture} only.
  */
 class TortureTest {
+  @TempDir Path directory;
+
   @Test
   @Tag("torture")
   void nothingIsLostInAnHourOfFaults() throws Exception {
@@ -30,6 +40,50 @@ class TortureTest {
     System.out.println(verdict);
     assertThat(verdict.failures()).isEmpty();
     assertThat(verdict.passed()).isTrue();
+  }
+
+  @Test
+  void aRunThatDoesNotPassKeepsItsLogsAndSaysWhere() throws Exception {
+    List<String> lines = new ArrayList<>();
+    Torture torture = new Torture(1, 3_000_000_000L, 1, 1, List.of(), (_, line) -> lines.add(line));
+    MiniConfig temporary =
+        new MiniConfig(
+            directory, true, 1, List.of(), List.of(), Map.of(), List.of("-XX:TieredStopAtLevel=1"));
+    try (MiniCluster cluster = MiniCluster.startMasterOnly(temporary)) {
+      var _ = torture.keepUnlessPassed(cluster, () -> verdict(List.of()));
+      assertThat(lines).isEmpty();
+
+      var _ = torture.keepUnlessPassed(cluster, () -> verdict(List.of("a record was lost")));
+      Torture.Trial broken =
+          () -> {
+            throw new IOException("no room");
+          };
+      assertThatThrownBy(() -> torture.keepUnlessPassed(cluster, broken)).hasMessage("no room");
+    }
+    assertThat(directory.resolve("log/master.log")).exists();
+    assertThat(lines).hasSize(2).allMatch(line -> line.endsWith("kept in " + directory));
+  }
+
+  private static TortureVerdict verdict(List<String> failures) {
+    HistoryCheck history = new HistoryCheck(1, 0, 0, 1, 0, List.of());
+    return new TortureVerdict(
+        1,
+        0,
+        0,
+        0,
+        0,
+        1,
+        1,
+        0,
+        0,
+        0,
+        0,
+        history,
+        100,
+        Map.of("kill", 1),
+        List.of(),
+        false,
+        failures);
   }
 
   @Test
