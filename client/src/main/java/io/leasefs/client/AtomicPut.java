@@ -25,7 +25,7 @@ public final class AtomicPut implements AutoCloseable {
     this.sibling = sibling;
     this.replace = replace;
     this.writer = writer;
-    writer.stage();
+    writer.stage(target);
   }
 
   /** Returns the writer for the content. It may be closed before the commit. */
@@ -70,9 +70,12 @@ public final class AtomicPut implements AutoCloseable {
    */
   public LeaseFsException notPut(LeaseFsException failure) {
     boolean unknown = failure.code() == ErrorCode.OUTCOME_UNKNOWN;
+    String prefix = target + ": ";
+    String message = String.valueOf(failure.getMessage());
+    String reason = message.startsWith(prefix) ? message.substring(prefix.length()) : message;
     return new LeaseFsException(
         unknown ? ErrorCode.TIMED_OUT : failure.code(),
-        target + ": not put, and nothing of it is kept: " + failure.getMessage(),
+        prefix + "not put, and nothing of it is kept: " + reason,
         unknown ? null : failure.hint(),
         failure);
   }

@@ -15,6 +15,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.SealedChunk;
 import java.io.OutputStream;
@@ -57,8 +58,8 @@ public final class FileWriter extends OutputStream {
   private long acknowledged;
   private long inDoubt;
 
-  /** Belongs to an {@link AtomicPut}: only its commit or abort closes the file. */
-  private boolean staged;
+  /** Set if this belongs to an {@link AtomicPut}, whose commit or abort alone closes the file. */
+  private @Nullable FilePath putTarget;
 
   /** The application has called {@link #close()}. */
   private boolean streamClosed;
@@ -226,16 +227,24 @@ public final class FileWriter extends OutputStream {
 
   private void check() {
     if (closed || streamClosed) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, status().path() + ": the writer is closed");
+      throw reported(
+          new LeaseFsException(
+              ErrorCode.INVALID_ARGUMENT, status().path() + ": the writer is closed"));
     }
     throwFailure();
   }
 
   private void throwFailure() {
     if (failure != null) {
-      throw failure.saying(String.valueOf(failure.getMessage()));
+      throw reported(failure);
     }
+  }
+
+  /** Returns a copy with the caller's stack trace. For a put, it names the target. */
+  private LeaseFsException reported(LeaseFsException cause) {
+    return putTarget == null
+        ? cause.saying(String.valueOf(cause.getMessage()))
+        : HiddenSibling.withTarget(cause, status().path(), putTarget);
   }
 
   /**
@@ -285,14 +294,14 @@ public final class FileWriter extends OutputStream {
   @Override
   public synchronized void close() {
     streamClosed = true;
-    if (!staged) {
+    if (putTarget == null) {
       close(Optional.empty());
     }
   }
 
   /** Hands the file's fate to an {@link AtomicPut}. */
-  synchronized void stage() {
-    staged = true;
+  synchronized void stage(FilePath target) {
+    putTarget = target;
   }
 
   /**
@@ -304,7 +313,7 @@ public final class FileWriter extends OutputStream {
     }
     synchronized (this) {
       // An uncommitted put is discarded with the session.
-      if (!staged) {
+      if (putTarget == null) {
         close();
       }
     }
@@ -358,7 +367,7 @@ public final class FileWriter extends OutputStream {
       if (failure == null) {
         failure = failed;
       } else {
-        LeaseFsException both = failure.saying(String.valueOf(failure.getMessage()));
+        LeaseFsException both = reported(failure);
         both.addSuppressed(failed);
         throw both;
       }

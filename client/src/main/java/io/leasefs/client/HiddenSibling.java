@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.nio.charset.StandardCharsets;
 
@@ -15,6 +16,12 @@ final class HiddenSibling {
       name = name.substring(0, name.offsetByCodePoints(name.length(), -1));
     }
     return target.parent().child(start + name);
+  }
+
+  /** Returns the failure with the target's name in place of the sibling's, which no user knows. */
+  static LeaseFsException withTarget(LeaseFsException failure, FilePath sibling, FilePath target) {
+    return failure.saying(
+        String.valueOf(failure.getMessage()).replace(sibling.name(), target.name()));
   }
 
   private static int bytes(String text) {

@@ -13,6 +13,7 @@ import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.meta.ClientSession;
+import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
@@ -522,8 +523,7 @@ public final class LeaseFs implements AutoCloseable {
           token == 0 ? create(sibling, options, false) : createFenced(sibling, options, token);
       return new AtomicPut(this, target, sibling, replace, writer);
     } catch (LeaseFsException failure) {
-      String message = String.valueOf(failure.getMessage());
-      throw failure.saying(message.replace(sibling.text(), target.text()));
+      throw HiddenSibling.withTarget(failure, sibling, target);
     }
   }
 
@@ -591,8 +591,8 @@ public final class LeaseFs implements AutoCloseable {
   /**
    * Returns the status of a file or directory, or fails with NOT_FOUND. The length includes what
    * writers have flushed to an open last chunk. It is {@linkplain FileStatus#lengthIncomplete
-   * incomplete} if the caller may neither read nor write the file, or if the file is closed and that
-   * chunk is unavailable.
+   * incomplete} if the caller may neither read nor write the file, or if the file is closed and
+   * that chunk is unavailable.
    */
   public FileStatus stat(String path) {
     return lengths.withFlushedLength(loggedStatus(path));
@@ -653,13 +653,14 @@ public final class LeaseFs implements AutoCloseable {
 
   /**
    * Returns up to {@code limit} entries of a directory whose names sort after {@code after}.
-   * Listing a file returns that file. Closed files have the same length as in {@link #stat}; that of
-   * a file with writers may be {@linkplain FileStatus#lengthIncomplete incomplete}.
+   * Listing a file returns that file. Closed files have the same length as in {@link #stat}; that
+   * of a file with writers may be {@linkplain FileStatus#lengthIncomplete incomplete}.
    */
   public List<FileStatus> list(String path, String after, int limit) {
     beforeRequest();
     FilePath parsed = FilePath.parse(path);
-    return lengths.withClosedLengths(Waits.join(router.ask("list " + path, master -> master.list(parsed, after, limit))));
+    return lengths.withClosedLengths(
+        Waits.join(router.ask("list " + path, master -> master.list(parsed, after, limit))));
   }
 
   /**
@@ -918,7 +919,11 @@ public final class LeaseFs implements AutoCloseable {
     List<ChunkLayout> chunks = new ArrayList<>(page.chunks());
     while (!page.complete() && !page.chunks().isEmpty()) {
       int from = chunks.size();
-      page = Waits.join(router.ask(what, master -> master.layout(file, from, LIST_PAGE)));
+      page =
+          Waits.join(
+              FileErrors.withPath(
+                  first.status().path(),
+                  router.ask(what, master -> master.layout(file, from, LIST_PAGE))));
       chunks.addAll(page.chunks());
     }
     return new FileLayout(

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class ErrorReport {
   private static final String NOTHING_THERE = ": no such file or ";
   private static final String NO_PARENT = ": parent directory does not exist";
+  private static final String OPEN_CHUNK = "a chunk counts at its full size";
 
   private final LeaseFsException error;
   private final String command;
@@ -99,6 +100,10 @@ public final class ErrorReport {
     }
     if (error.code() == ErrorCode.PERMISSION && message.contains("needs -w- on / (")) {
       return "an administrator can give you a directory: 'leasefs mkdir -p --owner NAME /user/NAME'";
+    }
+    if (error.code() == ErrorCode.QUOTA_EXCEEDED && message.contains(OPEN_CHUNK)) {
+      return "an open chunk is charged in full, so create the file with a smaller --chunk-size; or "
+          + usualHint(error.code());
     }
     return error.hint() == null ? usualHint(error.code()) : error.hint();
   }

@@ -3,6 +3,7 @@ package io.leasefs.client.data;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
+import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.Frame;
@@ -101,6 +102,10 @@ public final class AsyncEditor {
 
   /** Shortens the file atomically. Fails with INVALID_ARGUMENT if it is shorter than the length. */
   public CompletableFuture<Void> truncate(long length) {
+    return FileErrors.withPath(path(), requestTruncation(length));
+  }
+
+  private CompletableFuture<Void> requestTruncation(long length) {
     AtomicInteger inDoubt = new AtomicInteger();
     return router
         .change(
@@ -121,7 +126,7 @@ public final class AsyncEditor {
             thrown -> {
               LeaseFsException failure = Futures.failureOf(thrown);
               if (failure.code() == ErrorCode.UNKNOWN_SESSION && inDoubt.get() == 0) {
-                return reopen().thenCompose(done -> truncate(length));
+                return reopen().thenCompose(done -> requestTruncation(length));
               }
               throw unknownUnlessFinal(failure);
             });
@@ -169,13 +174,15 @@ public final class AsyncEditor {
   public CompletableFuture<Void> close() {
     session.stop();
     long deadline = now() + timeoutNanos;
-    return router
-        .change(
-            "close " + path(),
-            (master, id) ->
-                master.close(
-                    id, file, opening.openNumber(), Optional.empty(), Optional.empty(), true))
-        .thenCompose(status -> awaitSealed(status, deadline, 1))
+    CompletableFuture<Void> closed =
+        router
+            .change(
+                "close " + path(),
+                (master, id) ->
+                    master.close(
+                        id, file, opening.openNumber(), Optional.empty(), Optional.empty(), true))
+            .thenCompose(status -> awaitSealed(status, deadline, 1));
+    return FileErrors.withPath(path(), closed)
         .whenComplete(
             (done, failure) -> {
               router.close();
@@ -348,7 +355,7 @@ public final class AsyncEditor {
     }
 
     private void fail(LeaseFsException failure) {
-      result.completeExceptionally(failure.saying(path() + ": " + failure.getMessage()));
+      result.completeExceptionally(FileErrors.about(path(), failure));
     }
   }
 }

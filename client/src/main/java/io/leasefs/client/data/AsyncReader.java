@@ -2,6 +2,7 @@ package io.leasefs.client.data;
 
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
@@ -265,9 +266,13 @@ public final class AsyncReader {
         return;
       }
       Futures.onDone(
-          source
-              .router()
-              .ask("layout of " + path, master -> master.layout(file, page, LocationCache.PAGE)),
+          FileErrors.withPath(
+              path,
+              source
+                  .router()
+                  .ask(
+                      "layout of " + path,
+                      master -> master.layout(file, page, LocationCache.PAGE))),
           (FileLayout layout) -> {
             source.cache().put(layout, page, askedAt);
             then.run();

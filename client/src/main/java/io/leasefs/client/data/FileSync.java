@@ -2,6 +2,7 @@ package io.leasefs.client.data;
 
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.error.ErrorCode;
@@ -106,7 +107,10 @@ public final class FileSync {
     void nextPage() {
       FileStatus file = appender.status();
       Futures.onDone(
-          router.ask("sync " + file.path(), master -> master.layout(file.id(), firstIndex, PAGE)),
+          FileErrors.withPath(
+              file.path(),
+              router.ask(
+                  "sync " + file.path(), master -> master.layout(file.id(), firstIndex, PAGE))),
           this::forcePage,
           result::completeExceptionally);
     }

@@ -2,6 +2,7 @@ package io.leasefs.client.data;
 
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.MasterApi.OpenFile;
@@ -329,7 +330,6 @@ final class FileWrites
 
   @Override
   public void failed(WriteAction.Failed<CompletableFuture<Written>> action) {
-    LeaseFsException failure = action.failure();
-    action.tag().completeExceptionally(failure.saying(path() + ": " + failure.getMessage()));
+    action.tag().completeExceptionally(FileErrors.about(path(), action.failure()));
   }
 }

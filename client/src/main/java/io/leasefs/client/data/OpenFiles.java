@@ -3,6 +3,7 @@ package io.leasefs.client.data;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
+import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.MasterApi.OpenFile;
@@ -46,8 +47,9 @@ public final class OpenFiles {
 
   /** Creates a file and opens it. */
   public CompletableFuture<AsyncAppender> create(CreateFile request) {
-    return router
-        .change("create " + request.path(), (master, id) -> master.create(id, request))
+    return FileErrors.withPath(
+            request.path(),
+            router.change("create " + request.path(), (master, id) -> master.create(id, request)))
         .thenCompose(open -> opened(open, 0, false));
   }
 
@@ -57,15 +59,16 @@ public final class OpenFiles {
    * @param token fencing token; 0 = none
    */
   public CompletableFuture<AsyncAppender> openForWrite(FilePath path, long token) {
-    return router
-        .change("open " + path, (master, id) -> master.openForWrite(id, path, token))
+    return FileErrors.withPath(
+            path,
+            router.change("open " + path, (master, id) -> master.openForWrite(id, path, token)))
         .thenCompose(open -> opened(open, token, false));
   }
 
   /** Opens a file to append to it as its only writer. */
   public CompletableFuture<AsyncAppender> openExclusive(FilePath path) {
-    return router
-        .change("open " + path, (master, id) -> master.openExclusive(id, path))
+    return FileErrors.withPath(
+            path, router.change("open " + path, (master, id) -> master.openExclusive(id, path)))
         .thenCompose(open -> opened(open, 0, true));
   }
 
@@ -143,9 +146,11 @@ public final class OpenFiles {
       Optional<Publication> publication,
       boolean endSession) {
     boolean last = endSession && count() == 0;
-    return router.change(
-        "close " + status.path(),
-        (master, id) -> master.close(id, status.id(), openNumber, seal, publication, last));
+    return FileErrors.withPath(
+        status.path(),
+        router.change(
+            "close " + status.path(),
+            (master, id) -> master.close(id, status.id(), openNumber, seal, publication, last)));
   }
 
   /** Nobody has this opening any more; answers which one the master is to close for it. */

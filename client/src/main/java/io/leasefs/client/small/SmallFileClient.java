@@ -6,6 +6,7 @@ import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.meta.ClientSession;
+import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.ChangeBatcher.Answer;
 import io.leasefs.client.small.ChunkUploader.Stored;
@@ -171,10 +172,10 @@ public final class SmallFileClient {
     }
     Optional<Upload> upload =
         upload(Optional.empty(), file.replication(), file.chunkBytes(), file.durability(), content);
-    return new Write(
-            file.path(), upload, stored -> new Put(file, stored, replace, modifiedMillis), false)
-        .start()
-        .thenApply(Answer::statusOrThrow);
+    Write write =
+        new Write(
+            file.path(), upload, stored -> new Put(file, stored, replace, modifiedMillis), false);
+    return FileErrors.withPath(file.path(), write.start().thenApply(Answer::statusOrThrow));
   }
 
   private static Optional<Upload> upload(
@@ -267,7 +268,7 @@ public final class SmallFileClient {
 
     private void fail(LeaseFsException failure) {
       pendingWrites--;
-      result.completeExceptionally(failure.saying(path + ": " + failure.getMessage()));
+      result.completeExceptionally(FileErrors.about(path, failure));
     }
   }
 }

@@ -2,6 +2,8 @@ package io.leasefs.cluster.loopback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.model.FilePath;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -47,6 +49,20 @@ class QuotaCommandsTest {
     pipe(MIB, "put -f - /small/f").mustBe(9);
     assertThat(run("cat /small/f").outBytes()).hasSize(10);
     pipe(100, "put -f - /small/f").mustBe(0);
+  }
+
+  @Test
+  void aRefusedCopyNamesItsTargetAndSuggestsSmallerChunks() {
+    run("mkdir /tight").mustBe(0);
+    run("quota set --bytes 8MiB /tight").mustBe(0);
+    pipe(2 * MIB, "put --chunk-size 16MiB - /source").mustBe(0);
+    for (String copy : List.of("put --chunk-size 16MiB - /tight/f", "cp /source /tight/f")) {
+      assertThat(pipe(2 * MIB, copy).mustBe(9).err())
+          .contains("/tight/f: not put, and nothing of it is kept: /tight: quota exceeded")
+          .contains("--chunk-size")
+          .doesNotContain(FilePath.HIDDEN_PREFIX);
+    }
+    pipe(2 * MIB, "put --chunk-size 1MiB - /tight/f").mustBe(0);
   }
 
   @Test

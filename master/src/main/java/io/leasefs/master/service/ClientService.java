@@ -265,7 +265,7 @@ public final class ClientService implements MasterApi {
     long fence = view.file(opened.file()).map(FileEntry::fenceFloor).orElse(0L);
     if (token < fence) {
       throw new LeaseFsException(
-          ErrorCode.FENCED, "file " + opened.file() + ": token " + token + " is below " + fence);
+          ErrorCode.FENCED, status.path() + ": token " + token + " is below " + fence);
     }
     Optional<ChunkEntry> last = last(view, opened.file());
     return new OpenFile(
@@ -858,7 +858,7 @@ public final class ClientService implements MasterApi {
   }
 
   private static LeaseFsException gone(FileId file) {
-    return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + " no longer exists");
+    return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": no longer exists");
   }
 
   private static LeaseFsException unknownSession(SessionId session) {

@@ -61,7 +61,7 @@ final class EditService {
             .orElseThrow(
                 () ->
                     new LeaseFsException(
-                        ErrorCode.UNKNOWN_SESSION, "file " + id + " is not open in this session"))
+                        ErrorCode.UNKNOWN_SESSION, "file " + id + ": is not open in this session"))
             .token();
     if (token < file.fenceFloor()) {
       throw new LeaseFsException(
@@ -198,6 +198,6 @@ final class EditService {
   }
 
   private static LeaseFsException deleted(FileId file) {
-    return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + " has been deleted");
+    return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": has been deleted");
   }
 }

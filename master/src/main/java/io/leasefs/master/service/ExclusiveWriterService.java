@@ -61,7 +61,7 @@ final class ExclusiveWriterService {
         view.file(id)
             .orElseThrow(
                 () ->
-                    new LeaseFsException(ErrorCode.NOT_FOUND, "file " + id + " no longer exists"));
+                    new LeaseFsException(ErrorCode.NOT_FOUND, "file " + id + ": no longer exists"));
     FileEntry.Opening opening =
         file.openings().stream()
             .filter(held -> held.openNumber() == openNumber)

@@ -129,7 +129,7 @@ final class FileChanges {
     if (namespace.writers().exclusiveOpening(id).isPresent()) {
       namespace.writers().checkNoWriter(operation.path(), id);
     }
-    checkToken(id, operation.token());
+    checkToken(file, operation.token());
     namespace.writers().open(file, new Opening(session, ordinal, operation.token()));
     return new Opened(id, session, ordinal, lastChunk(file), false);
   }
@@ -137,7 +137,7 @@ final class FileChanges {
   private Value openExclusive(Operation.OpenExclusive operation, SessionId session, long ordinal) {
     Inode.File file = namespace.requireFile(operation.path());
     FileId id = new FileId(file.id);
-    checkToken(id, 0);
+    checkToken(file, 0);
     namespace.writers().checkNoWriter(operation.path(), id);
     // Until the seal, the previous writer can still append in the version that it knows.
     if (!lastChunk(file).map(chunks::get).map(ChunkEntry::hasFinalLength).orElse(true)) {
@@ -308,20 +308,15 @@ final class FileChanges {
       throw new LeaseFsException(
           ErrorCode.UNKNOWN_SESSION, "file " + id + ": is not open in session " + session);
     }
-    checkToken(id, token);
+    checkToken(file, token);
     return file;
   }
 
-  private void checkToken(FileId file, long token) {
-    if (token < namespace.writers().fenceFloor(file)) {
+  private void checkToken(Inode.File file, long token) {
+    long floor = namespace.writers().fenceFloor(new FileId(file.id));
+    if (token < floor) {
       throw new LeaseFsException(
-          ErrorCode.FENCED,
-          "file "
-              + file
-              + ": token "
-              + token
-              + " is below "
-              + namespace.writers().fenceFloor(file));
+          ErrorCode.FENCED, namespace.pathOf(file) + ": token " + token + " is below " + floor);
     }
   }
 

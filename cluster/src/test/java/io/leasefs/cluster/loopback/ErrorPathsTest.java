@@ -1,0 +1,93 @@
+package io.leasefs.cluster.loopback;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.client.AtomicPut;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileWriter;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsChannel;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Errors name the user's path once, and neither a file id nor the temporary name of a put. */
+class ErrorPathsTest {
+  private static final CreateOptions OPTIONS =
+      CreateOptions.DEFAULT.withReplication(1).withParents(true);
+
+  /** The message depends on whether the master has purged the file yet. */
+  private static final String GONE = "(has been deleted|no longer exists|no such file)";
+
+  private static InProcessCluster cluster;
+  private static LeaseFs files;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = InProcessCluster.start(1);
+    files = cluster.client();
+  }
+
+  @AfterAll
+  static void stop() {
+    files.close();
+    cluster.close();
+  }
+
+  @Test
+  void openWithAnOldToken() {
+    var _ = files.touch("/fenced", OPTIONS, 0);
+    files.append("/fenced", 5).close();
+    assertThatThrownBy(() -> files.append("/fenced", 4)).hasMessage("/fenced: token 4 is below 5");
+    assertThatThrownBy(() -> files.appendExclusive("/fenced"))
+        .hasMessage("/fenced: token 0 is below 5");
+  }
+
+  @Test
+  void writeToADeletedFile() {
+    FileWriter writer = files.create("/written", OPTIONS);
+    files.delete("/written", false, true);
+    writer.write(1);
+    assertThatThrownBy(writer::flush).hasMessageMatching("/written: " + GONE);
+    writer.abort();
+  }
+
+  @Test
+  void closeOfADeletedSmallFile() {
+    FileWriter writer = files.create("/small", OPTIONS);
+    files.delete("/small", false, true);
+    writer.write(1);
+    assertThatThrownBy(writer::close).hasMessageMatching("/small: " + GONE);
+  }
+
+  @Test
+  void editOfADeletedFile() throws Exception {
+    var _ = files.touch("/edited", OPTIONS, 0);
+    LeaseFsChannel channel = files.newByteChannel("/edited");
+    var _ = channel.write(ByteBuffer.allocate(10));
+    files.delete("/edited", false, true);
+    assertThatThrownBy(() -> channel.write(ByteBuffer.allocate(1)))
+        .hasMessageMatching("/edited: " + GONE);
+  }
+
+  @Test
+  void truncationOfADeletedFile() throws Exception {
+    var _ = files.touch("/truncated", OPTIONS, 0);
+    LeaseFsChannel channel = files.newByteChannel("/truncated");
+    var _ = channel.write(ByteBuffer.allocate(10));
+    files.delete("/truncated", false, true);
+    assertThatThrownBy(() -> channel.truncate(1)).hasMessageMatching("/truncated: " + GONE);
+  }
+
+  @Test
+  void putIntoADeletedDirectory() {
+    try (AtomicPut put = files.put("/directory/f", OPTIONS, false)) {
+      files.delete("/directory", true, true);
+      put.writer().write(1);
+      assertThatThrownBy(put.writer()::flush).hasMessageMatching("/directory/f: " + GONE);
+      assertThatThrownBy(put::commit)
+          .hasMessageMatching("/directory/f: not put, and nothing of it is kept: " + GONE);
+    }
+  }
+}
