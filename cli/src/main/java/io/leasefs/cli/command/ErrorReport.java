@@ -102,7 +102,7 @@ public final class ErrorReport {
       return "an administrator can give you a directory: 'leasefs mkdir -p --owner NAME /user/NAME'";
     }
     if (error.code() == ErrorCode.QUOTA_EXCEEDED && message.contains(OPEN_CHUNK)) {
-      return "an open chunk is charged in full, so create the file with a smaller --chunk-size; or "
+      return "an open chunk is charged in full, so a smaller --chunk-size may fit; otherwise "
           + usualHint(error.code());
     }
     return error.hint() == null ? usualHint(error.code()) : error.hint();
