@@ -5,6 +5,7 @@ import com.google.common.primitives.Longs;
 import io.grpc.netty.GrpcSslContexts;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.security.Identity;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.DelegatingSslContext;
 import io.netty.handler.ssl.OpenSsl;
@@ -21,11 +22,12 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 
 /**
- * The TLS contexts of one process. They follow changes of the files. gRPC uses BoringSSL if
- * netty-tcnative is on the class path, and the JDK otherwise. Thread-safe.
+ * The TLS contexts of one process. They follow changes of the files. gRPC and direct reads use
+ * BoringSSL if netty-tcnative is on the class path, and the JDK otherwise. Thread-safe.
  */
 public final class Tls {
   public static final String PROTOCOL = "TLSv1.3";
@@ -41,15 +43,19 @@ public final class Tls {
 
   private final Credentials credentials;
   private final ReloadingKeyManager keys;
-  private final Map<ExpectedPeer, SslContext> clientContexts =
-      CacheBuilder.newBuilder()
-          .maximumSize(MAX_CLIENT_CONTEXTS)
-          .<ExpectedPeer, SslContext>build()
-          .asMap();
+  private final Map<ExpectedPeer, SslContext> clientContexts = contextCache();
+  private final Map<ExpectedPeer, SslContext> socketClientContexts = contextCache();
 
   private Tls(Credentials credentials) {
     this.credentials = credentials;
     this.keys = new ReloadingKeyManager(credentials);
+  }
+
+  private static Map<ExpectedPeer, SslContext> contextCache() {
+    return CacheBuilder.newBuilder()
+        .maximumSize(MAX_CLIENT_CONTEXTS)
+        .<ExpectedPeer, SslContext>build()
+        .asMap();
   }
 
   /** Parses the files, or fails with INVALID_ARGUMENT. See also {@link #problem}. */
@@ -117,14 +123,39 @@ public final class Tls {
 
   /** A new context for a gRPC listener that requires client certificates. */
   public SslContext serverContext() {
-    return withoutResumption(
-        build(SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE), ExpectedPeer.ANY));
+    return withoutResumption(build(GrpcSslContexts.configure(forServer()), ExpectedPeer.ANY));
+  }
+
+  /** Like {@link #serverContext}, for a {@link TlsChannel}. It does not offer HTTP/2. */
+  public SslContext socketServerContext() {
+    return withoutResumption(build(forServer(), ExpectedPeer.ANY));
   }
 
   /** The context for gRPC connections to this kind of server. */
   public SslContext clientContext(ExpectedPeer server) {
     return clientContexts.computeIfAbsent(
-        server, peer -> build(SslContextBuilder.forClient().keyManager(keys), peer));
+        server, peer -> build(GrpcSslContexts.configure(forClient()), peer));
+  }
+
+  /** A new engine for a {@link TlsChannel} to a server whose certificate must list this host. */
+  public SSLEngine socketClientEngine(
+      ExpectedPeer server, String host, int port, ByteBufAllocator allocator) {
+    SSLEngine engine =
+        socketClientContexts
+            .computeIfAbsent(server, peer -> build(forClient(), peer))
+            .newEngine(allocator, host, port);
+    SSLParameters parameters = engine.getSSLParameters();
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    engine.setSSLParameters(parameters);
+    return engine;
+  }
+
+  private SslContextBuilder forServer() {
+    return SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE);
+  }
+
+  private SslContextBuilder forClient() {
+    return SslContextBuilder.forClient().keyManager(keys);
   }
 
   /**
@@ -146,7 +177,7 @@ public final class Tls {
 
   private SslContext build(SslContextBuilder builder, ExpectedPeer peer) {
     try {
-      return GrpcSslContexts.configure(builder)
+      return builder
           .trustManager(trustManager(peer))
           .protocols(PROTOCOL)
           .ciphers(CIPHERS)
