@@ -25,6 +25,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.Channels;
 import io.leasefs.common.rpc.ChunkServerEndpoint;
+import io.leasefs.common.rpc.DirectReadSecurity;
 import io.leasefs.common.rpc.DirectReadServer;
 import io.leasefs.common.rpc.EventLoops;
 import io.leasefs.common.rpc.PayloadPool;
@@ -253,7 +254,7 @@ public final class ChunkServerMain {
             loops, new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
     process.onStop("listeners", servers);
     process.instrument(servers);
-    RpcService endpoint = withDirectReads(process, server, new ChunkServerEndpoint(server, tokens));
+    RpcService endpoint = withDirectReads(process, server, tokens);
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
     Optional<ServerAddress> boundExternal =
         config.find(ServerKeys.LISTEN_EXTERNAL).map(external -> servers.listen(external, endpoint));
@@ -293,19 +294,25 @@ public final class ChunkServerMain {
   }
 
   private static RpcService withDirectReads(
-      ServerProcess process, ChunkServer server, RpcService endpoint) throws IOException {
+      ServerProcess process, ChunkServer server, Optional<TokenVerifier> tokens)
+      throws IOException {
+    RpcService endpoint = new ChunkServerEndpoint(server, tokens);
     Config config = process.config();
     // Each connection takes two descriptors; half of those meant for connections stay with gRPC.
     int connections =
         Math.min(config.get(DIRECT_READ_CONNECTIONS).intValue(), DescriptorBudget.openFiles() / 4);
-    if (connections == 0 || process.tls().isPresent()) { // sendfile cannot encrypt
+    if (connections == 0) {
       return endpoint;
     }
     DirectReadServer direct =
         new DirectReadServer(
             new ServerAddress(config.get(LISTEN).host(), config.get(DIRECT_READ_PORT).intValue()),
             connections,
-            server::readDirect);
+            server::readDirect,
+            process
+                .tls()
+                .map(tls -> new DirectReadSecurity(tls, process.access(), tokens.orElseThrow()))
+                .orElse(null));
     process.onStop("direct reads", direct);
     var _ =
         FunctionCounter.builder("leasefs.direct.read.bytes", direct, DirectReadServer::bytesSent)

@@ -68,7 +68,7 @@ public final class RemoteNetwork implements Network {
 
   @Override
   public DirectReads directReads() {
-    return tls != null ? DirectReads.NONE : directReads;
+    return directReads;
   }
 
   @Override

@@ -5,10 +5,14 @@ import io.leasefs.client.edge.Network;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.ChunkTokens.Access;
+import io.leasefs.common.api.ChunkTokens.Request;
+import io.leasefs.common.api.ChunkTokens.Token;
+import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ServerAddress;
 
-/** A network whose calls to chunkservers carry access tokens. It offers no direct reads. */
+/** A network whose calls to chunkservers and direct reads carry access tokens. */
 public final class TokenNetwork implements Network {
   private final ClientEdges edges;
   private final TokenCache tokens;
@@ -45,6 +49,15 @@ public final class TokenNetwork implements Network {
   @Override
   public ChunkApi anyChunkServer(ServerAddress address) {
     return new TokenChunkServer(edges.network().anyChunkServer(address), tokens, edges);
+  }
+
+  @Override
+  public DirectReads directReads() {
+    return edges
+        .network()
+        .directReads()
+        .withAccessTokens(
+            chunk -> tokens.get(new Request(Access.READ, chunk)).thenApply(Token::text));
   }
 
   @Override

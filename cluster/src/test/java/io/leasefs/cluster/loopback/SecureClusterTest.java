@@ -7,9 +7,14 @@ import com.google.common.base.Joiner;
 import io.leasefs.chunkserver.ChunkServerMain;
 import io.leasefs.client.CacheOptions;
 import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.edge.RemoteNetwork;
+import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.tls.Tls;
@@ -23,12 +28,16 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -44,6 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class SecureClusterTest {
   private static final Identity ETL = new Identity("etl", Role.USER);
+  private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
   @TempDir static Path directory;
   @TempDir Path home;
@@ -208,14 +218,107 @@ class SecureClusterTest {
   }
 
   @Test
-  void theAdminPortUsesHttpsAndDirectReadsAreOff() throws Exception {
-    URI metrics =
-        URI.create("https://" + cluster.chunkServers().getFirst().fact("admin") + "/metrics");
+  void theAdminPortUsesHttps() throws Exception {
+    assertThat(metrics(cluster.chunkServers().getFirst()))
+        .contains("leasefs_tls_certificate_expiry_seconds");
+  }
+
+  @Test
+  void aSealedFileIsReadOverTheDirectPort() throws Exception {
+    byte[] data = new byte[3 << 20];
+    new Random(2).nextBytes(data);
+    try (LeaseFs owner = cluster.connect();
+        FileWriter writer = owner.create("/direct", CreateOptions.DEFAULT.withMode(0644))) {
+      writer.write(data);
+    }
+    try (LeaseFs user = cluster.connect(ETL)) {
+      double before;
+      do { // Reads use gRPC until the client has the offer and the replica is sealed.
+        before = directReadBytes();
+        ByteBuffer read = ByteBuffer.allocate(data.length);
+        try (FileReader reader = user.open("/direct")) {
+          reader.read(0, read);
+        }
+        assertThat(read.flip()).isEqualTo(ByteBuffer.wrap(data));
+      } while (directReadBytes() - before < data.length);
+    }
+  }
+
+  @Test
+  void aHandleAndAnothersTokenGiveNoDirectRead() throws Exception {
+    RemoteNetwork owner = new RemoteNetwork(TIMEOUT_NANOS, false, Optional.of(admin));
+    RemoteNetwork other =
+        new RemoteNetwork(TIMEOUT_NANOS, false, Optional.of(cluster.authority().issue(ETL)));
+    try (LeaseFs fs = cluster.connect()) {
+      try (FileWriter writer = fs.create("/secret", CreateOptions.DEFAULT.withMode(0600))) {
+        writer.write(new byte[] {42});
+      }
+      ChunkLayout chunk = fs.layout("/secret").chunks().getFirst();
+      String token =
+          owner
+              .master(cluster.leader().address())
+              .chunkToken(new ChunkTokens.Request(ChunkTokens.Access.READ, chunk.handle()))
+              .join()
+              .text();
+      while (readDirectly(owner, chunk, token).isEmpty()) {
+        Thread.sleep(10); // The replica is not sealed yet.
+      }
+      assertThat(readDirectly(owner, chunk, token)).containsExactly(42);
+      assertThat(readDirectly(other, chunk, token)).isEmpty();
+      assertThat(readDirectly(other, chunk, "")).isEmpty();
+      String server = chunk.locations().getFirst().member().server().name();
+      Path audit = cluster.folder().resolve(server).resolve("audit.jsonl");
+      while (!Files.readString(audit).contains("etl sent no valid access token")) {
+        Thread.sleep(10);
+      }
+      assertThat(Files.readString(audit))
+          .contains("\"action\":\"DirectRead\"", "was not issued to etl")
+          .doesNotContain(token);
+    } finally {
+      owner.close();
+      other.close();
+    }
+  }
+
+  /** Returns the chunk's first byte, or nothing if the server refuses the request. */
+  private static List<Integer> readDirectly(RemoteNetwork network, ChunkLayout chunk, String token)
+      throws InterruptedException {
+    ServerAddress server = chunk.locations().getFirst().address();
+    DirectReads direct =
+        network.directReads().withAccessTokens(_ -> CompletableFuture.completedFuture(token));
+    while (!direct.isOffered(server)) {
+      Thread.sleep(10);
+    }
+    var range = new DirectReads.ChunkRange(chunk.handle(), chunk.seal().orElseThrow(), 0, 1);
+    ByteBuffer first = ByteBuffer.allocate(1);
+    try (var reader = Objects.requireNonNull(direct.open(server, range, TIMEOUT_NANOS))) {
+      reader.read(first, 0);
+      return List.of((int) first.get(0));
+    } catch (IOException e) {
+      assertThat(e).hasMessageContaining("refused");
+      return List.of();
+    }
+  }
+
+  private static double directReadBytes() throws Exception {
+    double total = 0;
+    for (ServerChild server : cluster.chunkServers()) {
+      total +=
+          metrics(server)
+              .lines()
+              .filter(line -> line.startsWith("leasefs_direct_read_bytes_total"))
+              .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+              .findFirst()
+              .orElseThrow();
+    }
+    return total;
+  }
+
+  private static String metrics(ServerChild server) throws Exception {
+    URI metrics = URI.create("https://" + server.fact("admin") + "/metrics");
     try (HttpClient http =
         HttpClient.newBuilder().sslContext(Tls.load(admin).jdkContext()).build()) {
-      assertThat(http.send(HttpRequest.newBuilder(metrics).build(), BodyHandlers.ofString()).body())
-          .contains("leasefs_tls_certificate_expiry_seconds")
-          .doesNotContain("leasefs_direct_read");
+      return http.send(HttpRequest.newBuilder(metrics).build(), BodyHandlers.ofString()).body();
     }
   }
 

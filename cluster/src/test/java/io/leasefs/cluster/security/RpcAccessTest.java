@@ -170,10 +170,7 @@ class RpcAccessTest {
           if (port.equals(raft)) {
             return role == Role.MASTER ? Outcome.ADMITTED : Outcome.NO_CONNECTION;
           }
-          if (!mayCall(role, method)) {
-            return Outcome.DENIED;
-          }
-          return method.contains("DirectReadService") ? Outcome.NOT_SERVED : Outcome.ADMITTED;
+          return mayCall(role, method) ? Outcome.ADMITTED : Outcome.DENIED;
         });
   }
 

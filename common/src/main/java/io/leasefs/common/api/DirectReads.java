@@ -7,6 +7,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,16 @@ public interface DirectReads {
    * @param timeoutNanos how long the server may be silent
    */
   @Nullable RangeReader open(ServerAddress server, ChunkRange range, long timeoutNanos);
+
+  /** Returns a view that sends an access token with each request, as secure mode requires. */
+  default DirectReads withAccessTokens(AccessTokens tokens) {
+    return this;
+  }
+
+  /** Supplies tokens for reading chunks. It is asked for each request, so it should cache them. */
+  interface AccessTokens {
+    CompletableFuture<String> forRead(ChunkHandle chunk);
+  }
 
   /** Reads one range in order. Not thread-safe. */
   interface RangeReader extends AutoCloseable {

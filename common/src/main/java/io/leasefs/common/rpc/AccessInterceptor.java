@@ -22,7 +22,22 @@ import javax.net.ssl.SSLSession;
  */
 final class AccessInterceptor extends ServerTransportFilter implements ServerInterceptor {
   /** The other end of a connection, and when its certificate expires. */
-  record Peer(Identity identity, long expiresMillis) {}
+  record Peer(Identity identity, long expiresMillis) {
+    static Peer of(X509Certificate certificate) {
+      return new Peer(
+          Identity.of(certificate), certificate.getNotAfter().toInstant().toEpochMilli());
+    }
+
+    boolean hasExpired() {
+      return System.currentTimeMillis() > expiresMillis;
+    }
+
+    /** Clients retry this error, which succeeds if they have a renewed certificate. */
+    LeaseFsException expiredError() {
+      return new LeaseFsException(
+          ErrorCode.UNREACHABLE, "the certificate of " + identity + " has expired", "renew it");
+    }
+  }
 
   private static final Attributes.Key<Peer> PEER = Attributes.Key.create("peer");
   private static final Attributes.Key<String> PROBLEM = Attributes.Key.create("peer-problem");
@@ -41,9 +56,7 @@ final class AccessInterceptor extends ServerTransportFilter implements ServerInt
       return transport;
     }
     try {
-      X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
-      Peer peer =
-          new Peer(Identity.of(certificate), certificate.getNotAfter().toInstant().toEpochMilli());
+      Peer peer = Peer.of((X509Certificate) session.getPeerCertificates()[0]);
       return transport.toBuilder().set(PEER, peer).build();
     } catch (SSLPeerUnverifiedException | LeaseFsException e) {
       return transport.toBuilder().set(PROBLEM, String.valueOf(e.getMessage())).build();

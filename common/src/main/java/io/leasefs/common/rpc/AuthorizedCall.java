@@ -5,7 +5,6 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.security.AccessControl;
 import io.leasefs.common.security.Caller;
@@ -54,14 +53,8 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R>
   }
 
   private boolean mayContinue() {
-    if (System.currentTimeMillis() > peer.expiresMillis()) {
-
-      // Clients retry this error, which succeeds if they have a renewed certificate.
-      abort(
-          new LeaseFsException(
-              ErrorCode.UNREACHABLE,
-              "the certificate of " + peer.identity() + " has expired",
-              "renew it"));
+    if (peer.hasExpired()) {
+      abort(peer.expiredError());
     }
     return !aborted;
   }

@@ -73,6 +73,10 @@ public final class Channels implements AutoCloseable {
     return this;
   }
 
+  @Nullable Tls tls() {
+    return tls;
+  }
+
   /** A TLS connection is shared only by callers that expect the same certificate. */
   private record Target(ServerAddress address, @Nullable ExpectedPeer server) {}
 

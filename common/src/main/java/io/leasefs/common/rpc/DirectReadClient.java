@@ -9,6 +9,10 @@ import io.grpc.Status;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.ExpectedPeer;
+import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.DirectReadOffer;
 import io.leasefs.proto.v1.DirectReadOfferRequest;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
@@ -17,24 +21,34 @@ import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedSelectorException;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Negotiates {@link DirectReads} with chunkservers and pools the connections. Unused connections
- * are closed, including those of readers that were never closed. Thread-safe.
+ * are closed, including those of readers that were never closed. They use TLS if the channels do.
+ * Thread-safe.
  */
 public final class DirectReadClient implements DirectReads, AutoCloseable {
   static final int MAX_CONNECTIONS = 32;
+
+  private static final Logger log = LoggerFactory.getLogger(DirectReadClient.class);
 
   private static final int MAX_SERVERS = 4_096;
   private static final long IDLE_NANOS = 10_000_000_000L;
@@ -44,6 +58,8 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
 
   /** When to ask again if there is no usable offer, or a firewall drops connections. */
   private static final long UNAVAILABLE_NANOS = 60_000_000_000L;
+
+  private static final AccessTokens NO_TOKENS = chunk -> CompletableFuture.completedFuture("");
 
   private final Channels channels;
   private final Function<ServerAddress, RemoteChunkServer> servers;
@@ -57,7 +73,9 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   private boolean sweepScheduled;
   private boolean closed;
 
-  private record Offer(InetSocketAddress address, ByteString token) {}
+  /** Over TLS, the port must have a certificate for {@code host} and {@code peer}. */
+  private record Offer(
+      InetSocketAddress address, ByteString token, String host, ExpectedPeer peer) {}
 
   public DirectReadClient(Channels channels, Function<ServerAddress, RemoteChunkServer> servers) {
     this.channels = channels;
@@ -78,6 +96,31 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
 
   @Override
   public @Nullable RangeReader open(ServerAddress server, ChunkRange range, long timeoutNanos) {
+    return open(server, range, NO_TOKENS, timeoutNanos);
+  }
+
+  @Override
+  public DirectReads withAccessTokens(AccessTokens tokens) {
+    return new DirectReads() {
+      @Override
+      public boolean isOffered(ServerAddress server) {
+        return DirectReadClient.this.isOffered(server);
+      }
+
+      @Override
+      public @Nullable RangeReader open(ServerAddress server, ChunkRange range, long timeoutNanos) {
+        return DirectReadClient.this.open(server, range, tokens, timeoutNanos);
+      }
+
+      @Override
+      public DirectReads withAccessTokens(AccessTokens others) {
+        return DirectReadClient.this.withAccessTokens(others);
+      }
+    };
+  }
+
+  private @Nullable RangeReader open(
+      ServerAddress server, ChunkRange range, AccessTokens tokens, long timeoutNanos) {
     Negotiation negotiation = negotiation(server);
     Offer offer = negotiation.offer();
     if (offer == null) {
@@ -85,13 +128,16 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
     }
     Loan loan = null;
     try {
-      loan = borrow(negotiation, offer, range);
+      loan = borrow(negotiation, offer, range, tokens);
       if (loan != null) {
         loan.connection.begin(offer.address(), range, timeoutNanos);
       }
       return loan;
     } catch (IOException | ClosedSelectorException e) {
-      negotiation.withdraw(e instanceof SocketTimeoutException ? UNAVAILABLE_NANOS : RETRY_NANOS);
+      log.debug("cannot use direct reads address={} reason=\"{}\"", offer.address(), e.toString());
+      if (!(e instanceof DirectReadConnection.RangeException)) {
+        negotiation.withdraw(e instanceof SocketTimeoutException ? UNAVAILABLE_NANOS : RETRY_NANOS);
+      }
       if (loan != null) {
         giveBack(loan, false);
       }
@@ -99,27 +145,38 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
     }
   }
 
-  private synchronized @Nullable Loan borrow(Negotiation negotiation, Offer offer, ChunkRange range)
+  private synchronized @Nullable Loan borrow(
+      Negotiation negotiation, Offer offer, ChunkRange range, AccessTokens tokens)
       throws IOException {
     if (closed || active.size() >= MAX_CONNECTIONS) {
       return null;
     }
-    Loan loan = new Loan(negotiation, offer, range, connection(offer));
+    Tls tls = channels.tls();
+    long tlsVersion = tls == null ? 0 : tls.version();
+    Loan loan =
+        new Loan(negotiation, offer, tlsVersion, range, tokens, connection(offer, tlsVersion));
     active.add(loan);
     scheduleSweep();
     return loan;
   }
 
-  private DirectReadConnection connection(Offer offer) throws IOException {
+  /** A connection that was made with a replaced certificate is not reused. */
+  private DirectReadConnection connection(Offer offer, long tlsVersion) throws IOException {
     for (int i = returned.size() - 1; i >= 0; i--) {
-      if (returned.get(i).offer.equals(offer)) {
+      if (returned.get(i).offer.equals(offer) && returned.get(i).tlsVersion == tlsVersion) {
         return returned.remove(i).connection;
       }
     }
     if (active.size() + returned.size() >= MAX_CONNECTIONS) {
       discard(returned.remove(0));
     }
-    return new DirectReadConnection(offer.token().toByteArray(), buffers.take());
+    Tls tls = channels.tls();
+    SSLEngine engine =
+        tls == null
+            ? null
+            : tls.socketClientEngine(
+                offer.peer(), offer.host(), offer.address().getPort(), NetworkBuffers.SHARED);
+    return new DirectReadConnection(offer.token().toByteArray(), buffers.take(), engine);
   }
 
   private synchronized void giveBack(Loan loan, boolean reusable) {
@@ -176,15 +233,25 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   private final class Loan implements RangeReader {
     private final Negotiation negotiation;
     private final Offer offer;
+    private final long tlsVersion;
     private final ChunkRange range;
+    private final AccessTokens tokens;
     private final DirectReadConnection connection;
     private volatile boolean used = true;
     private boolean failed;
 
-    Loan(Negotiation negotiation, Offer offer, ChunkRange range, DirectReadConnection connection) {
+    Loan(
+        Negotiation negotiation,
+        Offer offer,
+        long tlsVersion,
+        ChunkRange range,
+        AccessTokens tokens,
+        DirectReadConnection connection) {
       this.negotiation = negotiation;
       this.offer = offer;
+      this.tlsVersion = tlsVersion;
       this.range = range;
+      this.tokens = tokens;
       this.connection = connection;
     }
 
@@ -193,7 +260,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
       used = true;
       failed = true;
       try {
-        connection.read(range, target, readAheadBytes);
+        connection.read(range, tokens, target, readAheadBytes);
         failed = false;
       } catch (DirectReadConnection.RangeException | SocketTimeoutException e) {
         throw e;
@@ -212,7 +279,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
 
     @Override
     public void close() {
-      giveBack(this, !failed && connection.isDrained());
+      giveBack(this, !failed && connection.isReusable());
     }
   }
 
@@ -259,7 +326,9 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
                 current =
                     new Offer(
                         new InetSocketAddress(dialed.getAddress(), offer.getPort()),
-                        offer.getToken());
+                        offer.getToken(),
+                        server.host(),
+                        offeringPeer(call));
               }
             }
 
@@ -274,6 +343,20 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
       call.request(2);
       call.sendMessage(DirectReadOfferRequest.getDefaultInstance());
       call.halfClose();
+    }
+  }
+
+  /** The direct port must belong to the chunkserver that answered this call. */
+  private static ExpectedPeer offeringPeer(ClientCall<?, ?> call) {
+    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    if (session == null) {
+      return ExpectedPeer.CHUNKSERVER;
+    }
+    try {
+      Identity server = Identity.of((X509Certificate) session.getPeerCertificates()[0]);
+      return new ExpectedPeer(Role.CHUNKSERVER, server.name());
+    } catch (SSLPeerUnverifiedException e) {
+      throw new IllegalStateException("the handshake has verified the server", e);
     }
   }
 

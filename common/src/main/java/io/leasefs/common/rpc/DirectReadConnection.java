@@ -1,11 +1,14 @@
 package io.leasefs.common.rpc;
 
+import io.leasefs.common.api.DirectReads.AccessTokens;
 import io.leasefs.common.api.DirectReads.ChunkRange;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.rpc.tls.TlsChannel;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -13,6 +16,12 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLEngine;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client's socket for direct reads. Read-ahead waits in the kernel's socket buffers. Used by one
@@ -24,14 +33,27 @@ final class DirectReadConnection implements AutoCloseable {
 
   private static final int BLOCK = Frame.PIECE;
 
+  private static final int RECORD = TlsChannel.RECORD_BYTES;
+
+  /** Over TLS, the buffer holds one decrypted block, one outgoing record and many incoming ones. */
+  private static final int DECRYPTED_BYTES = BLOCK + RECORD;
+
+  /** A first handshake also loads classes at both ends, so it may be slower than a read. */
+  private static final long MIN_HANDSHAKE_NANOS = 1_000_000_000L;
+
+  /** Up to this much abandoned read-ahead is cheaper to receive than another handshake. */
+  private static final int MAX_SKIPPED_BYTES = DirectReadFormat.MAX_LENGTH;
+
   /** Few enough that sending requests never blocks. */
   private static final int MAX_REQUESTS = 16;
 
   private final SocketChannel socket;
   private final Selector selector;
   private final byte[] token;
+  private final ByteBuffer buffer;
   private final ByteBuffer received;
-  private final ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.REQUEST_BYTES);
+  private final @Nullable TlsChannel tls;
+  private final ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.SECURE_REQUEST_BYTES);
   private final int[] checksums = new int[DirectReadFormat.MAX_PIECES];
 
   /** The lengths of requests whose replies have not begun. */
@@ -56,9 +78,11 @@ final class DirectReadConnection implements AutoCloseable {
     }
   }
 
-  DirectReadConnection(byte[] token, ByteBuffer buffer) throws IOException {
+  /** Uses TLS unless the engine is null. */
+  DirectReadConnection(byte[] token, ByteBuffer buffer, @Nullable SSLEngine engine)
+      throws IOException {
     this.token = token;
-    this.received = buffer;
+    this.buffer = buffer;
     selector = Selector.open();
     try {
       socket = SocketChannel.open();
@@ -66,20 +90,32 @@ final class DirectReadConnection implements AutoCloseable {
       selector.close();
       throw e;
     }
+    if (engine == null) {
+      received = buffer;
+      tls = null;
+    } else {
+      int incomingAt = DECRYPTED_BYTES + RECORD;
+      received = buffer.slice(0, DECRYPTED_BYTES);
+      tls =
+          new TlsChannel(
+              socket,
+              engine,
+              buffer.slice(incomingAt, BUFFER_BYTES - incomingAt),
+              buffer.slice(DECRYPTED_BYTES, RECORD));
+    }
   }
 
   ByteBuffer buffer() {
-    return received;
+    return buffer;
   }
 
   /** Prepares to read a range, connecting first if this is a new connection. */
   void begin(InetSocketAddress address, ChunkRange range, long silenceNanos) throws IOException {
     timeoutNanos = silenceNanos;
     if (!socket.isConnected()) {
-      socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      socket.socket().connect(address, millis(timeoutNanos));
-      socket.configureBlocking(false).register(selector, SelectionKey.OP_READ);
+      connect(address);
     }
+    skipReadAhead();
     // Whole blocks have stored checksums, so the server can send them without reading them.
     boolean wholeBlocks = range.end() - range.offset() >= BLOCK;
     position = wholeBlocks ? range.offset() / BLOCK * BLOCK : range.offset();
@@ -91,12 +127,39 @@ final class DirectReadConnection implements AutoCloseable {
     received.clear().flip();
   }
 
+  private void connect(InetSocketAddress address) throws IOException {
+    socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+    socket.socket().connect(address, millis(timeoutNanos));
+    socket.configureBlocking(false).register(selector, SelectionKey.OP_READ);
+    if (tls != null) {
+      tls.beginHandshake();
+      received.clear().flip();
+      fill(1, Math.max(timeoutNanos, MIN_HANDSHAKE_NANOS));
+      if (received.get() != DirectReadFormat.ADMITTED) {
+        throw new ProtocolException("the server does not speak the direct-read protocol");
+      }
+    }
+  }
+
+  private void skipReadAhead() throws IOException {
+    while (verifiedTo < requestedTo) {
+      received.position(received.position() + buffered());
+      position = verifiedTo;
+      try {
+        receivePiece();
+      } catch (SocketTimeoutException slow) {
+        throw new RangeException("the previous range is slow to arrive");
+      }
+    }
+  }
+
   /** See {@link io.leasefs.common.api.DirectReads.RangeReader#read}. */
-  void read(ChunkRange range, ByteBuffer target, long readAheadBytes) throws IOException {
+  void read(ChunkRange range, AccessTokens tokens, ByteBuffer target, long readAheadBytes)
+      throws IOException {
     long end = Math.min(range.end(), Math.max(position, range.offset()) + target.remaining());
     while (position < end) {
       if (position == verifiedTo) {
-        request(range, end, readAheadBytes);
+        request(range, tokens, end, readAheadBytes);
         receivePiece();
       }
       int skipped = (int) Math.max(0, range.offset() - position);
@@ -111,19 +174,24 @@ final class DirectReadConnection implements AutoCloseable {
     return (int) (verifiedTo - position);
   }
 
-  /** Whether everything that was requested has arrived, so that another range can follow. */
-  boolean isDrained() {
-    return verifiedTo == requestedTo;
+  /** Whether so little is still to arrive that another range can follow. */
+  boolean isReusable() {
+    return requestedTo - verifiedTo <= (tls == null ? 0 : MAX_SKIPPED_BYTES);
   }
 
-  private void request(ChunkRange range, long neededTo, long readAheadBytes) throws IOException {
+  private void request(ChunkRange range, AccessTokens tokens, long neededTo, long readAheadBytes)
+      throws IOException {
     while (requestedTo < Math.min(fetchEnd, neededTo + readAheadBytes)
         && awaited.size() < MAX_REQUESTS) {
       long wanted = roundUp(Math.max(neededTo - requestedTo, readAheadBytes));
       long to = Math.min(fetchEnd, requestedTo + Math.min(wanted, DirectReadFormat.MAX_LENGTH));
       DirectReadFormat.putRequest(
           request.clear(), token, new ChunkRange(range.chunk(), range.seal(), requestedTo, to));
-      if (socket.write(request.flip()) < DirectReadFormat.REQUEST_BYTES) {
+      if (tls != null) {
+        DirectReadFormat.putAccessToken(request, accessToken(tokens, range));
+        tls.write(request.flip());
+        tls.flush();
+      } else if (socket.write(request.flip()) < DirectReadFormat.REQUEST_BYTES) {
         throw new IOException("the server does not read requests");
       }
       awaited.add((int) (to - requestedTo));
@@ -131,9 +199,21 @@ final class DirectReadConnection implements AutoCloseable {
     }
   }
 
+  /** A failure here is not the chunkserver's, and the read over gRPC reports its cause. */
+  private String accessToken(AccessTokens tokens, ChunkRange range) throws RangeException {
+    try {
+      return tokens.forRead(range.chunk()).get(timeoutNanos, TimeUnit.NANOSECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new RangeException("interrupted");
+    } catch (ExecutionException | TimeoutException | CancellationException e) {
+      throw new RangeException("no access token: " + e);
+    }
+  }
+
   private void receivePiece() throws IOException {
     if (position == replyEnd) {
-      fill(DirectReadFormat.HEADER_BYTES);
+      fill(DirectReadFormat.HEADER_BYTES, timeoutNanos);
       int length = DirectReadFormat.getHeader(received, checksums);
       if (length != awaited.remove()) {
         throw new RangeException("the server refused the read");
@@ -142,24 +222,26 @@ final class DirectReadConnection implements AutoCloseable {
       nextPiece = 0;
     }
     int length = (int) Math.min(BLOCK, replyEnd - position);
-    fill(length);
+    fill(length, timeoutNanos);
     if (Crc32c.of(received.slice(received.position(), length)) != checksums[nextPiece++]) {
       throw new RangeException("checksum mismatch at " + position);
     }
     verifiedTo += length;
   }
 
-  private void fill(int bytes) throws IOException {
+  private void fill(int bytes, long withinNanos) throws IOException {
     if (received.remaining() >= bytes) {
       return;
     }
-    // Stop at the end of a piece, so that little has to be moved next time.
-    long limit = position == replyEnd ? BUFFER_BYTES : Math.min(4L * BLOCK, replyEnd - position);
-    received.compact().limit((int) limit);
-    long deadline = System.nanoTime() + timeoutNanos;
+    received.compact();
+    if (tls == null && position != replyEnd) {
+      // Stop at the end of a piece, so that little has to be moved next time.
+      received.limit((int) Math.min(4L * BLOCK, replyEnd - position));
+    }
+    long deadline = System.nanoTime() + withinNanos;
     while (received.position() < bytes) {
       long left = deadline - System.nanoTime();
-      int count = socket.read(received);
+      int count = tls == null ? socket.read(received) : tls.read(received);
       if (count < 0) {
         throw new EOFException("the server closed the connection");
       } else if (count == 0) {
@@ -193,6 +275,9 @@ final class DirectReadConnection implements AutoCloseable {
       selector.close();
     } catch (IOException ignored) {
       // No data is lost: the connection only reads.
+    }
+    if (tls != null) {
+      tls.close();
     }
   }
 }

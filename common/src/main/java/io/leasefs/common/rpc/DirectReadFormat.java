@@ -7,7 +7,9 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.util.Arrays;
 
 /**
  * The wire format of direct reads, big-endian. Requests may be pipelined.
@@ -18,10 +20,16 @@ import java.security.MessageDigest;
  * </pre>
  *
  * A reply has the requested length, or 0 for a refusal. Unused checksums are zero.
+ *
+ * <p>Over TLS, the server first sends the byte 1 to a caller that it admits. Each request is
+ * followed by {@code accessTokenLength:1 accessToken[255]}, in ASCII and padded with zeros.
  */
 final class DirectReadFormat {
   static final int TOKEN_BYTES = 16;
   static final int REQUEST_BYTES = TOKEN_BYTES + 40;
+  static final int MAX_ACCESS_TOKEN_BYTES = 255;
+  static final int SECURE_REQUEST_BYTES = REQUEST_BYTES + 1 + MAX_ACCESS_TOKEN_BYTES;
+  static final byte ADMITTED = 1;
   static final int MAX_PIECES = 16;
   static final int MAX_LENGTH = MAX_PIECES * Frame.PIECE;
   static final int HEADER_BYTES = Integer.BYTES * (1 + MAX_PIECES);
@@ -54,6 +62,21 @@ final class DirectReadFormat {
       throw new ProtocolException("invalid read of " + length + " bytes at " + offset);
     }
     return new ChunkRange(new ChunkHandle(chunk), seal, offset, offset + length);
+  }
+
+  static void putAccessToken(ByteBuffer to, String accessToken) throws ProtocolException {
+    byte[] text = accessToken.getBytes(StandardCharsets.US_ASCII);
+    if (text.length > MAX_ACCESS_TOKEN_BYTES) {
+      throw new ProtocolException("an access token of " + text.length + " bytes is too long");
+    }
+    to.put((byte) text.length).put(Arrays.copyOf(text, MAX_ACCESS_TOKEN_BYTES));
+  }
+
+  static String getAccessToken(ByteBuffer from) {
+    int length = Byte.toUnsignedInt(from.get());
+    byte[] padded = new byte[MAX_ACCESS_TOKEN_BYTES];
+    from.get(padded);
+    return new String(padded, 0, length, StandardCharsets.US_ASCII);
   }
 
   static void putHeader(ByteBuffer to, int length, Checksums checksums) {

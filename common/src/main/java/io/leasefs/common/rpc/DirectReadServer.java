@@ -8,7 +8,6 @@ import io.grpc.stub.ServerCalls;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.edge.DiskFile;
-import io.leasefs.common.edge.TransferTarget;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
@@ -41,16 +40,21 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves {@link DirectReads} on a port of its own, with one thread per connection, so that a read
  * needs no hand-off and a slow disk blocks only its readers. Clients learn the port and its token
- * over gRPC. Connections beyond the limit are closed, and their clients use gRPC.
+ * over gRPC. Connections beyond the limit are closed, and their clients use gRPC. With {@link
+ * DirectReadSecurity}, the port accepts only mutual TLS.
  */
 public final class DirectReadServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(DirectReadServer.class);
 
   /** A connection that completes no request for this long is closed. */
-  private static final int IDLE_MILLIS = 30_000;
+  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  static final long HANDSHAKE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final int SWEEP_MILLIS = 1_000;
 
   private final DirectReads.Provider provider;
   private final int maxConnections;
+  private final @Nullable DirectReadSecurity security;
   private final ServerSocketChannel listener;
   private final byte[] token = new byte[DirectReadFormat.TOKEN_BYTES];
   private final Set<Client> clients = ConcurrentHashMap.newKeySet();
@@ -60,13 +64,25 @@ public final class DirectReadServer implements AutoCloseable {
   /** Starts listening; port 0 means any free port. */
   public DirectReadServer(ServerAddress at, int maxConnections, DirectReads.Provider provider)
       throws IOException {
+    this(at, maxConnections, provider, null);
+  }
+
+  /** Starts listening, in plaintext if {@code security} is null. */
+  public DirectReadServer(
+      ServerAddress at,
+      int maxConnections,
+      DirectReads.Provider provider,
+      @Nullable DirectReadSecurity security)
+      throws IOException {
     this.provider = provider;
-    this.maxConnections = maxConnections;
+    this.security = security;
+    this.maxConnections =
+        security == null ? maxConnections : Math.min(maxConnections, security.maxConnections());
     new SecureRandom().nextBytes(token);
     listener = ServerSocketChannel.open();
     try {
       listener.socket().bind(new InetSocketAddress(at.host(), at.port()), maxConnections);
-      listener.socket().setSoTimeout(IDLE_MILLIS / 2);
+      listener.socket().setSoTimeout(SWEEP_MILLIS);
     } catch (IOException e) {
       listener.close();
       throw new LeaseFsException(
@@ -144,11 +160,14 @@ public final class DirectReadServer implements AutoCloseable {
           LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
         }
       }
-      long idleSince = System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(IDLE_MILLIS);
-      for (Client client : clients) {
-        if (client.activeAt - idleSince < 0 || !listener.isOpen()) {
-          client.disconnect();
-        }
+      disconnectOverdue(System.nanoTime());
+    }
+  }
+
+  void disconnectOverdue(long now) {
+    for (Client client : clients) {
+      if (client.deadline - now < 0 || !listener.isOpen()) {
+        client.disconnect();
       }
     }
   }
@@ -159,27 +178,31 @@ public final class DirectReadServer implements AutoCloseable {
     clients.forEach(Client::disconnect);
   }
 
-  private final class Client implements DirectReads.RangeReply {
+  private final class Client {
     private final SocketChannel socket;
-    private final TransferTarget out;
-    private final ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.REQUEST_BYTES);
-    private final ByteBuffer header = ByteBuffer.allocate(DirectReadFormat.HEADER_BYTES);
-    private volatile long activeAt = System.nanoTime();
-    private long offset;
-    private int length;
+    private volatile long deadline = System.nanoTime() + HANDSHAKE_NANOS;
 
     Client(SocketChannel socket) {
       this.socket = socket;
-      this.out = new TransferTarget(socket);
     }
 
     void serveAll() {
-      try (socket) {
+      try (socket;
+          DirectReadTransport transport =
+              security == null
+                  ? new PlainReadTransport(socket, token)
+                  : security.transport(socket, token, this::disconnect)) {
         socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
-        while (socket.read(request) >= 0) {
-          if (!request.hasRemaining()) {
-            serve(DirectReadFormat.getRequest(request.flip(), token));
-            request.clear();
+        transport.open();
+        while (true) {
+          deadline = System.nanoTime() + IDLE_NANOS;
+          DirectReadTransport.Request request = transport.next();
+          if (request == null) {
+            return;
+          }
+          Reply reply = new Reply(transport, request.range());
+          if (!request.allowed() || !provider.serve(request.range(), reply)) {
+            reply.refuse();
           }
         }
       } catch (IOException e) {
@@ -191,35 +214,6 @@ public final class DirectReadServer implements AutoCloseable {
       }
     }
 
-    private void serve(DirectReads.ChunkRange range) throws IOException {
-      offset = range.offset();
-      length = (int) (range.end() - offset);
-      if (!provider.serve(range, this)) {
-        out.write(header(0, Checksums.NONE));
-      }
-      activeAt = System.nanoTime();
-    }
-
-    private ByteBuffer header(int bytes, Checksums checksums) {
-      bytesSent.add(bytes);
-      DirectReadFormat.putHeader(header.clear(), bytes, checksums);
-      return header.flip();
-    }
-
-    @Override
-    public void send(Checksums checksums, ByteBuffer bytes) throws IOException {
-      ByteBuffer[] reply = {header(length, checksums), bytes};
-      while (bytes.hasRemaining()) {
-        socket.write(reply);
-      }
-    }
-
-    @Override
-    public void send(Checksums checksums, DiskFile file) throws IOException {
-      out.write(header(length, checksums));
-      file.transferTo(offset, length, out);
-    }
-
     /** Unlike closing the socket, this wakes a thread that is blocked in sendfile. */
     void disconnect() {
       try {
@@ -227,6 +221,39 @@ public final class DirectReadServer implements AutoCloseable {
       } catch (IOException alreadyClosed) {
         // Its thread is ending.
       }
+    }
+  }
+
+  private final class Reply implements DirectReads.RangeReply {
+    private final DirectReadTransport transport;
+    private final long offset;
+    private final int length;
+
+    Reply(DirectReadTransport transport, DirectReads.ChunkRange range) {
+      this.transport = transport;
+      this.offset = range.offset();
+      this.length = (int) (range.end() - offset);
+    }
+
+    void refuse() throws IOException {
+      transport.send(header(0, Checksums.NONE), ByteBuffer.allocate(0));
+    }
+
+    @Override
+    public void send(Checksums checksums, ByteBuffer bytes) throws IOException {
+      transport.send(header(length, checksums), bytes);
+    }
+
+    @Override
+    public void send(Checksums checksums, DiskFile file) throws IOException {
+      transport.send(header(length, checksums), file, offset, length);
+    }
+
+    private ByteBuffer header(int bytes, Checksums checksums) {
+      bytesSent.add(bytes);
+      ByteBuffer header = ByteBuffer.allocate(DirectReadFormat.HEADER_BYTES);
+      DirectReadFormat.putHeader(header, bytes, checksums);
+      return header.flip();
     }
   }
 }

@@ -58,11 +58,12 @@ public final class FrameFuzzTarget implements Supplier<List<byte[]>>, Consumer<b
               Kind.HEARTBEAT,
               SampleMessages.of(HeartbeatRequest.getDefaultInstance(), variant).toByteArray()));
     }
-    ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.REQUEST_BYTES);
+    ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.SECURE_REQUEST_BYTES);
     DirectReadFormat.putRequest(
         request,
         TOKEN,
         new DirectReads.ChunkRange(new ChunkHandle(1), new ChunkSeal(1, 100, 0), 10, 20));
+    request.put((byte) 1).put((byte) 't'); // the access token
     seeds.add(input(Kind.DIRECT_READ, request.array()));
     seeds.add(input(Kind.HTTP2, new byte[64]));
     return seeds;
@@ -105,7 +106,7 @@ public final class FrameFuzzTarget implements Supplier<List<byte[]>>, Consumer<b
                 reply -> ChunkCodec.toModel(reply.header().getEnd()));
         case HEARTBEAT -> ClusterCodec.toModel(HeartbeatRequest.parseFrom(in));
         case DIRECT_READ ->
-            directRead(Arrays.copyOf(in.readAllBytes(), DirectReadFormat.REQUEST_BYTES));
+            directRead(Arrays.copyOf(in.readAllBytes(), DirectReadFormat.SECURE_REQUEST_BYTES));
         case HTTP2 -> split(in.readAllBytes());
       }
     } catch (IOException
@@ -126,12 +127,17 @@ public final class FrameFuzzTarget implements Supplier<List<byte[]>>, Consumer<b
   }
 
   private static void directRead(byte[] request) throws IOException {
-    DirectReads.ChunkRange range = DirectReadFormat.getRequest(ByteBuffer.wrap(request), TOKEN);
+    ByteBuffer in = ByteBuffer.wrap(request);
+    DirectReads.ChunkRange range = DirectReadFormat.getRequest(in, TOKEN);
     if (range.offset() < 0
         || range.end() <= range.offset()
         || range.end() > range.seal().lengthBytes()
         || range.end() - range.offset() > DirectReadFormat.MAX_LENGTH) {
       throw new AssertionError("accepted " + range);
+    }
+    String accessToken = DirectReadFormat.getAccessToken(in);
+    if (accessToken.length() > DirectReadFormat.MAX_ACCESS_TOKEN_BYTES || in.hasRemaining()) {
+      throw new AssertionError("misread the access token " + accessToken);
     }
   }
 
