@@ -96,6 +96,8 @@ public final class ChunkServerMain {
   private static final ConfigKey<Boolean> ACCEPT_OLD_IMAGE =
       ConfigKey.onOff(
           "accept-old-image", "start from a restored data directory, discarding its open replicas");
+  private static final ConfigKey<Boolean> CACHE_WRITES =
+      ConfigKey.onOff("cache-writes", "write streams through the page cache instead of O_DIRECT");
   private static final ConfigKey<Long> DIRECT_READ_PORT =
       ConfigKey.number(
               "direct-read.port", "port for reads that bypass gRPC; 0 picks a free one", 0, 65_535)
@@ -143,6 +145,7 @@ public final class ChunkServerMain {
         RACK,
         ServerKeys.DATA,
         EXTRA_DATA,
+        CACHE_WRITES,
         MASTER,
         LISTEN,
         DIRECT_READ_PORT,
@@ -364,7 +367,7 @@ public final class ChunkServerMain {
         DataFolder.open(
             path, "chunkserver", name.name(), process.config().find(ServerKeys.CLUSTER_ID));
     process.onStop("data directory", lock);
-    Disk local = new LocalDisk(lock.path());
+    Disk local = new LocalDisk(lock.path(), !process.config().get(CACHE_WRITES));
     return new Directory(
         lock, local, faults.isEmpty() ? local : new FaultyDisk(local, faults.get(), new Pause()));
   }

@@ -110,6 +110,12 @@ public final class FaultyDisk implements Disk {
     }
 
     @Override
+    public void writeUncached(ByteBuffer[] sources, long position) throws IOException {
+      beforeChange(true);
+      file.writeUncached(sources, position);
+    }
+
+    @Override
     public void transferTo(long position, int count, TransferTarget target) throws IOException {
       file.transferTo(position, count, target);
     }

@@ -379,7 +379,7 @@ public final class ActionQueue {
 
   private void run() {
     List<Runnable> letters;
-    boolean compacts = false;
+    boolean waitsForDevice = false;
     List<DiskAction> batch = new ArrayList<>();
     synchronized (this) {
       letters = new ArrayList<>(mail);
@@ -388,12 +388,12 @@ public final class ActionQueue {
       while (!actions.isEmpty() && batch.size() < MAX_BATCH && bytes < MAX_BATCH_BYTES) {
         DiskAction action = actions.remove();
         bytes += bytes(action);
-        compacts |= action instanceof Compact;
+        waitsForDevice |= action instanceof Compact || bytes(action) >= ChunkFile.UNCACHED_PAYLOAD;
         batch.add(action);
       }
     }
-    // A compaction fsyncs the whole chunk, which would stall the event loop at every seal.
-    if (compacts && !blocking.equals(executor)) {
+    // A compaction's fsync or an uncached write would stall the event loop.
+    if (waitsForDevice && !blocking.equals(executor)) {
       blocking.execute(() -> run(letters, batch));
     } else {
       run(letters, batch);

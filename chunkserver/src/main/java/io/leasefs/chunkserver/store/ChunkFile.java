@@ -36,6 +36,9 @@ final class ChunkFile {
   /** Up to here a second copy in the journal is cheaper than a second fsync. */
   static final int SMALL_PAYLOAD = 16 << 10;
 
+  /** Payloads of this size belong to streams, and are written past the page cache. */
+  static final int UNCACHED_PAYLOAD = 512 << 10;
+
   private final Disk disk;
   private final OpenFiles openFiles;
   private final JournalHeader header;
@@ -223,10 +226,16 @@ final class ChunkFile {
     }
 
     private void writePayloads() throws IOException {
-      if (!payloads.isEmpty()) {
-        data.write(payloads.toArray(new ByteBuffer[0]), payloadsAt);
-        payloads.clear();
+      if (payloads.isEmpty()) {
+        return;
       }
+      ByteBuffer[] sources = payloads.toArray(new ByteBuffer[0]);
+      if (sources[0].remaining() >= UNCACHED_PAYLOAD) {
+        data.writeUncached(sources, payloadsAt);
+      } else {
+        data.write(sources, payloadsAt);
+      }
+      payloads.clear();
     }
 
     /** Any other record, in its order. */

@@ -287,6 +287,16 @@ final class OpenFiles {
     }
 
     @Override
+    public void writeUncached(ByteBuffer[] sources, long position) throws IOException {
+      DiskFile used = use();
+      try {
+        used.writeUncached(sources, position);
+      } finally {
+        doneWriting();
+      }
+    }
+
+    @Override
     public long size() throws IOException {
       DiskFile used = use();
       try {

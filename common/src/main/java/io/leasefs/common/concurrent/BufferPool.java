@@ -5,6 +5,9 @@ import java.util.ArrayDeque;
 
 /** Reuses buffers of one size, most recently returned first. Thread-safe. */
 public final class BufferPool {
+  /** Direct buffers start at a multiple of this, as direct disk I/O requires. */
+  public static final int PAGE_BYTES = 4 << 10;
+
   private final int bufferBytes;
   private final int maxIdle;
   private final boolean direct;
@@ -34,7 +37,11 @@ public final class BufferPool {
         return buffer.clear();
       }
     }
-    return direct ? ByteBuffer.allocateDirect(bufferBytes) : ByteBuffer.allocate(bufferBytes);
+    if (!direct) {
+      return ByteBuffer.allocate(bufferBytes);
+    }
+    ByteBuffer padded = ByteBuffer.allocateDirect(bufferBytes + PAGE_BYTES);
+    return padded.slice(PAGE_BYTES - padded.alignmentOffset(0, PAGE_BYTES), bufferBytes);
   }
 
   /** Returns a buffer to the pool. Neither it nor any view of it may be used afterwards. */

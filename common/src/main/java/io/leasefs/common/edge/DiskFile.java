@@ -38,6 +38,14 @@ public interface DiskFile extends Closeable {
     }
   }
 
+  /**
+   * Like {@link #write(ByteBuffer[], long)}, but bypasses the page cache if possible, and then
+   * waits for the device. The bytes are not durable before a force.
+   */
+  default void writeUncached(ByteBuffer[] sources, long position) throws IOException {
+    write(sources, position);
+  }
+
   /** Length in bytes. */
   long size() throws IOException;
 

@@ -43,6 +43,7 @@ public final class LocalDisk implements Disk {
       Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE);
 
   private final Path root;
+  private final boolean directWrites;
 
   // Both are obtained once, so that flushes and space reports need no free file descriptor.
   private final FileSystemSync sync;
@@ -50,6 +51,12 @@ public final class LocalDisk implements Disk {
 
   /** Creates the root folder where it is missing. */
   public LocalDisk(Path root) throws IOException {
+    this(root, false);
+  }
+
+  /** With {@code directWrites}, {@link DiskFile#writeUncached} uses direct I/O. */
+  public LocalDisk(Path root, boolean directWrites) throws IOException {
+    this.directWrites = directWrites;
     this.root = root.toAbsolutePath().normalize();
     Files.createDirectories(this.root);
     this.sync = new FileSystemSync(this.root);
@@ -65,7 +72,8 @@ public final class LocalDisk implements Disk {
   public DiskFile open(String name, boolean create) throws IOException {
     Path path = path(name);
     try {
-      return new LocalFile(path, FileChannel.open(path, create ? CREATE : OPEN));
+      FileChannel channel = FileChannel.open(path, create ? CREATE : OPEN);
+      return new LocalFile(path, channel, directWrites ? new DirectWriter(path) : null);
     } catch (IOException e) {
       throw named("open", path, e);
     }

@@ -15,15 +15,17 @@ import org.jspecify.annotations.Nullable;
 final class LocalFile implements DiskFile {
   private final Path path;
   private final FileChannel channel;
+  private final @Nullable DirectWriter direct;
 
   /** Guards the channel's position: java.nio gathers only from there, not from an argument. */
   private final Object position = new Object();
 
   private volatile @Nullable IOException forceFailure;
 
-  LocalFile(Path path, FileChannel channel) {
+  LocalFile(Path path, FileChannel channel, @Nullable DirectWriter direct) {
     this.path = path;
     this.channel = channel;
+    this.direct = direct;
   }
 
   @Override
@@ -79,6 +81,12 @@ final class LocalFile implements DiskFile {
     } catch (IOException e) {
       throw named("write at " + from, path, e);
     }
+  }
+
+  @Override
+  public void writeUncached(ByteBuffer[] sources, long from) throws IOException {
+    boolean bypass = direct != null && sources.length > 0 && channel.isOpen();
+    write(sources, bypass ? direct.write(sources, from) : from);
   }
 
   @Override

@@ -1,0 +1,99 @@
+package io.leasefs.server.disk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.common.concurrent.BufferPool;
+import io.leasefs.common.edge.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DirectWriterTest {
+  private static final int PAGE = BufferPool.PAGE_BYTES;
+
+  @TempDir Path directory;
+  private final Random random = new Random(1);
+  private final BufferPool pool = BufferPool.direct(16 * PAGE, 0);
+
+  private ByteBuffer randomBytes(int length, boolean direct) {
+    byte[] bytes = new byte[length];
+    random.nextBytes(bytes);
+    return direct ? pool.take().put(bytes).flip() : ByteBuffer.wrap(bytes);
+  }
+
+  private static ByteBuffer[] all(ByteBuffer... buffers) {
+    return buffers;
+  }
+
+  @Test
+  void writesTheLeadingAlignedBuffers() throws IOException {
+    Path path = Files.createFile(directory.resolve("f"));
+    DirectWriter writer = new DirectWriter(path);
+    ByteBuffer[] sources =
+        all(randomBytes(2 * PAGE, true), randomBytes(PAGE, false), randomBytes(100, true));
+
+    assertThat(writer.write(sources, 1)).isEqualTo(1);
+    assertThat(writer.write(all(randomBytes(PAGE + 1, true).position(1)), 0)).isZero();
+    assertThat(writer.write(sources, 0)).isEqualTo(3 * PAGE);
+
+    assertThat(sources).extracting(ByteBuffer::remaining).containsExactly(0, 0, 100);
+    assertThat(path).hasSize(3 * PAGE);
+  }
+
+  @Test
+  void cachedAndUncachedAccessesSeeEachOther() throws IOException {
+    ByteBuffer expected = ByteBuffer.allocate(64 * PAGE);
+    try (DiskFile file = new LocalDisk(directory, true).open("f", true)) {
+      int length = 0;
+      for (int i = 0; i < 200; i++) {
+        int at = random.nextInt(48) * PAGE + (random.nextInt(4) == 0 ? 7 : 0);
+        ByteBuffer[] sources =
+            all(
+                randomBytes(random.nextInt(8) * PAGE, random.nextBoolean()),
+                randomBytes(random.nextInt(3) * PAGE / 2, random.nextBoolean()));
+        expected.position(at).put(sources[0].duplicate()).put(sources[1].duplicate());
+        length = expected.position() > at ? Math.max(length, expected.position()) : length;
+
+        if (random.nextBoolean()) {
+          file.writeUncached(sources, at);
+        } else {
+          file.write(sources, at);
+        }
+
+        ByteBuffer read = ByteBuffer.allocate(expected.capacity());
+        file.read(read, 0);
+        assertThat(read.flip()).as("after write %d", i).isEqualTo(expected.slice(0, length));
+      }
+    }
+  }
+
+  @Test
+  void neverWritesToAnotherFileOfTheSameName() throws IOException {
+    LocalDisk disk = new LocalDisk(directory, true);
+    ByteBuffer bytes = randomBytes(PAGE, false);
+    try (DiskFile file = disk.open("f", true)) {
+      disk.rename("f", "moved");
+      disk.open("f", true).close();
+
+      file.writeUncached(all(bytes), 0);
+    }
+
+    assertThat(directory.resolve("f")).isEmptyFile();
+    assertThat(directory.resolve("moved")).hasBinaryContent(bytes.array());
+  }
+
+  @Test
+  void aClosedFileIsNotWritten() throws IOException {
+    DiskFile file = new LocalDisk(directory, true).open("f", true);
+    file.close();
+
+    assertThatThrownBy(() -> file.writeUncached(all(randomBytes(PAGE, true)), 0))
+        .isInstanceOf(IOException.class);
+    assertThat(directory.resolve("f")).isEmptyFile();
+  }
+}
