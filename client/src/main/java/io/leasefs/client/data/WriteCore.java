@@ -368,7 +368,14 @@ public final class WriteCore<T> {
   private void masterFailed(LeaseFsException failure, long now) {
     cursor.noteRefusal(failure);
     switch (failure.code().reaction()) {
-      case TELL -> window.failAll(failure);
+      case TELL -> {
+        // A failure that promises "not in the file" has to wait for the answers to sent writes.
+        if (!leavesDoubt(failure.code()) && window.hasUnknownOutcome()) {
+          timers.pause(now);
+        } else {
+          window.failAll(failure);
+        }
+      }
       case RETRY, REFRESH, OTHER_REPLICA, BACK_OFF -> timers.pause(now);
     }
   }
@@ -377,6 +384,7 @@ public final class WriteCore<T> {
   public static boolean leavesDoubt(ErrorCode failure) {
     return failure != ErrorCode.TIMED_OUT
         && failure != ErrorCode.NO_SPACE
+        && failure != ErrorCode.QUOTA_EXCEEDED
         && failure != ErrorCode.TOO_FEW_SERVERS;
   }
 

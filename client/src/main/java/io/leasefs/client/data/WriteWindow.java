@@ -40,6 +40,10 @@ final class WriteWindow<T> {
     return null;
   }
 
+  boolean hasUnknownOutcome() {
+    return numbered.values().stream().anyMatch(write -> write.unknown);
+  }
+
   @Nullable PendingWrite<T> firstWaiting() {
     return numbered.isEmpty() ? queue.peekFirst() : numbered.values().iterator().next();
   }

@@ -515,6 +515,25 @@ class WriteCoreTest {
   }
 
   @Test
+  void aQuotaRefusalFailsOnlyWritesThatAreCertainlyNotInTheFile() {
+    LeaseFsException quota = new LeaseFsException(ErrorCode.QUOTA_EXCEEDED, "quota exceeded");
+    append("a", 10);
+    answer(0, 1, new FrameAnswer.ChunkFull(1, new ChunkSeal(1, 0, 77)));
+    take(core.layoutArrived(chunk(0, 0, 2, 2), now));
+    assertThat(sendings()).last().isEqualTo("cs2 v2 #1 after 0");
+
+    take(core.addFailed(quota, now));
+    assertThat(failed).isEmpty();
+
+    answer(0, 1, new FrameAnswer.ChunkFull(2, new ChunkSeal(3, 0, 77)));
+    clear();
+    pass(SECOND / 10);
+    assertThat(asked).hasAtLeastOneElementOfType(WriteAction.AddChunk.class);
+    take(core.addFailed(quota, now));
+    assertThat(failed).extracting(WriteAction.Failed::failure).containsExactly(quota);
+  }
+
+  @Test
   @Tag("F35")
   void aLostSessionIsReplacedOnlyAfterDefiniteAnswers() {
     append("a", 10);

@@ -66,6 +66,19 @@ class QuotaCommandsTest {
   }
 
   @Test
+  void aRefusedAppendIsKnownNotToBeInTheFile() {
+    run("mkdir /logs").mustBe(0);
+    run("put - /logs/f").mustBe(0);
+    run("quota set --bytes 1KiB /logs").mustBe(0);
+    for (String append : List.of("append - /logs/f", "record - /logs/f")) {
+      assertThat(pipe(3, append).mustBe(9).err())
+          .contains("quota exceeded")
+          .doesNotContain("unknown");
+    }
+    assertThat(run("cat /logs/f").outBytes()).isEmpty();
+  }
+
+  @Test
   void ownersAndModesAreStoredButNotEnforced() {
     run("mkdir -p --mode 1777 /o/d").mustBe(0);
     assertThat(run("ls -l /o").out()).matches("(?s)drwxrwxrwt +- +\\(admin\\) +\\(admin\\) .*");
