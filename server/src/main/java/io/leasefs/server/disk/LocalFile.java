@@ -85,8 +85,11 @@ final class LocalFile implements DiskFile {
 
   @Override
   public void writeUncached(ByteBuffer[] sources, long from) throws IOException {
-    boolean bypass = direct != null && sources.length > 0 && channel.isOpen();
-    write(sources, bypass ? direct.write(sources, from) : from);
+    long at = from;
+    if (direct != null && sources.length > 0 && channel.isOpen()) {
+      at = direct.write(sources, from);
+    }
+    write(sources, at);
   }
 
   @Override

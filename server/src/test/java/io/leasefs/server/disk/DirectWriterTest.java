@@ -75,16 +75,17 @@ class DirectWriterTest {
   @Test
   void neverWritesToAnotherFileOfTheSameName() throws IOException {
     LocalDisk disk = new LocalDisk(directory, true);
-    ByteBuffer bytes = randomBytes(PAGE, false);
+    byte[] bytes = new byte[PAGE];
+    random.nextBytes(bytes);
     try (DiskFile file = disk.open("f", true)) {
       disk.rename("f", "moved");
       disk.open("f", true).close();
 
-      file.writeUncached(all(bytes), 0);
+      file.writeUncached(all(ByteBuffer.wrap(bytes)), 0);
     }
 
     assertThat(directory.resolve("f")).isEmptyFile();
-    assertThat(directory.resolve("moved")).hasBinaryContent(bytes.array());
+    assertThat(directory.resolve("moved")).hasBinaryContent(bytes);
   }
 
   @Test
