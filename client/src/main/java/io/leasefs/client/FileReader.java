@@ -1,11 +1,11 @@
 package io.leasefs.client;
 
+import io.leasefs.client.BoundedBufferPool.Loan;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.data.DirectCursor;
 import io.leasefs.client.data.ReadCancellation;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.Frame;
-import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
@@ -19,7 +19,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Reads a file sequentially, with read-ahead, or at any position. All bytes are verified against
- * their checksums.
+ * their checksums. While the client's shared buffers are all in use, a reader fetches 64 KiB at a
+ * time and does not read ahead.
  *
  * <p>Thread-safe: positional reads run in parallel, sequential reads one at a time. Failures are
  * unchecked {@link LeaseFsException}s; {@link LeaseFsInputStream} throws {@code IOException}
@@ -27,9 +28,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class FileReader implements AutoCloseable {
   private static final int PART = Frame.MAX_PAYLOAD;
+  private static final int MIN_TAIL_PART = 4 << 10;
 
   private final AsyncReader reader;
-  private final BufferPool pool;
+  private final BoundedBufferPool pool;
   private final int maxParts;
   private final DirectCursor direct;
 
@@ -40,10 +42,13 @@ public final class FileReader implements AutoCloseable {
   private int wantedParts = 1;
   private volatile boolean closed;
 
-  /** Bytes asked for ahead; the buffer is filled once the future is done. */
-  private record Part(long from, int bytes, ByteBuffer buffer, CompletableFuture<Integer> filled) {}
+  /** How much to request beyond the sealed chunks, where the length is unknown. Grows with use. */
+  private int tailPartBytes = MIN_TAIL_PART;
 
-  FileReader(AsyncReader reader, BufferPool pool, int readAheadParts) {
+  /** Bytes asked for ahead; the buffer is filled once the future is done. */
+  private record Part(long from, int bytes, Loan loan, CompletableFuture<Integer> filled) {}
+
+  FileReader(AsyncReader reader, BoundedBufferPool pool, int readAheadParts) {
     this.reader = reader;
     this.pool = pool;
     this.maxParts = 1 + readAheadParts;
@@ -151,7 +156,10 @@ public final class FileReader implements AutoCloseable {
         position += count;
         return count;
       }
-      request(position);
+      int bytes = partBytes(position, target.remaining());
+      if (!tryRequest(position, bytes)) {
+        request(position, StreamBuffers.MAX_UNPOOLED_BYTES);
+      }
     }
     askAhead();
     Part part = ahead.getFirst();
@@ -169,7 +177,7 @@ public final class FileReader implements AutoCloseable {
       return skip > 0 ? read(target) : -1;
     }
     int count = Math.min(target.remaining(), filled - skip);
-    ByteBuffer bytes = part.buffer().duplicate();
+    ByteBuffer bytes = part.loan().buffer().duplicate();
     bytes.position(skip).limit(skip + count);
     target.put(bytes);
     position += count;
@@ -226,24 +234,44 @@ public final class FileReader implements AutoCloseable {
     while (ahead.size() < wantedParts) {
       Part last = ahead.peekLast();
       long from = last == null ? position : last.from() + last.bytes();
-      if (from >= sealedEnd || direct.canRead(from)) {
+      if (from >= sealedEnd || direct.canRead(from) || !tryRequest(from, partBytes(from, 0))) {
         return;
       }
-      request(from);
     }
   }
 
-  private void request(long from) {
-    long sealedEnd = reader.sealedEnd();
-    int bytes = (int) Math.min(PART, sealedEnd > from ? sealedEnd - from : PART);
-    ByteBuffer buffer = pool.take();
-    buffer.limit(bytes);
-    ahead.addLast(new Part(from, bytes, buffer, reader.read(from, buffer)));
+  private int partBytes(long from, int wanted) {
+    long sealedBytes = reader.sealedEnd() - from;
+    return (int) Math.min(PART, sealedBytes > 0 ? sealedBytes : Math.max(tailPartBytes, wanted));
+  }
+
+  /** Returns false if the part needs a shared buffer and none is free. */
+  private boolean tryRequest(long from, int bytes) {
+    if (bytes <= StreamBuffers.MAX_UNPOOLED_BYTES) {
+      request(from, bytes);
+      return true;
+    }
+    Loan loan = pool.tryTake();
+    if (loan != null) {
+      request(from, bytes, loan);
+    }
+    return loan != null;
+  }
+
+  private void request(long from, int bytes) {
+    request(from, bytes, Loan.unpooled(ByteBuffer.allocate(bytes)));
+  }
+
+  private void request(long from, int bytes, Loan loan) {
+    ahead.addLast(new Part(from, bytes, loan, reader.read(from, loan.buffer().limit(bytes))));
   }
 
   private void consumed(Part part, int filled) {
     ahead.removeFirst();
-    pool.give(part.buffer());
+    part.loan().release();
+    if (part.from() >= reader.sealedEnd()) {
+      tailPartBytes = Math.max(MIN_TAIL_PART, Math.min(PART, 16 * filled));
+    }
     if (filled < part.bytes()) {
       // What follows was asked for from beyond a gap.
       dropAhead();
@@ -255,7 +283,8 @@ public final class FileReader implements AutoCloseable {
   private void dropAhead() {
     for (Part part : ahead) {
       // Its buffer is in use until the answer is there.
-      Futures.onDone(part.filled(), count -> pool.give(part.buffer()), failure -> {});
+      Futures.onDone(
+          part.filled(), count -> part.loan().release(), failure -> part.loan().discard());
     }
     ahead.clear();
   }

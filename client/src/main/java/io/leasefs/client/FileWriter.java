@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.BoundedBufferPool.Loan;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.FileSync;
 import io.leasefs.client.data.WriteCore;
@@ -9,7 +10,6 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
-import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
@@ -29,24 +29,34 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Appends a stream of bytes to a file. Writes are buffered into 1 MiB frames, several of which are
- * in flight at once.
+ * in flight at once. The buffer grows with use. While the client's shared buffers are all in use, a
+ * writer sends 64 KiB frames, one at a time; it never waits for another writer.
  *
  * <p>Thread-safe; calls run one at a time. Failures are unchecked {@link LeaseFsException}s; {@link
  * LeaseFsOutputStream} throws {@code IOException} instead. After a failure or an interrupted wait
  * the writer accepts no more bytes, and the file holds a prefix of what was written.
  */
 public final class FileWriter extends OutputStream {
+  private static final int MIN_BUFFER_BYTES = 256;
+
   private final AsyncAppender appender;
   private final FileSync fileSync;
   private final OpenWriters openWriters;
-  private final BufferPool pool;
+  private final StreamBuffers buffers;
   private final int maxUnderWay;
   private final boolean sealsAtClose;
   private final boolean endsSession;
   private volatile FileStatus status;
 
   private final ArrayDeque<UnderWay> underWay = new ArrayDeque<>();
-  private @Nullable ByteBuffer current;
+
+  /** Holds the bytes that have not been sent; null if there are none. */
+  private @Nullable Loan current;
+
+  /** This writer's own small buffer, which is reused from frame to frame. */
+  private @Nullable Loan unpooled;
+
+  private long sentSinceFlush;
   private @Nullable LeaseFsException failure;
   private Optional<SealedChunk> seal = Optional.empty();
   private @Nullable FileStatus closedAs;
@@ -69,13 +79,13 @@ public final class FileWriter extends OutputStream {
   /** Set while the file is new and none of its bytes has left the buffer. */
   private @Nullable SmallFileClient smallFiles;
 
-  private record UnderWay(CompletableFuture<Written> future, @Nullable ByteBuffer buffer) {}
+  private record UnderWay(CompletableFuture<Written> future, int bytes) {}
 
   FileWriter(
       AsyncAppender appender,
       FileSync fileSync,
       OpenWriters openWriters,
-      BufferPool pool,
+      StreamBuffers buffers,
       int maxUnderWay,
       boolean sealsAtClose,
       boolean endsSession) {
@@ -83,7 +93,7 @@ public final class FileWriter extends OutputStream {
     this.status = appender.status();
     this.fileSync = fileSync;
     this.openWriters = openWriters;
-    this.pool = pool;
+    this.buffers = buffers;
     this.maxUnderWay = maxUnderWay;
     this.sealsAtClose = sealsAtClose;
     this.endsSession = endsSession;
@@ -120,7 +130,7 @@ public final class FileWriter extends OutputStream {
 
   @Override
   public synchronized void write(int b) {
-    room().put((byte) b);
+    room(1).put((byte) b);
     written++;
   }
 
@@ -130,7 +140,7 @@ public final class FileWriter extends OutputStream {
     int at = from;
     int left = length;
     while (left > 0) {
-      ByteBuffer buffer = room();
+      ByteBuffer buffer = room(left);
       int part = Math.min(left, buffer.remaining());
       buffer.put(bytes, at, part);
       at += part;
@@ -147,7 +157,7 @@ public final class FileWriter extends OutputStream {
   /** Writes the buffer's remaining bytes and advances its position. */
   public synchronized void write(ByteBuffer bytes) {
     while (bytes.hasRemaining()) {
-      ByteBuffer buffer = room();
+      ByteBuffer buffer = room(bytes.remaining());
       int part = Math.min(bytes.remaining(), buffer.remaining());
       ByteBuffer slice = bytes.duplicate();
       slice.limit(slice.position() + part);
@@ -158,35 +168,124 @@ public final class FileWriter extends OutputStream {
   }
 
   /**
-   * A buffer with room. A full one leaves only now, so that at close the last can carry the seal.
+   * Returns a buffer with room for at least one of the wanted bytes. A full buffer is sent only
+   * now, so that the last frame can carry the seal at close.
    */
-  private ByteBuffer room() {
+  private ByteBuffer room(int wanted) {
     check();
-    ByteBuffer buffer = current;
-    if (buffer != null && !buffer.hasRemaining()) {
-      ship(buffer, false);
-      buffer = null;
+    Loan loan = current;
+    if (loan != null && loan.buffer().hasRemaining()) {
+      return loan.buffer();
     }
-    if (buffer == null) {
-      while (underWay.size() >= maxUnderWay) {
-        settleFirst();
+    if (loan != null) {
+      Loan larger = tryGrow(loan, wanted);
+      if (larger != null) {
+        return use(larger);
       }
-      check();
-      buffer = pool.take();
-      current = buffer;
+      send(loan, false);
     }
-    return buffer;
+    while (underWay.size() >= maxUnderWay) {
+      settleFirst();
+    }
+    check();
+    int needed = sentSinceFlush > 0 ? Frame.MAX_PAYLOAD : wanted;
+    Loan pooled = tryTakePooled(needed);
+    return use(pooled != null ? pooled : takeUnpooled(needed));
   }
 
-  private void ship(ByteBuffer buffer, boolean endsChunk) {
+  /** Moves a full buffer's content to a larger one. Returns null if it must be sent instead. */
+  private @Nullable Loan tryGrow(Loan full, int wanted) {
+    int held = full.buffer().position();
+    if (held == maxFrameBytes()) {
+      return null;
+    }
+    int needed = held + Math.min(wanted, Frame.MAX_PAYLOAD);
+    Loan larger = tryTakePooled(needed);
+    if (larger == null && held < StreamBuffers.MAX_UNPOOLED_BYTES) {
+      larger = takeUnpooled(needed);
+    }
+    if (larger != null) {
+      larger.buffer().put(full.buffer().flip());
+      full.release();
+    }
+    return larger;
+  }
+
+  private ByteBuffer use(Loan loan) {
+    current = loan;
+    return loan.buffer().limit(Math.min(loan.buffer().capacity(), maxFrameBytes()));
+  }
+
+  /** Frames end at multiples of 1 MiB from the last flush, also after some smaller frames. */
+  private int maxFrameBytes() {
+    return Frame.MAX_PAYLOAD - (int) (sentSinceFlush % Frame.MAX_PAYLOAD);
+  }
+
+  /**
+   * Returns null if a small buffer is enough, or if no shared one is free even after all frames of
+   * this writer have completed.
+   */
+  private @Nullable Loan tryTakePooled(int needed) {
+    if (needed <= StreamBuffers.MAX_UNPOOLED_BYTES) {
+      return null;
+    }
+    if (smallFiles != null && needed <= SmallFiles.MAX_FILE_BYTES) {
+      Loan loan = buffers.smallFiles().tryTake();
+      if (loan != null) {
+        return loan;
+      }
+    }
+    Loan loan = buffers.frames().tryTake();
+    while (loan == null && !underWay.isEmpty()) {
+      settleFirst();
+      check();
+      loan = buffers.frames().tryTake();
+    }
+    return loan;
+  }
+
+  /** Call only while no frame is in flight, because the previous small buffer is reused. */
+  private Loan takeUnpooled(int needed) {
+    int bytes = Math.max(MIN_BUFFER_BYTES, Math.min(StreamBuffers.MAX_UNPOOLED_BYTES, needed));
+    if (unpooled == null || unpooled.buffer().capacity() < bytes) {
+      unpooled = Loan.unpooled(ByteBuffer.allocate(Integer.highestOneBit(2 * bytes - 1)));
+    }
+    unpooled.buffer().clear();
+    return unpooled;
+  }
+
+  private void send(Loan loan, boolean endsChunk) {
     smallFiles = null;
     current = null;
-    buffer.flip();
-    Checksums checksums = Checksums.of(buffer, Frame.PIECE);
-    underWay.add(new UnderWay(appender.appendNext(buffer, checksums, endsChunk), buffer));
+    ByteBuffer payload = loan.buffer().flip();
+    int bytes = payload.remaining();
+    sentSinceFlush += bytes;
+    // The loan ends when the frame completes, so that an idle writer holds no acknowledged frames.
+    // After a resend or a failure, a transport may still be reading the buffer.
+    CompletableFuture<Written> completed =
+        appender
+            .appendNext(payload, Checksums.of(payload, Frame.PIECE), endsChunk)
+            .whenComplete(
+                (done, failed) -> {
+                  if (failed == null && done.sentOnce()) {
+                    loan.release();
+                  } else {
+                    loan.discard();
+                  }
+                });
+    underWay.add(new UnderWay(completed, bytes));
     while (!underWay.isEmpty() && underWay.peekFirst().future().isDone()) {
       settleFirst();
     }
+  }
+
+  /** Drops any bytes that have not been sent. */
+  private void releaseBuffers() {
+    if (current != null) {
+      current.release();
+    }
+    current = null;
+    unpooled = null;
   }
 
   private void settleFirst() {
@@ -197,18 +296,13 @@ public final class FileWriter extends OutputStream {
       if (done.result().isPresent()) {
         newest = done.result();
       }
-      ByteBuffer buffer = first.buffer();
-      if (buffer != null) {
-        acknowledged += buffer.limit();
-        if (done.sentOnce()) {
-          pool.give(buffer);
-        }
+      acknowledged += first.bytes();
+      if (!done.sentOnce()) {
+        unpooled = null; // A transport may still be reading it.
       }
     } catch (LeaseFsException failed) {
-      ByteBuffer buffer = first.buffer();
-      if (buffer != null
-          && (Thread.currentThread().isInterrupted() || WriteCore.leavesDoubt(failed.code()))) {
-        inDoubt += buffer.limit();
+      if (Thread.currentThread().isInterrupted() || WriteCore.leavesDoubt(failed.code())) {
+        inDoubt += first.bytes();
       }
       if (failure == null) {
         failure = failed;
@@ -258,10 +352,10 @@ public final class FileWriter extends OutputStream {
       return; // Wrappers flush when they close, even if this stream was closed first.
     }
     check();
-    ByteBuffer buffer = current;
-    if (buffer != null && buffer.position() > 0) {
-      ship(buffer, false);
+    if (current != null) {
+      send(current, false);
     }
+    sentSinceFlush = 0;
     while (!underWay.isEmpty()) {
       settleFirst();
     }
@@ -348,12 +442,12 @@ public final class FileWriter extends OutputStream {
         && closeSmall(smallFiles, publication)) {
       return;
     }
-    ByteBuffer last = current;
-    if (failure == null && last != null && last.position() > 0) {
-      ship(last, sealsAtClose);
+    if (failure == null && current != null) {
+      send(current, sealsAtClose);
     } else if (failure == null && sealsAtClose && written > 0) {
-      underWay.add(new UnderWay(appender.seal(), null));
+      underWay.add(new UnderWay(appender.seal(), 0));
     }
+    releaseBuffers();
     while (!underWay.isEmpty()) {
       settleFirst();
     }
@@ -386,8 +480,8 @@ public final class FileWriter extends OutputStream {
       deferredClose = client.closeLater(appender);
       return true;
     }
-    ByteBuffer buffer = current;
-    ByteBuffer content = buffer == null ? ByteBuffer.allocate(0) : buffer.duplicate().flip();
+    ByteBuffer content =
+        current == null ? ByteBuffer.allocate(0) : current.buffer().duplicate().flip();
     AtomicBoolean committing = new AtomicBoolean();
     try {
       closedAs =
@@ -407,10 +501,7 @@ public final class FileWriter extends OutputStream {
     }
     acknowledged = written;
     publishing = publication.isPresent();
-    current = null;
-    if (buffer != null) {
-      pool.give(buffer);
-    }
+    releaseBuffers();
     return true;
   }
 
@@ -442,9 +533,10 @@ public final class FileWriter extends OutputStream {
     closed = true;
     openWriters.remove(this);
     for (UnderWay frame : underWay) {
-      inDoubt += frame.buffer() == null ? 0 : frame.buffer().limit();
+      inDoubt += frame.bytes();
     }
     underWay.clear();
+    releaseBuffers();
     try {
       closedAs = await(appender.close(Optional.empty(), endsSession));
     } catch (LeaseFsException ignored) {

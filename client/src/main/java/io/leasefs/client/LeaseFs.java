@@ -34,7 +34,6 @@ import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
@@ -77,7 +76,6 @@ import org.jspecify.annotations.Nullable;
 public final class LeaseFs implements AutoCloseable {
   private static final int LIST_PAGE = 1000;
   private static final int CACHED_FILES = 10_000;
-  private static final int KEPT_BUFFERS = 64;
 
   private final LeaseFsConfig config;
   private final ThreadScheduler scheduler;
@@ -90,14 +88,16 @@ public final class LeaseFs implements AutoCloseable {
   private final @Nullable MetadataCache metadata;
   private final LockClient locks;
   private final LocationCache locations = new LocationCache(CACHED_FILES);
-  private final BufferPool pool = new BufferPool(Frame.MAX_PAYLOAD, KEPT_BUFFERS);
+  private final StreamBuffers buffers;
   private final Callbacks callbacks = new Callbacks();
   private final OpenWriters openWriters = new OpenWriters();
   private final FileLengths lengths;
   private final AtomicBoolean disconnected = new AtomicBoolean();
   private volatile boolean greeted;
 
-  private LeaseFs(LeaseFsConfig config, Network network, RandomSource random) {
+  private LeaseFs(
+      LeaseFsConfig config, Network network, RandomSource random, StreamBuffers buffers) {
+    this.buffers = buffers;
     this.config = config;
     this.scheduler = new ThreadScheduler();
     ClientEdges plain = new ClientEdges(new NanoTimeClock(), scheduler, random, network);
@@ -140,8 +140,12 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Creates a client over a custom transport, which it closes when it is closed. */
   public static LeaseFs connect(LeaseFsConfig config, Network network) {
+    return connect(config, network, StreamBuffers.forHeap(Runtime.getRuntime().maxMemory()));
+  }
+
+  static LeaseFs connect(LeaseFsConfig config, Network network, StreamBuffers buffers) {
     SecureRandom random = new SecureRandom();
-    return new LeaseFs(config, network, random::nextLong);
+    return new LeaseFs(config, network, random::nextLong, buffers);
   }
 
   /** Creates a client that reports failed attempts to reach a master to a listener. */
@@ -350,7 +354,7 @@ public final class LeaseFs implements AutoCloseable {
     int underWay = (int) Math.min(Integer.MAX_VALUE, config.writeWindowBytes() / Frame.MAX_PAYLOAD);
     FileSync sync = new FileSync(edges, router, config.timeoutNanos(), appender);
     FileWriter writer =
-        new FileWriter(appender, sync, openWriters, pool, underWay, sealsAtClose, endsSession);
+        new FileWriter(appender, sync, openWriters, buffers, underWay, sealsAtClose, endsSession);
     openWriters.add(writer, writer::closeWithClient);
     return writer;
   }
@@ -459,7 +463,9 @@ public final class LeaseFs implements AutoCloseable {
             edges, router, new LocationCache(1), chunkReads, RetryPolicy.DEFAULT, 0, timeout);
     FileReader reader =
         new FileReader(
-            new AsyncReader(editor.file(), editor.path(), uncached, currentMode()), pool, 0);
+            new AsyncReader(editor.file(), editor.path(), uncached, currentMode()),
+            buffers.reads(),
+            0);
     LeaseFsChannel channel =
         new LeaseFsChannel(editor, reader, openWriters, () -> locations.forget(editor.file()));
     openWriters.add(channel, channel::closeUnchecked);
@@ -563,7 +569,7 @@ public final class LeaseFs implements AutoCloseable {
     beforeRequest();
     return new FileReader(
         Waits.join(AsyncReader.open(FilePath.parse(path), source(mode), mode)),
-        pool,
+        buffers.reads(),
         config.readAheadParts());
   }
 

@@ -1,0 +1,29 @@
+package io.leasefs.client;
+
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.SmallFiles;
+
+/**
+ * The buffers that all streams of one client share. The pools are separate, so that idle readers
+ * cannot slow down writers, and large files cannot keep small ones off the small-file path.
+ *
+ * @param frames direct buffers for full frames, which a socket can send without a copy
+ * @param smallFiles buffers for new files that may still take the small-file path
+ * @param reads buffers for sequential reads and read-ahead
+ */
+record StreamBuffers(
+    BoundedBufferPool frames, BoundedBufferPool smallFiles, BoundedBufferPool reads) {
+  /** The largest buffer that a stream allocates for itself. With it, a stream needs no pool. */
+  static final int MAX_UNPOOLED_BYTES = Frame.PIECE;
+
+  private static final long MAX_TOTAL_BYTES = 256L << 20;
+
+  /** Returns pools that together hold at most a quarter of the heap limit, up to 256 MiB. */
+  static StreamBuffers forHeap(long maxHeapBytes) {
+    long total = Math.min(MAX_TOTAL_BYTES, maxHeapBytes / 4);
+    return new StreamBuffers(
+        new BoundedBufferPool(Frame.MAX_PAYLOAD, total / 2, true),
+        new BoundedBufferPool(SmallFiles.MAX_FILE_BYTES, total / 4, false),
+        new BoundedBufferPool(Frame.MAX_PAYLOAD, total / 4, false));
+  }
+}
