@@ -36,37 +36,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out one chunk's disk actions, in the order of their ids, and tells the core how far it
- * is.
+ * Executes one chunk's disk actions in the order of their ids, and reports progress to the core.
  *
  * <h2>Batches</h2>
  *
- * What has gathered is taken together: payloads that follow one another are one vectored write to
- * the data file, then all records are one write to the journal, then one force, through the disk's
- * {@link ForceQueue}, answers all that asked for one. While it runs the next batch is written.
- * {@link ReplicaEvent.DiskDone} keeps the order of ids: what needs no force but stands behind one
- * that does waits for it.
+ * Queued actions run together. Adjacent payloads take one vectored write to the data file, all
+ * records take one write to the journal, and one fsync through the disk's {@link ForceQueue} serves
+ * all that need one. The next batch is written during that fsync. {@link ReplicaEvent.DiskDone}
+ * keeps the order of ids, so an action also waits for the fsync of an earlier one.
  *
  * <h2>Overwrites</h2>
  *
- * Once a commit has published overwrites, the journal is forced and then the data file is changed;
- * neither is waited for by anybody.
+ * Committed overwrites are read from the journal until they are applied to the data file, which
+ * takes two fsyncs. No action waits for that. The first overwrite after a pause is applied at once;
+ * later ones are batched for up to a second. A seal, promise or cut ends the batching, so that a
+ * chunk that no longer changes has a complete data file.
  *
  * <h2>Watermark</h2>
  *
- * What a force has made durable is written into the journal's watermark with the next batch, or by
- * itself after 20 ms.
+ * After an fsync, the journal's watermark is advanced with the next batch, or alone after 20 ms.
  *
  * <h2>Failure</h2>
  *
- * The first error ends it: {@link ReplicaEvent.DiskFailed} is told, nothing is tried again, every
- * later action is dropped. Unless the error was transient, whoever made the queue is told that no
- * restart may trust this copy either.
+ * The first error stops the queue. It reports {@link ReplicaEvent.DiskFailed}, retries nothing and
+ * drops all later actions. Unless the error was transient, it also has the replica marked as
+ * failed, so that a restart does not trust it.
  *
- * <p><b>Threads</b>: {@link #submit} from any; everything else runs on the executor, one run at a
- * time, and may block on the disk. Events are handed over there, in order; the receiver must not
- * block. <b>Bound</b>: an action cannot be refused any more, so the shell asks {@link #isFull}
- * before it lets the core accept more.
+ * <h2>Threads and bounds</h2>
+ *
+ * Any thread may call {@link #submit}. Everything else runs on the executor, one run at a time, and
+ * may block on the disk. Events are delivered there, in order; the receiver must not block. An
+ * action cannot be refused, so the caller checks {@link #isFull} before the core accepts more.
  */
 public final class ActionQueue {
   private static final Logger LOG = LoggerFactory.getLogger(ActionQueue.class);
@@ -75,13 +75,22 @@ public final class ActionQueue {
   private static final long MAX_BATCH_BYTES = 8 << 20;
   private static final long WATERMARK_DELAY_NANOS = 20_000_000;
 
+  /** The longest time between two applications of batched overwrites. */
+  static final long OVERWRITE_BATCH_NANOS = 1_000_000_000L;
+
+  /** A batch of this many overwrites is applied early, because every read scans it. */
+  static final int OVERWRITE_BATCH_COUNT = 1024;
+
+  /** A batch of this many bytes is applied early, because applying it blocks the queue. */
+  static final long OVERWRITE_BATCH_BYTES = 4 << 20;
+
   /** Payload bytes above which {@link #isFull}. */
   static final long FULL_BYTES = 64 << 20;
 
   /** Actions above which {@link #isFull}. */
   static final int FULL_ACTIONS = 16_384;
 
-  /** Actions that are told together, once their forces have come back. */
+  /** Actions that are reported together, once their fsyncs have finished. */
   private static final class Group {
     final List<ReplicaEvent> events = new ArrayList<>(1);
     long throughId;
@@ -89,7 +98,7 @@ public final class ActionQueue {
     int forcesLeft;
   }
 
-  /** An action, and where the reference to its payload is counted. */
+  /** An action and its payload's reference counter. */
   private record Queued(DiskAction action, PayloadReferences payloads) {}
 
   private static final PayloadReferences UNPOOLED = new PayloadReferences(_ -> {});
@@ -119,18 +128,25 @@ public final class ActionQueue {
   private final ExplicitSyncs syncs = new ExplicitSyncs(this::forceAsync);
   private boolean dataUnforced;
 
-  /** Forces of the data file under way: until they are back nobody else's covers its bytes. */
+  /** Running fsyncs of the data file. Until they finish, its bytes do not count as durable. */
   private int dataForces;
 
   private long journalForced;
   private long dataForced;
 
-  /** A force that began before the last cut says nothing of the serials given anew. */
+  /** Counts cuts. An fsync that began before a cut does not cover the reused serials. */
   private long cuts;
 
   private boolean watermarkDue;
   private boolean watermarkTimed;
   private boolean applying;
+
+  /** Whether the last record was an unsealed write, which more overwrites may follow. */
+  private boolean beingWritten;
+
+  /** Whether overwrites were applied recently; a timer clears it. */
+  private boolean batching;
+
   private long compactionAskedAt;
 
   /** Changed by the run only. */
@@ -138,7 +154,7 @@ public final class ActionQueue {
 
   private volatile boolean failed;
 
-  /** It stands still after a transient error, or to be reopened, and for no other reason. */
+  /** Whether the queue has stopped only for a transient error or to be reopened. */
   private volatile boolean outOfSpace;
 
   private volatile boolean dirty;
@@ -168,7 +184,7 @@ public final class ActionQueue {
     this.dataForced = file.journal().watermark().dataSerial();
   }
 
-  /** Who is told; to be set before the first action. */
+  /** Sets the receiver of events. Call it before the first action. */
   public void tell(Consumer<ReplicaEvent> receiver) {
     mail(() -> events = receiver);
   }
@@ -200,24 +216,24 @@ public final class ActionQueue {
     }
   }
 
-  /** True where no more should be accepted from outside for now. */
+  /** Whether the caller should stop accepting mutations for now. */
   public synchronized boolean isFull() {
     return queuedBytes > FULL_BYTES || actions.size() > FULL_ACTIONS;
   }
 
-  /** How long the oldest action has been waiting or running, nanoseconds; 0 where none is. */
+  /** How long the oldest action has been waiting or running; 0 if there is none. */
   public synchronized long stalledNanos() {
     return scheduled ? clock.nanos() - oldestSince : 0;
   }
 
-  /** True once a write or force has failed, or where the chunk was damaged from the start. */
+  /** Whether a write or fsync has failed, or the replica was corrupt when it was opened. */
   public boolean isFailed() {
     return failed;
   }
 
   /**
-   * True where it failed for want of room, and nothing of it is under way any more: what is on the
-   * disk is as after a crash of the process, and can be gone on from.
+   * Whether the queue has failed for lack of space and has no I/O running. The files are then as
+   * after a process crash, and can be recovered.
    */
   boolean isOutOfSpace() {
     synchronized (this) {
@@ -225,12 +241,12 @@ public final class ActionQueue {
     }
   }
 
-  /** True where it stands still for want of room alone. */
+  /** Whether the queue has stopped only for lack of space. */
   public boolean waitsForRoom() {
     return outOfSpace;
   }
 
-  /** It could not be opened whole for want of room; before the first action. */
+  /** Notes, before the first action, that recovery ran out of space. */
   void awaitRoom() {
     outOfSpace = true;
   }
@@ -240,12 +256,12 @@ public final class ActionQueue {
     return file.content();
   }
 
-  /** True where nothing is under way and nothing has been for so long. */
+  /** Whether nothing is running and no action has been submitted for this long. */
   public synchronized boolean isQuiet(long nanos) {
     return !scheduled && clock.nanos() - lastUsed >= nanos;
   }
 
-  /** Asks for compaction where the chunk has been idle and its journal is not small. */
+  /** Asks for compaction if the chunk has been idle and its journal is not small. */
   void maintain(long idleNanos) {
     if (!isQuiet(idleNanos)) {
       return;
@@ -258,21 +274,21 @@ public final class ActionQueue {
         });
   }
 
-  /** What a force covers, as it stood before. */
+  /** The state before an fsync, which that fsync makes durable. */
   record Extent(Journal journal, long journalBytes, long dataSerial, long cuts) {}
 
-  /** True where something was written since the last {@link #beginFlush}. */
+  /** Whether anything was written since the last {@link #beginFlush}. */
   boolean isDirty() {
     return dirty;
   }
 
-  /** Tells how far the chunk is; to be handed to {@link #endFlush} when the disk was forced. */
+  /** Reports the current extent, to be passed to {@link #endFlush} after the disk is flushed. */
   void beginFlush(Consumer<Extent> next) {
     dirty = false;
     mail(() -> next.accept(extent(true)));
   }
 
-  /** The whole disk was forced after {@link #beginFlush}. */
+  /** Notes that the whole disk was flushed after {@link #beginFlush}. */
   void endFlush(Extent extent) {
     mail(
         () -> {
@@ -299,7 +315,7 @@ public final class ActionQueue {
     }
   }
 
-  /** The whole disk could not be forced, and what this chunk had written may be lost. */
+  /** Fails the replica, because a failed flush of the disk may have lost its writes. */
   void flushFailed(IOException failure) {
     mail(
         () -> {
@@ -310,8 +326,8 @@ public final class ActionQueue {
   }
 
   /**
-   * Puts a block's bytes back, see {@link ChunkContent#putBack}, on the queue's turn. A write that
-   * fails is no reason to give up the blocks that are good.
+   * Repairs a block between batches; see {@link ChunkContent#putBack}. A failed write does not fail
+   * the replica, whose other blocks are still useful.
    */
   CompletableFuture<Boolean> putBack(int block, ByteBuffer bytes) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
@@ -331,9 +347,8 @@ public final class ActionQueue {
   }
 
   /**
-   * Compacts, so that all is durable and nothing rests on the old journal, and stands still from
-   * then on, as where there is no room: nothing is lost, and the chunk is to be reopened. Tells on
-   * the queue's turn whether it does.
+   * Compacts the journal, which makes everything durable, and then stops the queue as a full disk
+   * would. The chunk must be reopened. Reports on the queue's executor whether that succeeded.
    */
   void renew(Snapshot snapshot, Consumer<Boolean> told) {
     mail(
@@ -371,18 +386,18 @@ public final class ActionQueue {
     return stopped;
   }
 
-  /** What was found here may not have been forced by whoever wrote it. */
+  /** Requests a flush, because an earlier process may not have fsynced the files. */
   void toBeFlushed() {
     dirty = true;
   }
 
-  /** The chunk is being deleted: everything that is still queued is dropped, without a word. */
+  /** Drops all queued actions without reporting them, because the chunk is being deleted. */
   void stop() {
     stopped = true;
     failed = true;
   }
 
-  /** Runs the task on the queue's turn, between batches. */
+  /** Runs the task on the queue's executor, between batches. */
   void mail(Runnable task) {
     boolean start;
     synchronized (this) {
@@ -475,6 +490,7 @@ public final class ActionQueue {
       scratchPool.give(scratch);
     }
     tellDone();
+    applyIfDue();
     if (syncs.expectedAfter(file.lastSerial())) {
       var _ = syncNow();
     }
@@ -503,10 +519,12 @@ public final class ActionQueue {
       switch (action) {
         case Append append -> {
           begin(append.id(), append.force());
+          beingWritten = append.mutation().payloadBytes() > 0 && !append.mutation().seals();
           appender().add(append.mutation(), syncs.expectedAfter(append.mutation().serial()));
         }
         case StorePromise promise -> {
           begin(promise.id(), true);
+          beingWritten = false;
           file.promise(promise.version(), appender());
         }
         case StoreStanding standing -> {
@@ -516,9 +534,7 @@ public final class ActionQueue {
         case Commit commit -> {
           begin(commit.id(), false);
           flush();
-          if (file.commit(commit.serial())) {
-            applySoon();
-          }
+          var _ = file.commit(commit.serial(), scratch);
         }
         case Cut cut -> {
           begin(cut.id(), false);
@@ -527,12 +543,13 @@ public final class ActionQueue {
           file.cut(cut.serial(), cut.lengthBytes());
           dataForced = Math.min(dataForced, cut.serial());
           cuts++;
+          beingWritten = false;
           syncs.dataChanged();
         }
         case ComputeChecksum compute -> {
           begin(compute.id(), false);
           flush();
-          int checksum = file.checksum(compute.serial());
+          int checksum = file.checksum(compute.serial(), scratch);
           group.events.add(new ReplicaEvent.Checksummed(compute.id(), checksum));
         }
         case ReadBack read -> {
@@ -554,7 +571,7 @@ public final class ActionQueue {
       }
     }
 
-    /** What needs no force is not held up by a later one that does. */
+    /** Starts a new group, so that actions that need no fsync do not wait for a later one. */
     private void begin(long id, boolean force) {
       if (force && !group.forced && group.throughId > 0) {
         made.add(group);
@@ -669,7 +686,7 @@ public final class ActionQueue {
     }
   }
 
-  /** Asks the disk's queue; {@code next} runs on this queue's turn, unless it failed. */
+  /** Starts an fsync; {@code next} runs on this queue's executor unless the queue has failed. */
   private void force(DiskFile which, Runnable next) {
     force(which, next, () -> {});
   }
@@ -718,18 +735,37 @@ public final class ActionQueue {
 
   // ---------------------------------------------------------------- overwrites
 
-  /** In three steps: see {@link ChunkFile#overwritten}. */
-  private void applySoon() throws IOException {
-    if (applying) {
-      return; // goes on with the newer ones when it comes back
+  private void applyIfDue() throws IOException {
+    ChunkContent content = file.content();
+    boolean canWait =
+        batching
+            && beingWritten
+            && content.overlayCount() < OVERWRITE_BATCH_COUNT
+            && content.overlayBytes() < OVERWRITE_BATCH_BYTES;
+    if (content.overlayCount() == 0 || canWait || applying || failed) {
+      return;
     }
+    if (!batching) {
+      batching = true;
+      var _ = scheduler.after(OVERWRITE_BATCH_NANOS, () -> mail(this::endBatch));
+    }
+    beginApplying();
+  }
+
+  private void endBatch() {
+    batching = false;
+    orFail(this::applyIfDue);
+  }
+
+  /** Starts the three steps that {@link ChunkFile#overwritten} describes. */
+  private void beginApplying() throws IOException {
     applying = true;
     file.forceNames();
     Journal journal = file.journal();
     Applied overwritten = file.overwritten();
     long newest = file.newestOverlay();
     if (dataUnforced) {
-      // Whoever waits for its own bytes forces them, too, and is not told before.
+      // The flag stays set, so a synced write still waits for an fsync of its own.
       force(file.data(), () -> orFail(() -> name(journal, overwritten, newest)));
     } else {
       name(journal, overwritten, newest);
@@ -737,7 +773,7 @@ public final class ActionQueue {
   }
 
   private void name(Journal journal, Applied overwritten, long newest) throws IOException {
-    if (file.journal() == journal) { // else a compaction has carried them out
+    if (file.journal() == journal) { // Otherwise a compaction has applied them.
       file.name(overwritten);
     }
     force(file.journal().file(), () -> orFail(() -> apply(newest)));
@@ -747,13 +783,12 @@ public final class ActionQueue {
     applying = false;
     file.applyOverlays(newest);
     dataUnforced = true;
+    dirty = true;
     syncs.dataChanged();
-    if (file.newestOverlay() > newest) {
-      applySoon();
-    }
+    applyIfDue();
   }
 
-  /** Something with the disk. */
+  /** A disk operation. */
   private interface Step {
     void run() throws IOException;
   }
@@ -771,7 +806,7 @@ public final class ActionQueue {
   private void noteForced(Extent extent) {
     Journal journal = file.journal();
     if (extent.journal() != journal || failed) {
-      return; // compacted meanwhile: the new journal has its own
+      return; // A journal that was compacted meanwhile has its own watermark.
     }
     journalForced = Math.max(journalForced, extent.journalBytes());
     if (extent.cuts() == cuts) {
@@ -816,13 +851,13 @@ public final class ActionQueue {
   private void fail(Exception cause) {
     if (failed) {
       if (outOfSpace && !(cause instanceof TransientDiskException)) {
-        outOfSpace = false; // it waited for room, and has lost something since
+        outOfSpace = false; // A permanent error has followed the transient one.
         distrust.run();
       }
       return;
     }
     failed = true;
-    Exception trace = cause instanceof IOException ? null : cause; // a bug wants its stack
+    Exception trace = cause instanceof IOException ? null : cause; // Log the stack of a bug.
     LOG.error(
         "chunk failed chunk={} error={}",
         file.header().spec().handle(),

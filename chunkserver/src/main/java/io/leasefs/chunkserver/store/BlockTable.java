@@ -4,8 +4,8 @@ import io.leasefs.common.checksum.Crc32c;
 import java.util.Arrays;
 
 /**
- * Length of a chunk's content and the CRC32C of each of its 64 KiB blocks; the last block's covers
- * what there is of it. Not thread-safe: {@link ChunkFile}'s lock guards it.
+ * The length of a chunk and the CRC32C of each 64 KiB block; the last block may be shorter. Not
+ * thread-safe: {@link ChunkContent}'s lock guards it.
  */
 final class BlockTable {
   static final int BLOCK = 1 << 16;
@@ -17,7 +17,7 @@ final class BlockTable {
     this.crcs = new int[0];
   }
 
-  /** Takes the array over. */
+  /** Takes ownership of the array. */
   BlockTable(long length, int[] crcs) {
     if (crcs.length != blocks(length)) {
       throw new IllegalArgumentException(crcs.length + " checksums for " + length + " bytes");
@@ -30,7 +30,7 @@ final class BlockTable {
     return new BlockTable(length, toArray());
   }
 
-  /** How many blocks so many bytes have. */
+  /** Returns the number of blocks in this length. */
   static int blocks(long length) {
     return Math.toIntExact((length + BLOCK - 1) / BLOCK);
   }
@@ -43,7 +43,7 @@ final class BlockTable {
     return blocks(length);
   }
 
-  /** Bytes in a block: all are full but the last. */
+  /** Returns the length of a block. Only the last can be short. */
   int lengthOf(int block) {
     return (int) Math.min(BLOCK, length - (long) block * BLOCK);
   }
@@ -84,7 +84,7 @@ final class BlockTable {
     crcs[block] = crc;
   }
 
-  /** Another length; checksums of blocks that are new or cut must be set after it. */
+  /** Changes the length. The caller must then set the checksums of new or shortened blocks. */
   void resize(long newLength) {
     grow(blocks(newLength));
     length = newLength;

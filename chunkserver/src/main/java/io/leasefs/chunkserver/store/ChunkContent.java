@@ -15,28 +15,32 @@ import java.util.NavigableSet;
 import java.util.function.IntFunction;
 
 /**
- * The committed content of a chunk: the data file, with what is committed but not yet in its place
- * laid over it, and the checksum of every block of the result.
+ * The committed content of a chunk and its block checksums. The content is the data file plus
+ * overlays: committed overwrites and truncations that are still only in the journal.
  *
- * <p><b>Writer</b>: one thread at a time (the chunk's queue). <b>Readers</b>: any thread, no lock
- * held while the disk works. A reader takes lengths, checksums and overlays at one moment, reads,
- * lays over, verifies. Applying an overlay to the file meanwhile changes only bytes that the
- * reader's own overlay covers; whatever else changed since is seen by the epoch, and the read is
- * done again. So a mismatch with an unchanged epoch is damage and nothing else.
+ * <p>One thread at a time writes (the chunk's queue). Any thread reads, and holds no lock during
+ * I/O. A reader takes a snapshot of the length, checksums and overlays, then reads and verifies.
+ * Applying an overlay meanwhile changes only bytes that the reader's copy of it covers. Any other
+ * change advances the epoch, and the read is repeated. A mismatch within one epoch is therefore
+ * corruption.
  */
 final class ChunkContent {
   private static final byte[] ZEROS = new byte[1 << 12];
 
-  /** Committed bytes that are in the journal, or a cut, not yet carried out in the data file. */
+  /** A committed overwrite or truncation that has not been applied to the data file. */
   private record Overlay(long offset, int length, DiskFile journal, long position) {
     private static final int CUT = -1;
 
     boolean isCut() {
       return length == CUT;
     }
+
+    boolean affects(long start, long end) {
+      return offset < end && (isCut() || offset + length > start);
+    }
   }
 
-  /** What a reader takes at one moment. */
+  /** A reader's snapshot of the blocks that it reads. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record View(long length, long epoch, int[] crcs, List<Overlay> overlays) {}
 
@@ -44,13 +48,15 @@ final class ChunkContent {
 
   private final DiskFile data;
 
-  /** Guarded by this for readers; the writer reads it freely. */
+  // Changed under the lock; the writer reads them without it.
   private final BlockTable table;
+  private final List<Overlay> overlays = new ArrayList<>();
 
-  private List<Overlay> overlays = List.of();
-
-  /** How many overlays have been carried out: the next one's number is one more. Writer only. */
+  /** The number of overlays applied so far. Writer only. */
   private long overlaysApplied;
+
+  /** The payload bytes of all overlays. Writer only. */
+  private long overlayBytes;
 
   private long epoch;
   private long serial;
@@ -61,10 +67,10 @@ final class ChunkContent {
     this.serial = serial;
   }
 
-  /** The same state, to go on by itself without touching this one. Writer only. */
+  /** Returns an independent copy of this state. Writer only. */
   ChunkContent fork() {
     ChunkContent fork = new ChunkContent(data, table.copy(), serial);
-    fork.overlays = overlays;
+    fork.overlays.addAll(overlays);
     return fork;
   }
 
@@ -94,6 +100,16 @@ final class ChunkContent {
     return !overlays.isEmpty();
   }
 
+  /** Writer only. */
+  int overlayCount() {
+    return overlays.size();
+  }
+
+  /** Writer only. */
+  long overlayBytes() {
+    return overlayBytes;
+  }
+
   synchronized BlockTable tableCopy() {
     return table.copy();
   }
@@ -103,9 +119,10 @@ final class ChunkContent {
   /**
    * Publishes one record.
    *
-   * @param touched gets the blocks whose checksum was computed from overwritten content
+   * @param touched receives the blocks that an overwrite or truncation changes
+   * @param scratch holds at least one block
    */
-  void publish(Pending pending, DiskFile journal, NavigableSet<Integer> touched)
+  void publish(Pending pending, DiskFile journal, NavigableSet<Integer> touched, ByteBuffer scratch)
       throws IOException {
     if (pending.isInPlace()) {
       synchronized (this) {
@@ -113,7 +130,7 @@ final class ChunkContent {
         serial = pending.serial();
       }
     } else if (pending.changesFile()) {
-      overwrite(pending, journal, touched);
+      overwrite(pending, journal, touched, scratch);
     } else {
       synchronized (this) {
         serial = pending.serial();
@@ -121,7 +138,8 @@ final class ChunkContent {
     }
   }
 
-  private void overwrite(Pending pending, DiskFile journal, NavigableSet<Integer> touched)
+  private void overwrite(
+      Pending pending, DiskFile journal, NavigableSet<Integer> touched, ByteBuffer scratch)
       throws IOException {
     boolean cut = pending.kind() == MutationKind.TRUNCATE;
     long newLength = pending.chunkLength();
@@ -132,20 +150,19 @@ final class ChunkContent {
     ByteBuffer payload = cut ? ByteBuffer.allocate(0) : verifiedPayload(pending, journal);
     int[] crcs = new int[blocks];
     for (int i = 0; i < blocks; i++) {
-      crcs[i] = crcAfter(pending, payload, first + i, cut, newLength);
+      crcs[i] = crcAfter(pending, payload, first + i, scratch.clear());
     }
     Overlay overlay =
         cut
             ? new Overlay(newLength, Overlay.CUT, journal, 0)
             : new Overlay(pending.offset(), pending.length(), journal, pending.payloadAt());
-    List<Overlay> more = new ArrayList<>(overlays);
-    more.add(overlay);
+    overlayBytes += payload.remaining();
     synchronized (this) {
       table.resize(newLength);
       for (int i = 0; i < blocks; i++) {
         table.set(first + i, crcs[i]);
       }
-      overlays = List.copyOf(more);
+      overlays.add(overlay);
       epoch++;
       serial = pending.serial();
     }
@@ -156,8 +173,8 @@ final class ChunkContent {
   }
 
   /**
-   * What the blocks' checksums will be computed from: a bit of the journal that has changed since
-   * it was written would have the checksum of the block on its side for ever.
+   * Reads a payload from the journal and verifies it. Block checksums that were computed from a
+   * corrupt payload would hide the corruption permanently.
    */
   private static ByteBuffer verifiedPayload(Pending pending, DiskFile journal) throws IOException {
     ByteBuffer payload = Journal.read(journal, pending.payloadAt(), pending.length());
@@ -168,13 +185,14 @@ final class ChunkContent {
     return payload;
   }
 
-  /** The checksum that a block will have; what stays of its old bytes is verified first. */
-  private int crcAfter(Pending pending, ByteBuffer payload, int block, boolean cut, long newLength)
+  /** Returns a block's checksum after the record. Verifies the old block if any of it remains. */
+  private int crcAfter(Pending pending, ByteBuffer payload, int block, ByteBuffer bytes)
       throws IOException {
+    boolean cut = pending.kind() == MutationKind.TRUNCATE;
     long start = (long) block * BLOCK;
-    int newBytes = (int) Math.min(BLOCK, newLength - start);
+    int newBytes = (int) Math.min(BLOCK, pending.chunkLength() - start);
     int oldBytes = block < table.blocks() ? table.lengthOf(block) : 0;
-    ByteBuffer bytes = ByteBuffer.allocate(Math.max(newBytes, oldBytes));
+    zero(bytes, oldBytes, newBytes);
     long payloadEnd = pending.offset() + pending.length();
     boolean covered = !cut && pending.offset() <= start && payloadEnd >= start + oldBytes;
     if (!covered && oldBytes > 0) {
@@ -193,20 +211,20 @@ final class ChunkContent {
     return Crc32c.of(bytes.slice(0, newBytes));
   }
 
-  /** Numbers the newest overlay: the argument of a later {@link #applyOverlays}. Writer only. */
+  /** Returns the number of the newest overlay, for {@link #applyOverlays}. Writer only. */
   long newestOverlay() {
     return overlaysApplied + overlays.size();
   }
 
   /**
-   * Carries out in the data file all overlays up to this number. The journal's records of them must
-   * be durable.
+   * Applies the overlays up to this number to the data file. Their journal records must be durable.
    */
   void applyOverlays(long throughNumber) throws IOException {
     int count = (int) (throughNumber - overlaysApplied);
     if (count <= 0) {
       return;
     }
+    long bytes = 0;
     for (Overlay overlay : overlays.subList(0, count)) {
       if (overlay.isCut()) {
         if (data.size() > overlay.offset()) {
@@ -216,20 +234,22 @@ final class ChunkContent {
         data.write(
             Journal.read(overlay.journal(), overlay.position(), overlay.length()),
             overlay.offset());
+        bytes += overlay.length();
       }
     }
+    overlayBytes -= bytes;
     synchronized (this) {
-      overlays = List.copyOf(overlays.subList(count, overlays.size()));
+      overlays.subList(0, count).clear();
       overlaysApplied += count;
       epoch++;
     }
   }
 
   /**
-   * Writes a committed block's bytes into the file once more, which has lost them.
+   * Rewrites a corrupt block in the data file.
    *
-   * @return false where nothing was written: these are not the bytes, or an overwrite still lies
-   *     over the file, whose record must be durable before the file has its bytes
+   * @return false if nothing was written, because the bytes do not match the block's checksum or
+   *     there are overlays, which must not reach the data file before their records are durable
    */
   boolean putBack(int block, ByteBuffer bytes) throws IOException {
     if (!overlays.isEmpty()
@@ -242,7 +262,7 @@ final class ChunkContent {
     return true;
   }
 
-  /** The journal that old overlays name is about to be closed. */
+  /** Called before the journal that old overlays refer to is closed. */
   synchronized void journalReplaced() {
     epoch++;
   }
@@ -252,11 +272,9 @@ final class ChunkContent {
   /**
    * Reads and verifies committed bytes.
    *
-   * @param maxBytes most bytes wanted
-   * @param limit no byte at or above it is read (the length that the reader was granted)
-   * @param buffers gives an empty buffer of at least this capacity; what is returned is a view of
-   *     it
-   * @throws CorruptBlockException where a block does not match
+   * @param limit the chunk length that the reader may see
+   * @param buffers supplies a buffer of at least the given capacity; the result is a view of it
+   * @throws CorruptBlockException if a block does not match its checksum
    */
   ReadPart read(long offset, int maxBytes, long limit, IntFunction<ByteBuffer> buffers)
       throws IOException {
@@ -288,7 +306,14 @@ final class ChunkContent {
     for (int i = 0; i < crcs.length; i++) {
       crcs[i] = table.crc(first + i);
     }
-    return new View(table.length(), epoch, crcs, overlays);
+    long start = (long) first * BLOCK;
+    List<Overlay> relevant = new ArrayList<>();
+    for (Overlay overlay : overlays) {
+      if (overlay.affects(start, start + (long) crcs.length * BLOCK)) {
+        relevant.add(overlay);
+      }
+    }
+    return new View(table.length(), epoch, crcs, relevant);
   }
 
   /**
@@ -332,13 +357,13 @@ final class ChunkContent {
     return new ReadPart(offset, Checksums.owning(pieces), payload);
   }
 
-  /** The file's bytes with the overlays over them; where there is nothing, zeros. */
+  /** Reads the data file and then the overlays into a buffer. Missing bytes are zero. */
   private void compose(long start, ByteBuffer into, List<Overlay> over) throws IOException {
     int base = into.position();
     int count = into.remaining();
     ByteBuffer file = into.slice();
     while (file.hasRemaining() && data.read(file, start + file.position()) >= 0) {
-      // a read may be short; the end of the file is the end
+      // A read may be short.
     }
     zero(into, base + file.position(), base + count);
     for (Overlay overlay : over) {

@@ -24,16 +24,15 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * The two files of one chunk, and what is known of them: the writer's side. All methods belong to
- * the chunk's {@link ActionQueue} (or to recovery before it), but for {@link #content}, which any
- * thread may read. Errors are {@link IOException}; after one the files must not be written any
- * more.
+ * Writes the data file and journal of one chunk. Only the chunk's {@link ActionQueue}, or recovery
+ * before it, may call it; any thread may read {@link #content}. After an {@link IOException} the
+ * files must not be written again.
  */
 final class ChunkFile {
   /** Above this the journal is compacted when the chunk is idle or sealed. */
   static final long SMALL_JOURNAL = 64 << 10;
 
-  /** Up to here a second copy in the journal is cheaper than a second fsync. */
+  /** Up to this size, a second copy in the journal is cheaper than a second fsync. */
   static final int SMALL_PAYLOAD = 16 << 10;
 
   /** Payloads of this size belong to streams, and are written past the page cache. */
@@ -50,9 +49,10 @@ final class ChunkFile {
   /** Records above the content's serial, in order. */
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
-  /** Serial of the checkpoint; where the record {@code base + 1 + i} is in the journal. */
+  /** The serial of the checkpoint. */
   private long base;
 
+  /** Element {@code i} is the journal position of record {@code base + 1 + i}. */
   private LongList positions = new LongList();
 
   private long promised;
@@ -61,22 +61,22 @@ final class ChunkFile {
   private long lastSerial;
   private long tailLength;
 
-  /** No byte of the chunk has been at or above this since the checkpoint. */
+  /** The greatest committed length since the checkpoint. */
   private long committedReach;
 
-  /** An in-place byte above a journalled cut would be cut by its redo. */
+  /** Redoing a truncation would remove later payload that was written in place. */
   private boolean cutSinceCheckpoint;
 
-  /** Blocks that committed overwrites have changed since {@link #overwritten} was last asked. */
+  /** Blocks that committed overwrites have changed since the last {@link #overwritten}. */
   private final TreeSet<Integer> touched = new TreeSet<>();
 
-  /** Those before that, as long as the journal does not name them. */
+  /** Blocks that were changed before that call and are not in an {@link Applied} record yet. */
   private final TreeSet<Integer> toName = new TreeSet<>();
 
-  /** Up to this serial the journal names what overwrites have made of blocks. */
+  /** The serial of the journal's last {@link Applied} record. */
   private long named;
 
-  /** False for a new chunk, and one that was found at a start, until its folder has been forced. */
+  /** False for a new or recovered chunk until its directory has been fsynced. */
   private boolean namesDurable = true;
 
   ChunkFile(
@@ -133,7 +133,7 @@ final class ChunkFile {
     return promised;
   }
 
-  /** True where the journal is worth compacting although the chunk is in use. */
+  /** Whether the journal is worth compacting although the chunk is in use. */
   boolean journalIsLarge() {
     return journal.end() > Math.max(tailLength, 16 * SMALL_JOURNAL);
   }
@@ -141,8 +141,8 @@ final class ChunkFile {
   // ---------------------------------------------------------------- records
 
   /**
-   * True where payload at this offset may go straight into the data file: no byte has been there
-   * since the checkpoint, none is pending, and no truncation either.
+   * Whether the payload may go directly into the data file. Since the checkpoint, its range must
+   * have held no committed or pending byte, and there must have been no truncation.
    */
   private boolean fitsInPlace(Mutation mutation) {
     return mutation.payloadBytes() > 0
@@ -163,7 +163,7 @@ final class ChunkFile {
   }
 
   private long reach() {
-    // tailLength only grows but by TRUNCATE, which switches in-place writes off, and by cut
+    // tailLength shrinks only through a cut or a TRUNCATE, which disables in-place writes.
     return Math.max(committedReach, tailLength);
   }
 
@@ -182,7 +182,7 @@ final class ChunkFile {
       this.batch = journal.batch(scratch);
     }
 
-    /** True where a payload has been written to the data file and nowhere else. */
+    /** Whether a payload has been written only to the data file. */
     boolean wroteData() {
       return wroteData;
     }
@@ -238,7 +238,7 @@ final class ChunkFile {
       payloads.clear();
     }
 
-    /** Any other record, in its order. */
+    /** Adds a record that is not a mutation. */
     void addOther(JournalRecord entry) throws IOException {
       int size = JournalCodec.size(entry);
       if (encoded + size > scratch.capacity()) {
@@ -258,7 +258,7 @@ final class ChunkFile {
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-  /** Takes note of a record, live or replayed. */
+  /** Tracks a new or replayed record. */
   void track(Mutation mutation, int[] fragments, Place place, long position) {
     long payloadAt =
         place == Place.JOURNAL
@@ -273,7 +273,7 @@ final class ChunkFile {
     }
   }
 
-  /** Takes note of a replayed record whose effect the content has already. */
+  /** Tracks a replayed record that the content already includes. */
   void trackApplied(Mutation mutation, long position) {
     positions.add(position);
     lastSerial = mutation.serial();
@@ -297,14 +297,19 @@ final class ChunkFile {
 
   // ---------------------------------------------------------------- commit
 
+  /** Like {@link #commit(long, ByteBuffer)}, for a caller without a scratch buffer. */
+  boolean commit(long serial) throws IOException {
+    return commit(serial, ByteBuffer.allocate(pending.isEmpty() ? 0 : BlockTable.BLOCK));
+  }
+
   /**
    * Publishes everything up to the serial.
    *
-   * @return true where overwrites are committed: they are to be carried out, see {@link
-   *     #overwritten}
+   * @param scratch holds at least one block
+   * @return whether that includes overwrites, which must be applied; see {@link #overwritten}
    */
-  boolean commit(long serial) throws IOException {
-    boolean overwrites = publishTo(content, serial, touched);
+  boolean commit(long serial, ByteBuffer scratch) throws IOException {
+    boolean overwrites = publishTo(content, serial, touched, scratch);
     committedReach = Math.max(committedReach, content.length());
     while (!pending.isEmpty() && pending.peek().serial() <= serial) {
       Pending done = pending.remove();
@@ -314,11 +319,17 @@ final class ChunkFile {
   }
 
   /**
-   * What committed overwrites have made of their blocks by now. Three steps in this order carry
-   * them out: the data file is forced, its name included; this is {@link #name named} in the
-   * journal, and the journal forced; the data file is changed. For what is named is not cut any
-   * more: a restart redoes the overwrites, and takes all else in these blocks from the data file,
-   * where a power cut must not take payload that was written to its place before.
+   * Returns the checksums of the blocks that committed overwrites have changed. The overwrites are
+   * applied in three steps:
+   *
+   * <ol>
+   *   <li>Fsync the data file and its directory.
+   *   <li>{@linkplain #name Write} this record to the journal, and fsync the journal.
+   *   <li>Change the data file.
+   * </ol>
+   *
+   * <p>Recovery redoes the recorded overwrites and takes the rest of their blocks from the data
+   * file. The first step keeps a power cut from losing that rest.
    */
   Applied overwritten() {
     BlockTable table = content.tableCopy();
@@ -332,7 +343,7 @@ final class ChunkFile {
     return new Applied(content.serial(), table.length(), blocks, crcs);
   }
 
-  /** Names in the journal what overwrites have made of blocks, but for what it names already. */
+  /** Appends the record to the journal, unless the journal already covers its serial. */
   void name(Applied entry) throws IOException {
     if (entry.serial() > named) {
       var _ = journal.append(entry);
@@ -341,7 +352,7 @@ final class ChunkFile {
     }
   }
 
-  /** Carries out all committed overwrites, at once. */
+  /** Applies all committed overwrites synchronously. */
   void carryOutOverwrites() throws IOException {
     if (content.hasOverlays()) {
       forceNames();
@@ -352,7 +363,8 @@ final class ChunkFile {
     }
   }
 
-  private boolean publishTo(ChunkContent target, long serial, NavigableSet<Integer> touched)
+  private boolean publishTo(
+      ChunkContent target, long serial, NavigableSet<Integer> touched, ByteBuffer scratch)
       throws IOException {
     if (serial > lastSerial) {
       throw new IllegalStateException(
@@ -363,30 +375,30 @@ final class ChunkFile {
       if (record.serial() > serial) {
         break;
       }
-      target.publish(record, journal.file(), touched);
+      target.publish(record, journal.file(), touched, scratch);
       overwrites |= record.changesFile();
     }
     return overwrites;
   }
 
-  /** Numbers the newest committed overwrite, in place or not. */
+  /** Returns the number of the newest committed overwrite, applied or not. */
   long newestOverlay() {
     return content.newestOverlay();
   }
 
-  /** Carries overwrites out; what they make of their blocks must be named, durably. */
+  /** Applies overwrites to the data file. Their {@link Applied} record must be durable. */
   void applyOverlays(long throughNumber) throws IOException {
     content.applyOverlays(throughNumber);
   }
 
   /** CRC32C of the whole content as of a serial, which need not be committed. */
-  int checksum(long serial) throws IOException {
+  int checksum(long serial, ByteBuffer scratch) throws IOException {
     if (serial < content.serial()) {
       throw new IllegalStateException(
           "checksum as of " + serial + " below " + content.serial() + " in " + names.journal());
     }
     ChunkContent then = content.fork();
-    var _ = publishTo(then, serial, new TreeSet<>());
+    var _ = publishTo(then, serial, new TreeSet<>(), scratch);
     return then.tableCopy().contentChecksum();
   }
 
@@ -401,7 +413,7 @@ final class ChunkFile {
     var _ = journal.append(new JournalRecord.Cut(serial, length));
     Watermark mark = journal.watermark();
     if (mark.dataSerial() > serial) {
-      // Serials above the cut will be given again, to payload that is not durable yet.
+      // Serials above the cut will be reused for payload that is not durable yet.
       journal.writeWatermark(mark.journalBytes(), serial);
     }
     journal.file().force();
@@ -413,7 +425,7 @@ final class ChunkFile {
     }
   }
 
-  /** The cut, as far as it is known in memory. */
+  /** Applies a cut to the state in memory. */
   private void forget(long serial, long length) {
     while (!pending.isEmpty() && pending.getLast().serial() > serial) {
       pending.removeLast();
@@ -426,7 +438,7 @@ final class ChunkFile {
     }
   }
 
-  /** What the data file holds at most: committed bytes, and pending ones that are in place. */
+  /** The data file's greatest valid length: committed bytes and pending in-place payload. */
   long expectedFileLength() {
     long end = content.length();
     for (Pending record : pending) {
@@ -440,10 +452,10 @@ final class ChunkFile {
   // ---------------------------------------------------------------- reading back
 
   /**
-   * Records with payload; empty where the journal does not reach back so far, or the bytes have
-   * been overwritten since.
+   * Returns records with their payload. The result is empty if the journal does not reach back to
+   * the serial, or a payload has been overwritten since.
    *
-   * @throws CorruptBlockException where the bytes are lost or rotten: this copy is damaged
+   * @throws CorruptBlockException if a payload is missing or corrupt
    */
   List<Mutation> readBack(long fromSerial, long maxBytes) throws IOException {
     List<Mutation> records = new ArrayList<>();
@@ -472,7 +484,7 @@ final class ChunkFile {
   }
 
   /**
-   * True where a later record has changed bytes of this one's payload, or cut them off. Only
+   * Whether a later record has overwritten or truncated a part of this one's payload. Only
    * committed records do that to the data file.
    */
   private boolean isOverwritten(Mutation mutation) throws IOException {
@@ -515,7 +527,7 @@ final class ChunkFile {
     ByteBuffer payload = ByteBuffer.allocate(mutation.payloadBytes());
     while (payload.hasRemaining()
         && data.read(payload, mutation.offset() + payload.position()) >= 0) {
-      // a read may be short
+      // A read may be short.
     }
     return payload.flip();
   }
@@ -523,10 +535,10 @@ final class ChunkFile {
   // ---------------------------------------------------------------- compaction
 
   /**
-   * A new journal that begins with this snapshot; durable when it returns.
+   * Replaces the journal by one that begins with this snapshot; durable when it returns.
    *
-   * @param snapshot at the serial that is published
-   * @return the old journal, to be closed once nobody forces it any more
+   * @param snapshot the state at the published serial
+   * @return the old journal, to be closed once no fsync of it is running
    */
   DiskFile compact(Snapshot snapshot, ByteBuffer scratch) throws IOException {
     if (snapshot.serial() != content.serial() || snapshot.lengthBytes() != content.length()) {
@@ -569,7 +581,7 @@ final class ChunkFile {
     journal = next;
     base = snapshot.serial();
     positions = movedTo;
-    pending.clear(); // not before: until now all may fail, and the old journal go on
+    pending.clear(); // Not earlier: after a failure above, the old journal stays in use.
     pending.addAll(moved);
     committedReach = snapshot.lengthBytes();
     cutSinceCheckpoint = pending.stream().anyMatch(p -> p.kind() == MutationKind.TRUNCATE);
@@ -606,12 +618,12 @@ final class ChunkFile {
     return moved;
   }
 
-  /** The files' names were made just now, or by a process that may not have forced them. */
+  /** Notes that the files' directory entries may not be durable. */
   void namesNotForced() {
     namesDurable = false;
   }
 
-  /** The whole disk has been forced since. */
+  /** Notes that the whole file system has been flushed. */
   void namesForced() {
     namesDurable = true;
   }

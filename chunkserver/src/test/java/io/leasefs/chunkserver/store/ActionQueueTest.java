@@ -271,6 +271,110 @@ class ActionQueueTest {
     assertThat(read(chunk)).isEqualTo(ByteBuffer.wrap(expected));
   }
 
+  /** Returns a chunk whose first overwrite has been applied, so that later ones are batched. */
+  private StoredChunk batching(int length) throws IOException {
+    StoredChunk chunk = create(Durability.REPLICATED);
+    fixture.submit(chunk, append(1, length, false));
+    overwrite(chunk, 0, 1);
+    operations.clear();
+    return chunk;
+  }
+
+  private void overwrite(StoredChunk chunk, long offset, int bytes) {
+    long id = 2 * (model.lastSerial() + 1);
+    fixture.submit(
+        chunk, write(id, offset, bytes), new Commit(id + 1, model.lastSerial(), model.length()));
+    fixture.runAll();
+  }
+
+  private boolean dataFileIsCurrent() throws IOException {
+    return java.util.Arrays.equals(fixture.disk.bytes(DATA), model.contentAt(model.lastSerial()));
+  }
+
+  @Test
+  void overwritesOfOneSecondShareTwoForces() throws IOException {
+    StoredChunk chunk = batching(200_000);
+    for (int i = 0; i < 40; i++) {
+      overwrite(chunk, i * 4000L, 5000);
+    }
+    assertThat(operations).containsOnly("WRITE journal");
+    assertThat(read(chunk)).isEqualTo(ByteBuffer.wrap(model.contentAt(model.lastSerial())));
+
+    chunk.queue().beginFlush(_ -> {});
+    fixture.pass(ActionQueue.OVERWRITE_BATCH_NANOS);
+    assertThat(operations)
+        .filteredOn(operation -> operation.startsWith("FORCE"))
+        .containsExactly("FORCE data", "FORCE journal");
+    assertThat(dataFileIsCurrent()).isTrue();
+    assertThat(chunk.queue().isDirty()).isTrue();
+  }
+
+  @Test
+  void batchOfOverwritesIsBoundedInCount() throws IOException {
+    StoredChunk chunk = batching(2000);
+    for (int i = 1; i < ActionQueue.OVERWRITE_BATCH_COUNT; i++) {
+      overwrite(chunk, i, 1);
+    }
+    assertThat(operations).doesNotContain("WRITE data");
+    overwrite(chunk, 0, 1);
+    assertThat(dataFileIsCurrent()).isTrue();
+  }
+
+  @Test
+  void batchOfOverwritesIsBoundedInBytes() throws IOException {
+    int bytes = 1 << 20;
+    StoredChunk chunk = batching(bytes);
+    for (int round = 0; round < 2; round++) {
+      for (int i = 1; i < ActionQueue.OVERWRITE_BATCH_BYTES / bytes; i++) {
+        overwrite(chunk, 0, bytes);
+        assertThat(dataFileIsCurrent()).isFalse();
+      }
+      overwrite(chunk, 0, bytes);
+      assertThat(dataFileIsCurrent()).isTrue();
+    }
+  }
+
+  @Test
+  void sealEndsTheBatchOfOverwrites() throws IOException {
+    StoredChunk chunk = batching(1000);
+    overwrite(chunk, 10, 10);
+    fixture.submit(chunk, new Append(100, model.add(MutationKind.SEAL, 1000, new byte[0]), false));
+    fixture.runAll();
+    assertThat(dataFileIsCurrent()).isTrue();
+  }
+
+  @Test
+  void promiseEndsTheBatchOfOverwrites() throws IOException {
+    StoredChunk chunk = batching(1000);
+    overwrite(chunk, 10, 10);
+    fixture.submit(chunk, new StorePromise(100, 2));
+    fixture.runAll();
+    assertThat(dataFileIsCurrent()).isTrue();
+  }
+
+  @Test
+  void batchedOverwritesSurviveAProcessKill() throws IOException {
+    StoredChunk chunk = batching(1000);
+    overwrite(chunk, 10, 10);
+    overwrite(chunk, 15, 10);
+    fixture.disk.killProcess();
+
+    StoredChunk again = fixture.chunk(fixture.open(), HANDLE);
+    fixture.submit(again, new Commit(1, model.lastSerial(), 1000));
+    fixture.runAll();
+    assertThat(again.image().certainty()).isEqualTo(Certainty.CERTAIN);
+    assertThat(dataFileIsCurrent()).isTrue();
+  }
+
+  @Test
+  void overwriteDoesNotHideCorruptionElsewhereInItsBlock() throws IOException {
+    StoredChunk chunk = batching(60_000);
+    overwrite(chunk, 10, 10);
+    fixture.disk.flipBit(DATA, 50_000, 3);
+    overwrite(chunk, 20, 10);
+    assertThat(fixture.events).anyMatch(ReplicaEvent.DiskFailed.class::isInstance);
+  }
+
   @Test
   void theJournalIsForcedBeforeTheFileIsOverwritten() throws IOException {
     StoredChunk chunk = create(Durability.REPLICATED);
