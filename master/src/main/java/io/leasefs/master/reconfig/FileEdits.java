@@ -24,7 +24,10 @@ public final class FileEdits {
   /** How long one request waits at the master; the client then asks again. */
   public static final long WAIT_NANOS = 1_000_000_000L;
 
-  /** A chunk with a fixed length is sealed after this long without a write. */
+  /**
+   * A chunk with a fixed length is sealed after this long without a lookup. A client that is
+   * writing repeats its lookup every second.
+   */
   private static final long IDLE_NANOS = 3_000_000_000L;
 
   private final Map<ChunkHandle, Long> lastWrite = new HashMap<>();

@@ -53,11 +53,15 @@ final class DeleteService {
   }
 
   private static List<ChunkHandle> openChunks(StateView view, FilePath path) {
-    return view.exists(path)
-        ? view.usageWithOpenChunks(path).openChunks().stream()
-            .map(chunk -> view.file(chunk.file()).orElseThrow().chunks().getLast())
-            .toList()
-        : List.of();
+    if (!view.exists(path)) {
+      return List.of();
+    }
+    // Reopened chunks are few, and those of other files are skipped after the deletion.
+    List<ChunkHandle> open = new ArrayList<>(view.fixedChunks());
+    view.usageWithOpenChunks(path)
+        .openChunks()
+        .forEach(chunk -> open.add(view.file(chunk.file()).orElseThrow().chunks().getLast()));
+    return open;
   }
 
   private static CompletableFuture<Boolean> sealIfDeleted(LeaderState leader, ChunkHandle chunk) {
