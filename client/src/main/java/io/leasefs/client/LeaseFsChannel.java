@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * Reads, overwrites, extends and truncates a file. Any number of channels and appenders may have
  * the same file open.
  *
- * <p>Nothing is buffered or cached: a write is replicated when it returns, and a read sees every
+ * <p>No data is buffered or cached: a write is replicated when it returns, and a read sees every
  * change that finished before it began. A write of up to 1 MiB within one chunk is atomic; other
  * writes are a series of such parts, in ascending order. Unlike a local file, a file cannot have
  * holes, so a write that starts past the end fails.

@@ -15,7 +15,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkLayout;
-import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -51,6 +50,7 @@ public final class AsyncEditor {
   private final FileId file;
   private final long token;
   private final long timeoutNanos;
+  private final WritableChunks cache = new WritableChunks();
   private final AtomicLong sequences = new AtomicLong();
   private volatile OpenFile opening;
   private volatile CompletableFuture<?> lastChange = CompletableFuture.completedFuture(true);
@@ -93,7 +93,7 @@ public final class AsyncEditor {
     return file;
   }
 
-  /** The path it was opened by. */
+  /** Returns the path by which the file was opened. */
   public FilePath path() {
     return opening.status().path();
   }
@@ -106,12 +106,13 @@ public final class AsyncEditor {
   public CompletableFuture<Part> write(long offset, ByteBuffer data) {
     Write write = new Write(offset, data);
     lastChange = write.result;
-    write.locate();
+    write.start();
     return write.result;
   }
 
   /** Shortens the file atomically. Fails with INVALID_ARGUMENT if it is shorter than the length. */
   public CompletableFuture<Void> truncate(long length) {
+    cache.clear();
     CompletableFuture<Void> truncated = requestTruncation(length);
     lastChange = truncated;
     return FileErrors.withPath(path(), truncated);
@@ -167,6 +168,7 @@ public final class AsyncEditor {
                 throw refusal.get();
               }
               opening = again;
+              cache.clear();
               session.seen(again.session());
             });
   }
@@ -246,21 +248,22 @@ public final class AsyncEditor {
       this.data = data;
     }
 
-    void locate() {
-      Futures.onDone(askMaster(), this::located, this::masterFailed);
+    void start() {
+      cache.find(offset, now()).ifPresentOrElse(chunk -> send(chunk, true), this::locate);
+    }
+
+    private void locate() {
+      long requestedAt = now();
+      Futures.onDone(askMaster(), layout -> located(layout, requestedAt), this::masterFailed);
     }
 
     private CompletableFuture<FileLayout> askMaster() {
       return router.ask("write", master -> master.locateWrite(file, opening.openNumber(), offset));
     }
 
-    private void located(FileLayout layout) {
+    private void located(FileLayout layout, long requestedAt) {
       ChunkLayout chunk = layout.chunks().isEmpty() ? null : layout.chunks().get(0);
-      long end =
-          chunk == null
-              ? 0
-              : chunk.fileOffset()
-                  + chunk.seal().map(ChunkSeal::lengthBytes).orElse(chunk.spec().capacityBytes());
+      long end = chunk == null ? 0 : WritableChunks.end(chunk);
       if (offset > end) {
         failPastEnd();
       } else if (chunk == null
@@ -272,13 +275,16 @@ public final class AsyncEditor {
             added -> retry("the new chunk"),
             this::masterFailed);
       } else if (offset < end && chunk.primary().isPresent()) {
-        send(chunk, (int) Math.min(end - offset, Math.min(data.remaining(), Frame.MAX_PAYLOAD)));
+        cache.add(chunk, requestedAt);
+        send(chunk, false);
       } else {
         retry("chunk " + chunk.handle() + " to have a primary and enough replicas");
       }
     }
 
-    private void send(ChunkLayout chunk, int bytes) {
+    private void send(ChunkLayout chunk, boolean cached) {
+      long room = WritableChunks.end(chunk) - offset;
+      int bytes = (int) Math.min(room, Math.min(data.remaining(), Frame.MAX_PAYLOAD));
       ByteBuffer payload = data.slice(data.position(), bytes);
       long sequence = sequences.incrementAndGet();
       Frame frame =
@@ -298,13 +304,13 @@ public final class AsyncEditor {
               payload,
               Optional.empty());
       Futures.onDone(
-          new WriteAttempt(edges, router, streams, frame, deadline)
+          new WriteAttempt(edges, router, streams, frame, deadline, cache::clear)
               .start(chunk.primary().orElseThrow().address()),
-          outcome -> finished(frame, bytes, outcome),
+          outcome -> finished(frame, bytes, cached, outcome),
           this::fail);
     }
 
-    private void finished(Frame frame, int bytes, WriteAttempt.Outcome outcome) {
+    private void finished(Frame frame, int bytes, boolean cached, WriteAttempt.Outcome outcome) {
       if (outcome instanceof WriteAttempt.Applied applied) {
         FrameAnswer.Applied at = applied.answer();
         result.complete(
@@ -318,6 +324,9 @@ public final class AsyncEditor {
                         at.version(),
                         at.serial(),
                         frame.sequence()))));
+      } else if (cached && outcome.isNotApplied()) {
+        // The refusal may be due to the stale layout, so only a current one can fail the write.
+        locate();
       } else if (outcome instanceof WriteAttempt.NotApplied notApplied) {
         ErrorCode refusal = notApplied.refusal().orElse(null);
         if (refusal == ErrorCode.INVALID_ARGUMENT) {
@@ -331,17 +340,31 @@ public final class AsyncEditor {
         } else {
           retry("the primary of chunk " + frame.chunk());
         }
-      } else {
-        // The chunk existed when this write began. Unless the file is deleted or fenced by now, the
-        // write counts as applied just before the truncate that removed the chunk.
-        Futures.onDone(
-            askMaster(),
-            layout -> result.complete(new Part(bytes, Optional.empty())),
-            failure -> fail(unknownUnlessFinal(failure)));
+      } else if (outcome instanceof WriteAttempt.ChunkRemoved removed) {
+        chunkRemoved(frame, bytes, !cached || removed.seenAfterSend());
       }
     }
 
+    /**
+     * Unless the file is deleted or fenced by now, a write counts as applied just before the
+     * truncate that removed its chunk. That is wrong if the truncate preceded the write, which a
+     * cached layout does not rule out. A retry is wrong too, because the write may have been read.
+     */
+    private void chunkRemoved(Frame frame, int bytes, boolean existedAtStart) {
+      Futures.onDone(
+          askMaster(),
+          layout -> {
+            if (existedAtStart) {
+              result.complete(new Part(bytes, Optional.empty()));
+            } else {
+              fail(WriteAttempt.unknown("a truncate has removed chunk " + frame.chunk()));
+            }
+          },
+          failure -> fail(unknownUnlessFinal(failure)));
+    }
+
     private void masterFailed(LeaseFsException failure) {
+      cache.clear();
       switch (failure.code()) {
         case UNKNOWN_SESSION ->
             Futures.onDone(reopen(), done -> retry("a new session"), this::fail);

@@ -28,22 +28,33 @@ import org.jspecify.annotations.Nullable;
  * 5).
  */
 final class WriteAttempt implements ChunkWrites.Listener {
-  /** What became of the frame. */
-  sealed interface Outcome {}
+  /** The result of the attempt. */
+  sealed interface Outcome {
+    /** Whether the frame is known never to have been applied. */
+    default boolean isNotApplied() {
+      return this instanceof NotApplied || (this instanceof ChunkRemoved gone && gone.rejected());
+    }
+  }
 
   record Applied(FrameAnswer.Applied answer) implements Outcome {}
 
   /** It is not in the chunk and never will be; {@code refusal} is the primary's reason, if any. */
   record NotApplied(Optional<ErrorCode> refusal) implements Outcome {}
 
-  /** The chunk was removed before it answered. */
-  record ChunkRemoved() implements Outcome {}
+  /**
+   * The master no longer has the chunk, so ABORT cannot resolve the frame.
+   *
+   * @param rejected the server had no replica when the frame arrived
+   * @param seenAfterSend the master still had the chunk after the frame was sent
+   */
+  record ChunkRemoved(boolean rejected, boolean seenAfterSend) implements Outcome {}
 
   private final ClientEdges edges;
   private final MasterRouter router;
   private final ChunkWrites streams;
   private final Frame frame;
   private final long deadline;
+  private final Runnable whenStale;
   private final CompletableFuture<Outcome> result = new CompletableFuture<>();
   private final SerialExecutor mailbox = SerialExecutor.direct();
 
@@ -54,20 +65,39 @@ final class WriteAttempt implements ChunkWrites.Listener {
   private long version;
   private int rounds;
 
+  // Also used by callbacks outside the mailbox.
+  private volatile boolean resolving;
+  private volatile boolean seenAfterSend;
+
+  /**
+   * @param whenStale runs before the attempt ends, unless the primary applies the frame at once
+   */
   WriteAttempt(
-      ClientEdges edges, MasterRouter router, ChunkWrites streams, Frame frame, long deadline) {
+      ClientEdges edges,
+      MasterRouter router,
+      ChunkWrites streams,
+      Frame frame,
+      long deadline,
+      Runnable whenStale) {
     this.edges = edges;
     this.router = router;
     this.streams = streams;
     this.frame = frame;
     this.deadline = deadline;
+    this.whenStale = whenStale;
     this.version = frame.version();
   }
 
   /** After a failure, the write may or may not have been applied. */
   CompletableFuture<Outcome> start(ServerAddress primary) {
     mailbox.execute(() -> send(primary, frame));
-    return result.whenComplete((outcome, failure) -> streams.forget(frame.chunk(), this));
+    return result.whenComplete(
+        (outcome, failure) -> {
+          streams.forget(frame.chunk(), this);
+          if (resolving || !(outcome instanceof Applied)) {
+            whenStale.run();
+          }
+        });
   }
 
   private void send(ServerAddress server, Frame next) {
@@ -125,7 +155,10 @@ final class WriteAttempt implements ChunkWrites.Listener {
       giveUp("no replica of chunk " + frame.chunk() + " answered in time");
       return;
     }
+    resolving = true;
     long known = version;
+    // Other refusals can follow the ordering of the frame, so they prove nothing.
+    boolean rejected = refusal.equals(Optional.of(ErrorCode.NOT_FOUND));
     long wait = RetryPolicy.DEFAULT.pauseNanos(++rounds, edges.random().nextLong());
     Futures.onDone(
         router.ask(
@@ -133,13 +166,14 @@ final class WriteAttempt implements ChunkWrites.Listener {
             wait,
             master -> master.chunkLayout(frame.chunk(), known, wait)),
         layout -> {
+          seenAfterSend = true;
           // The master answers at once for a sealed chunk, so the pause is taken here.
           long pause = layout.configuration().primary().isEmpty() ? wait / 4 : 0;
           edges.scheduler().after(pause, () -> mailbox.execute(() -> abort(layout)));
         },
         failure -> {
           if (failure.code() == ErrorCode.NOT_FOUND) {
-            result.complete(new ChunkRemoved());
+            result.complete(new ChunkRemoved(rejected, seenAfterSend));
           } else {
             giveUp(String.valueOf(failure.getMessage()));
           }
@@ -177,10 +211,13 @@ final class WriteAttempt implements ChunkWrites.Listener {
   }
 
   private void giveUp(String reason) {
-    result.completeExceptionally(
-        new LeaseFsException(
-            ErrorCode.OUTCOME_UNKNOWN,
-            reason,
-            "the write may have been applied; read the range to find out"));
+    result.completeExceptionally(unknown(reason));
+  }
+
+  static LeaseFsException unknown(String reason) {
+    return new LeaseFsException(
+        ErrorCode.OUTCOME_UNKNOWN,
+        reason,
+        "the write may have been applied; read the range to find out");
   }
 }
