@@ -30,9 +30,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- Bytecode and API level of a module; proto, common and client override it with 17. -->
     <java.release>25</java.release>
-    <!-- What the build was made of, for reports of failures: -Dleasefs.commit=$(git rev-parse HEAD); bin/leasefs does. -->
+    <!-- The commit that failure reports name. bin/leasefs passes -Dleasefs.commit=$(git rev-parse HEAD). -->
     <leasefs.commit>unknown</leasefs.commit>
-    <!-- Set by surefire/failsafe: extra JVM flags for tests. A module on 17 must not get flags that only 25 knows. -->
     <!-- Container tests run in the profile "containers" only, and alone; with them the commands of the
          README and the tutorial, which take two minutes. -->
     <integration.tests>**/*IT.java</integration.tests>
@@ -40,6 +39,10 @@
     <!-- Tests with these tags run only in the profile of the same name. -->
     <groups/>
     <excludedGroups>slow | planted | torture | spark | distcp</excludedGroups>
+    <!-- Each class's output goes to target/*-reports/CLASS-output.txt. The console shows failures and totals. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <surefire.printSummary>false</surefire.printSummary>
+    <!-- JVM flags for tests. A module that is tested on 17 must override those that only 25 knows. -->
     <test.jvm.args>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseParallelGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
 
     <gson.version>2.14.0</gson.version>
@@ -208,7 +211,7 @@
             <arg>-Werror</arg>
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
-            <!-- It lives for seconds: the optimizing compiler would take more than it gives. -->
+            <!-- javac runs for only seconds, so the optimizing JIT compiler costs more than it saves. -->
             <arg>-J-XX:TieredStopAtLevel=1</arg>
             <arg>-J-XX:+UseParallelGC</arg>
             <!-- Huge pages save page faults; the option exists only on Linux. -->
@@ -286,22 +289,25 @@
       <properties>
         <groups>slow</groups>
         <excludedGroups/>
+        <surefire.printSummary>true</surefire.printSummary>
       </properties>
     </profile>
-    <!-- How strong the simulator is: it must find every bug of simulator/src/test/planted. Minutes. -->
+    <!-- The simulator must find every bug in simulator/src/test/planted. This takes minutes. -->
     <profile>
       <id>planted</id>
       <properties>
         <groups>planted</groups>
         <excludedGroups/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
       </properties>
     </profile>
-    <!-- An hour of faults on real processes; -Dleasefs.torture=10m takes less, -Dleasefs.torture.seed=7 harms otherwise. -->
+    <!-- An hour of faults on real processes; -Dleasefs.torture=10m takes less, -Dleasefs.torture.seed=7 selects other faults. -->
     <profile>
       <id>torture</id>
       <properties>
         <groups>torture</groups>
         <excludedGroups/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
       </properties>
     </profile>
     <!-- Spark on 1 GiB of Parquet while a primary is killed; -Dspark.mib=256 takes less. -->
@@ -311,6 +317,7 @@
       <properties>
         <groups>spark</groups>
         <excludedGroups/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
         <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
     </profile>

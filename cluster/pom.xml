@@ -6,7 +6,7 @@
   <artifactId>leasefs-cluster</artifactId>
 
   <properties>
-    <!-- Tests of whole clusters mostly wait, for leases and for processes: two JVMs take them in turn. -->
+    <!-- Cluster tests mostly wait for leases and processes, so two JVMs share them. -->
     <forkCount>2</forkCount>
   </properties>
 
@@ -38,7 +38,7 @@
 
   <build>
     <plugins>
-      <!-- One checksum of all our jars, for start-up caches fit these jars only. Before the assembly, which takes it. -->
+      <!-- A checksum of the project's jars, which identifies their start-up caches. The assembly includes it. -->
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
@@ -64,7 +64,7 @@
         <configuration>
           <appendAssemblyId>false</appendAssemblyId>
           <attach>false</attach>
-          <!-- Nothing of the building user may get into the tarball: equal sources give equal bytes. -->
+          <!-- Fixed owners keep the tarball reproducible. -->
           <overrideUid>0</overrideUid><overrideUserName>root</overrideUserName>
           <overrideGid>0</overrideGid><overrideGroupName>root</overrideGroupName>
           <tarLongFileMode>posix</tarLongFileMode>
