@@ -5,23 +5,24 @@ import io.leasefs.common.model.ServerId;
 import java.util.List;
 
 /**
- * What a chunkserver is, and its bounds.
+ * A chunkserver's identity and limits.
  *
  * @param name its name in the cluster
- * @param rack where it stands
+ * @param rack the rack that it is in
  * @param bootId the kernel's boot id
- * @param masters where to look for the master; never empty
- * @param flightBytes payload under way, above which streams push back; twice that is refused
- * @param peerQueueBytes most bytes queued for one peer
- * @param readThreads most reads that use the disk at the same time
- * @param openReads most reads under way
- * @param copies most chunks that are copied here at the same time
- * @param copyBytesPerSecond most that one copy takes
- * @param scrubBytesPerSecond what is read in the background to find damage; 0: nothing
- * @param scrubRoundNanos from the beginning of one look at everything to the next, at least
- * @param forgetNanos how long after their end clients' sessions are forgotten
- * @param acceptsOldImage where its disk is an old image of itself, it goes on without the open
- *     copies
+ * @param masters the addresses of the masters; never empty
+ * @param flightBytes payload in flight above which streams apply backpressure; at twice this,
+ *     frames are refused
+ * @param peerQueueBytes the maximum number of bytes queued for one peer
+ * @param readThreads the maximum number of concurrent disk reads
+ * @param openReads the maximum number of reads in progress
+ * @param copies the maximum number of large chunks copied to this server at once
+ * @param copyBytesPerSecond the rate limit of each copy
+ * @param scrubBytesPerSecond the rate of background verification; 0 disables it
+ * @param scrubRoundNanos the minimum time between the starts of two scrubber rounds
+ * @param forgetNanos how long the results of an ended client session are kept
+ * @param acceptsOldImage whether to start from a disk restored from an old image, without its open
+ *     replicas
  */
 public record ChunkServerConfig(
     ServerId name,
@@ -38,14 +39,14 @@ public record ChunkServerConfig(
     long scrubRoundNanos,
     long forgetNanos,
     boolean acceptsOldImage) {
-  /** Nobody asks any more by then what became of what a session has sent. */
+  /** Long enough that no client still asks for the outcome of an ended session's frames. */
   private static final long FORGET_NANOS = 600_000_000_000L;
 
   public ChunkServerConfig {
     masters = List.copyOf(masters);
   }
 
-  /** With the usual bounds: they fit into a heap of 256 MiB and as much direct memory. */
+  /** The default limits, which fit in 256 MiB of heap and 256 MiB of direct memory. */
   public static ChunkServerConfig of(
       ServerId name, String rack, String bootId, List<ServerAddress> masters) {
     return new ChunkServerConfig(
@@ -65,7 +66,7 @@ public record ChunkServerConfig(
         false);
   }
 
-  /** The same, looking for damage at another rate. */
+  /** Returns a copy with different scrubber settings. */
   public ChunkServerConfig withScrubbing(long bytesPerSecond, long roundNanos) {
     return new ChunkServerConfig(
         name,
@@ -84,7 +85,7 @@ public record ChunkServerConfig(
         acceptsOldImage);
   }
 
-  /** The same, forgetting sessions so long after their end. */
+  /** Returns a copy that keeps the results of ended sessions for this long. */
   public ChunkServerConfig withForgetting(long nanos) {
     return new ChunkServerConfig(
         name,
@@ -103,7 +104,7 @@ public record ChunkServerConfig(
         acceptsOldImage);
   }
 
-  /** The same, going on or not where its disk is an old image. */
+  /** Returns a copy with a different {@link #acceptsOldImage}. */
   public ChunkServerConfig acceptingOldImage(boolean accepts) {
     return new ChunkServerConfig(
         name,

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Turns incoming copies into replicas. On the chunk's executor. */
+/** Turns incoming copies into replicas. Runs on the chunk's executor. */
 final class CopyReceiver implements CopyTarget.Factory {
   private final ReplicaTable table;
   private final VolumeSet volumes;
@@ -36,10 +36,10 @@ final class CopyReceiver implements CopyTarget.Factory {
   }
 
   @Override
-  public CopyTarget begin(CopyCommand order) throws IOException {
-    ChunkHandle chunk = order.chunk();
-    ReplicaId replica = order.learner().replica();
-    ChunkStore volume = volumes.get(order.learner().disk());
+  public CopyTarget begin(CopyCommand command) throws IOException {
+    ChunkHandle chunk = command.chunk();
+    ReplicaId replica = command.learner().replica();
+    ChunkStore volume = volumes.get(command.learner().disk());
     if (table.hasDeleted(chunk, replica)) {
       throw new LeaseFsException(
           ErrorCode.ALREADY_EXISTS,
@@ -49,27 +49,29 @@ final class CopyReceiver implements CopyTarget.Factory {
     if (report != null) {
       // Later commands name higher replica ids.
       boolean late = report.replica().value() >= replica.value();
-      if (late || report.accepted() >= order.version()) {
+      if (late || report.accepted() >= command.version()) {
         news.accept(new News.Changed(report));
         throw new LeaseFsException(
             ErrorCode.ALREADY_EXISTS,
-            "replica " + report.replica() + " of chunk " + chunk + " is here");
+            "replica " + report.replica() + " of chunk " + chunk + " already exists");
       }
     }
     table.delete(chunk, report == null ? ReplicaReport.UNKNOWN : report.replica());
     volumes.requireAbsent(chunk);
-    return CopyTarget.isPacked(order) ? new IntoPack(order, volume) : new IntoFiles(order, volume);
+    return CopyTarget.isPacked(command)
+        ? new IntoPack(command, volume)
+        : new IntoFiles(command, volume);
   }
 
   private final class IntoFiles implements CopyTarget {
-    private final CopyCommand order;
+    private final CopyCommand command;
     private final ChunkStore volume;
     private final ChunkInstall install;
 
-    IntoFiles(CopyCommand order, ChunkStore volume) throws IOException {
-      this.order = order;
+    IntoFiles(CopyCommand command, ChunkStore volume) throws IOException {
+      this.command = command;
       this.volume = volume;
-      this.install = volume.install(order.spec(), order.learner().replica());
+      this.install = volume.install(command.spec(), command.learner().replica());
     }
 
     @Override
@@ -89,7 +91,7 @@ final class CopyReceiver implements CopyTarget.Factory {
 
     @Override
     public CompletableFuture<?> finish(Snapshot state) throws IOException {
-      table.adopt(volume, install.finish(order.version(), state, order.seal().isEmpty()));
+      table.adopt(volume, install.finish(command.version(), state, command.seal().isEmpty()));
       return CompletableFuture.completedFuture(state);
     }
 
@@ -100,14 +102,14 @@ final class CopyReceiver implements CopyTarget.Factory {
   }
 
   private final class IntoPack implements CopyTarget {
-    private final CopyCommand order;
+    private final CopyCommand command;
     private final ChunkStore volume;
     private final ByteBuffer content;
 
-    IntoPack(CopyCommand order, ChunkStore volume) {
-      this.order = order;
+    IntoPack(CopyCommand command, ChunkStore volume) {
+      this.command = command;
       this.volume = volume;
-      this.content = ByteBuffer.allocate((int) order.seal().orElseThrow().lengthBytes());
+      this.content = ByteBuffer.allocate((int) command.seal().orElseThrow().lengthBytes());
     }
 
     @Override
@@ -117,7 +119,7 @@ final class CopyReceiver implements CopyTarget.Factory {
           || !checksums.match(payload, Frame.PIECE)) {
         throw new LeaseFsException(
             ErrorCode.CORRUPT,
-            "the copy of chunk " + order.chunk() + " is corrupt at offset " + offset);
+            "the copy of chunk " + command.chunk() + " is corrupt at offset " + offset);
       }
       content.put(payload.duplicate());
     }
@@ -136,9 +138,9 @@ final class CopyReceiver implements CopyTarget.Factory {
     public CompletableFuture<?> finish(Snapshot state) throws IOException {
       WholeChunk whole =
           new WholeChunk(
-              order.spec(),
-              order.learner().replica(),
-              order.version(),
+              command.spec(),
+              command.learner().replica(),
+              command.version(),
               state,
               content.duplicate().flip());
       // Reported on the chunk's executor, so that the report cannot overtake a later change.
@@ -146,10 +148,10 @@ final class CopyReceiver implements CopyTarget.Factory {
           .storeWhole(List.of(whole), true)
           .thenRunAsync(
               () ->
-                  Optional.ofNullable(table.report(order.chunk()))
+                  Optional.ofNullable(table.report(command.chunk()))
                       .map(News.Changed::new)
                       .ifPresent(news),
-              table.stripe(order.chunk()));
+              table.stripe(command.chunk()));
     }
 
     @Override

@@ -44,8 +44,8 @@ final class EndedSessionNotifier {
         lease.chunk(), (chunk, held) -> held > lease.version() ? held : null);
   }
 
-  synchronized void sessionsEnded(long watermark, List<SessionId> living) {
-    newest = new ReplicaEvent.SessionsDead(watermark, living, false);
+  synchronized void sessionsEnded(long watermark, List<SessionId> live) {
+    newest = new ReplicaEvent.SessionsDead(watermark, live, false);
     notifyPrimaries(newest);
     if (!forgetScheduled) {
       scheduleForget(newest);

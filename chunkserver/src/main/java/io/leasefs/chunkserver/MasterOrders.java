@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries what the session brings to the chunks concerned, and answers for those that are not here.
- * Called on the session's executor; the work is done on the chunks'.
+ * Dispatches lease grants and master commands to the replicas they name, and answers for replicas
+ * that this server does not have. Called on the session's executor; the work runs on the chunks'
+ * executors.
  */
 final class MasterOrders implements SessionListener {
   private static final Logger logger = LoggerFactory.getLogger(MasterOrders.class);
@@ -38,7 +39,7 @@ final class MasterOrders implements SessionListener {
   private final ReplicaTable table;
   private final Peers peers;
   private final ChunkCopier copier;
-  private final BiConsumer<Heartbeat.MendCommand, ReplicaLoop> mender;
+  private final BiConsumer<Heartbeat.MendCommand, ReplicaLoop> repairer;
   private final EndedSessionNotifier endedSessions;
   private final BiConsumer<SessionId, LeaseTerms> whenJoined;
   private final Consumer<LeaseFsException> whenRefused;
@@ -46,14 +47,16 @@ final class MasterOrders implements SessionListener {
   private @Nullable MasterSession session;
 
   /**
-   * @param mender mends a copy; on the chunk's executor
-   * @param forgetNanos how long after their end sessions are forgotten
+   * Creates the dispatcher.
+   *
+   * @param repairer repairs a replica's corrupt blocks; runs on the chunk's executor
+   * @param forgetNanos how long the results of an ended client session are kept
    */
   MasterOrders(
       ReplicaTable table,
       Peers peers,
       ChunkCopier copier,
-      BiConsumer<Heartbeat.MendCommand, ReplicaLoop> mender,
+      BiConsumer<Heartbeat.MendCommand, ReplicaLoop> repairer,
       Scheduler scheduler,
       long forgetNanos,
       BiConsumer<SessionId, LeaseTerms> whenJoined,
@@ -62,21 +65,23 @@ final class MasterOrders implements SessionListener {
     this.table = table;
     this.peers = peers;
     this.copier = copier;
-    this.mender = mender;
+    this.repairer = repairer;
     this.endedSessions =
         new EndedSessionNotifier(
-            scheduler, forgetNanos, (chunk, event) -> with(chunk, loop -> loop.step(event)));
+            scheduler, forgetNanos, (chunk, event) -> withReplica(chunk, loop -> loop.step(event)));
     this.whenJoined = whenJoined;
     this.whenRefused = whenRefused;
     this.whenStopped = whenStopped;
   }
 
-  /** Where news go; set once, before the session starts. */
+  /**
+   * Sets the session that carries reports to the master. Called once, before the session starts.
+   */
   void newsGoTo(MasterSession newsTo) {
     this.session = newsTo;
   }
 
-  private void tell(News news) {
+  private void report(News news) {
     post(new SessionEvent.Told(news));
   }
 
@@ -106,10 +111,10 @@ final class MasterOrders implements SessionListener {
                 loop.step(new ReplicaEvent.Granted(grant, lease));
               } else {
                 logger.warn(
-                    "lease given back, its chunk is not here chunk={} version={}",
+                    "lease released because this server has no replica chunk={} version={}",
                     grant.handle(),
                     grant.version());
-                tell(new News.Released(nameOf(grant)));
+                report(new News.Released(nameOf(grant)));
               }
             });
   }
@@ -121,11 +126,11 @@ final class MasterOrders implements SessionListener {
   @Override
   public void over(Heartbeat.LeaseName lease) {
     endedSessions.leaseEnded(lease);
-    with(lease.chunk(), loop -> loop.step(new ReplicaEvent.LeaseOver(lease.version())));
+    withReplica(lease.chunk(), loop -> loop.step(new ReplicaEvent.LeaseOver(lease.version())));
   }
 
-  /** Runs the task where the chunk is here. */
-  private void with(ChunkHandle chunk, Consumer<ReplicaLoop> task) {
+  /** Runs the task on the chunk's executor if this server has a replica of the chunk. */
+  private void withReplica(ChunkHandle chunk, Consumer<ReplicaLoop> task) {
     table
         .stripe(chunk)
         .execute(
@@ -138,8 +143,8 @@ final class MasterOrders implements SessionListener {
   }
 
   @Override
-  public void sessionsDead(long watermark, List<SessionId> living) {
-    endedSessions.sessionsEnded(watermark, living);
+  public void sessionsDead(long watermark, List<SessionId> live) {
+    endedSessions.sessionsEnded(watermark, live);
   }
 
   @Override
@@ -148,7 +153,8 @@ final class MasterOrders implements SessionListener {
       case Heartbeat.SealCommand seal -> seal(seal);
       case Heartbeat.RecoverCommand recover -> recover(recover);
       case Heartbeat.CopyCommand copy -> copy(copy);
-      case Heartbeat.MendCommand mend -> with(mend.chunk(), loop -> mender.accept(mend, loop));
+      case Heartbeat.MendCommand mend ->
+          withReplica(mend.chunk(), loop -> repairer.accept(mend, loop));
       case Heartbeat.DeleteCommand delete -> delete(delete);
       case Heartbeat.CloseCommand close -> toCore(close);
       case Heartbeat.SettledCommand settled -> toCore(settled);
@@ -156,7 +162,7 @@ final class MasterOrders implements SessionListener {
   }
 
   private void toCore(Heartbeat.Command command) {
-    with(command.chunk(), loop -> loop.step(new ReplicaEvent.Commanded(command)));
+    withReplica(command.chunk(), loop -> loop.step(new ReplicaEvent.Commanded(command)));
   }
 
   private void seal(Heartbeat.SealCommand seal) {
@@ -168,7 +174,7 @@ final class MasterOrders implements SessionListener {
               if (loop != null) {
                 loop.step(new ReplicaEvent.Commanded(seal));
               } else {
-                tell(new News.Sealed(unknown(seal)));
+                report(new News.Sealed(unknown(seal)));
               }
             });
   }
@@ -196,12 +202,12 @@ final class MasterOrders implements SessionListener {
   }
 
   @Override
-  public void refused(LeaseFsException why) {
-    whenRefused.accept(why);
+  public void refused(LeaseFsException cause) {
+    whenRefused.accept(cause);
   }
 
   @Override
-  public void stopped(boolean givenBack) {
-    whenStopped.accept(givenBack);
+  public void stopped(boolean released) {
+    whenStopped.accept(released);
   }
 }

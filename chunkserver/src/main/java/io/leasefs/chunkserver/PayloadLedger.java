@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
 /**
- * Holds the references of one replica's log: the payloads that it may still forward. Confined to
- * the chunk's executor.
+ * Retains the payloads that one replica may still have to forward. Confined to the chunk's
+ * executor.
  */
 final class PayloadLedger {
   private record Row(long serial, ByteBuffer payload) {}

@@ -28,17 +28,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves reads. The replica's core decides whether and how far, and a {@link Pump} moves the bytes.
- * A read that names the seal of a replica in the pack store needs no core. A corrupt block is never
- * sent: the read fails there with CORRUPT and the replica is reported for repair. Any thread.
+ * Serves reads. The replica's core decides whether a read is allowed and up to which length, and a
+ * {@link Pump} moves the bytes. A read that names the seal of a replica in the pack store needs no
+ * core. A corrupt block is never sent: the read fails there with CORRUPT and the replica is
+ * reported for repair. Thread-safe.
  */
 final class ReadService {
   private static final Logger logger = LoggerFactory.getLogger(ReadService.class);
 
-  /** Most bytes in a part. */
+  /** The maximum size of one part of a response. */
   static final int PART_BYTES = 512 << 10;
 
-  /** A part's buffer: what the store reads around a part that begins inside a block. */
+  /** Room for a part plus the partial blocks at its ends, which the store reads in full. */
   static final int BUFFER_BYTES = PART_BYTES + (128 << 10);
 
   private static final int BLOCK = 64 << 10;
@@ -47,7 +48,7 @@ final class ReadService {
   private final VolumeSet volumes;
   private final BoundedExecutor executor;
   private final BufferPool buffers;
-  private final int mostOpen;
+  private final int maxOpen;
   private final SealedFiles sealedFiles = new SealedFiles();
   private final AtomicInteger open = new AtomicInteger();
 
@@ -56,12 +57,12 @@ final class ReadService {
       VolumeSet volumes,
       BoundedExecutor executor,
       BufferPool buffers,
-      int mostOpen) {
+      int maxOpen) {
     this.table = table;
     this.volumes = volumes;
     this.executor = executor;
     this.buffers = buffers;
-    this.mostOpen = mostOpen;
+    this.maxOpen = maxOpen;
   }
 
   CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
@@ -71,10 +72,10 @@ final class ReadService {
               ErrorCode.INVALID_ARGUMENT,
               "read of " + request.lengthBytes() + " bytes at " + request.offset()));
     }
-    if (open.incrementAndGet() > mostOpen) {
+    if (open.incrementAndGet() > maxOpen) {
       open.decrementAndGet();
       return CompletableFuture.failedFuture(
-          new LeaseFsException(ErrorCode.BUSY, "more than " + mostOpen + " reads are under way"));
+          new LeaseFsException(ErrorCode.BUSY, "more than " + maxOpen + " reads are in progress"));
     }
     CompletableFuture<ReadEnd> future = new CompletableFuture<>();
     CompletableFuture<ReadEnd> counted =
@@ -145,7 +146,9 @@ final class ReadService {
     loop.step(new ReplicaEvent.ReadArrived(ticket, request));
   }
 
-  /** The core is ahead of the disk: what it says is committed may be published a moment later. */
+  /**
+   * Runs the task once the store has applied the commit, which the core decides slightly earlier.
+   */
   private static void whenPublished(
       ReplicaLoop loop, ReplicaAction.ServeRead serve, Runnable task) {
     if (loop.content().committedSerial() >= serve.serial()) {
@@ -170,14 +173,16 @@ final class ReadService {
         .start();
   }
 
-  /** Committed bytes of one chunk, from an offset on. */
+  /** Reads a range of one chunk's committed bytes in parts. */
   private final class Source implements Pump.Source<ReadPart, ReadEnd> {
     private final ReplicaContent content;
     private final ReadEnd extent;
     private final long end;
     private long offset;
 
-    /** Bytes of a part; one block from the first bad one on, so that all before it is sent. */
+    /**
+     * The part size. After a checksum error it is one block, so that all preceding blocks are sent.
+     */
     private int step = PART_BYTES;
 
     Source(ReplicaContent content, ReadEnd extent, long offset, long end) {
@@ -192,7 +197,7 @@ final class ReadService {
       if (offset >= end) {
         return false;
       }
-      // Parts end at whole blocks, so that the next one need not read a block twice.
+      // Parts end at block boundaries, so that no block is read twice.
       long partEnd = Math.min(end, (offset + step) / BLOCK * BLOCK);
       ByteBuffer buffer = buffers.take();
       try {
@@ -210,7 +215,7 @@ final class ReadService {
         int length = part.payload().remaining();
         if (length == 0) {
           throw new LeaseFsException(
-              ErrorCode.STALE_VERSION, "the chunk was cut while it was read");
+              ErrorCode.STALE_VERSION, "the chunk was truncated during the read");
         }
         sink.accept(part);
         offset += length;
@@ -227,11 +232,11 @@ final class ReadService {
 
     @Override
     public Throwable failed(Exception failure) {
-      if (failure instanceof LeaseFsException told) {
-        if (told.code() == ErrorCode.CORRUPT) {
-          table.corruptionFound(content, String.valueOf(told.getMessage()));
+      if (failure instanceof LeaseFsException error) {
+        if (error.code() == ErrorCode.CORRUPT) {
+          table.corruptionFound(content, String.valueOf(error.getMessage()));
         }
-        return told;
+        return error;
       }
       if (content.isLeft()) {
         return new LeaseFsException(

@@ -28,7 +28,7 @@ import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
-/** Answers the requests for a replica as a whole: copy, sync and inspect. Any thread. */
+/** Serves requests that concern a whole replica: copy, sync and inspect. Thread-safe. */
 final class ReplicaQueries {
   private final ReplicaTable table;
   private final CopySource copies;
@@ -152,11 +152,11 @@ final class ReplicaQueries {
     ChunkHandle chunk = request.chunk();
     if (loop.report().state() == Heartbeat.ReplicaState.DAMAGED) {
       answer.completeExceptionally(
-          new LeaseFsException(ErrorCode.CORRUPT, "chunk " + chunk + " is damaged at this server"));
+          new LeaseFsException(ErrorCode.CORRUPT, "chunk " + chunk + " is corrupt on this server"));
       return;
     }
-    // The request names the active version, so everything up to its start is committed even if
-    // this replica has not been told yet. A copy without it would be older than the other replicas.
+    // The request names the active version, so everything up to its start is committed even if this
+    // replica has not learned that yet. A copy without it would be older than the other replicas.
     OptionalLong start = loop.core().startOf(request.version());
     if (start.isPresent()) {
       loop.step(
@@ -166,7 +166,7 @@ final class ReplicaQueries {
     Snapshot snapshot = loop.core().snapshot();
     if (!CopySource.isComplete(snapshot)) {
       answer.completeExceptionally(
-          new LeaseFsException(ErrorCode.BUSY, "chunk " + chunk + " is being sealed, ask again"));
+          new LeaseFsException(ErrorCode.BUSY, "chunk " + chunk + " is being sealed; retry later"));
       return;
     }
     ReplicaContent content = loop.content();
@@ -178,7 +178,7 @@ final class ReplicaQueries {
                 content,
                 snapshot,
                 epoch,
-                why -> table.corruptionFound(content, why),
+                reason -> table.corruptionFound(content, reason),
                 parts,
                 answer));
   }

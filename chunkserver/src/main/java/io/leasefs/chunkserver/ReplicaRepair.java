@@ -32,7 +32,7 @@ final class ReplicaRepair {
     this.blocks = blocks;
   }
 
-  /** Fetches a replica's corrupt blocks from other replicas. On the chunk's executor. */
+  /** Fetches a replica's corrupt blocks from other replicas. Runs on the chunk's executor. */
   void repairBlocks(Heartbeat.MendCommand command, ReplicaLoop loop) {
     if (!loop.core().isMendable() || !loop.core().self().equals(command.member())) {
       return;
@@ -77,7 +77,7 @@ final class ReplicaRepair {
         });
   }
 
-  /** Restarts a stopped replica from its files. Any thread. */
+  /** Restarts a stopped replica from its files. May be called from any thread. */
   void resume(StoredChunk stopped, String why) {
     table.stripe(stopped.handle()).execute(() -> reopen(stopped, why));
   }

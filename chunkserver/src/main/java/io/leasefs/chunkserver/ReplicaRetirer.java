@@ -26,7 +26,9 @@ import org.slf4j.LoggerFactory;
 final class ReplicaRetirer {
   private static final Logger logger = LoggerFactory.getLogger(ReplicaRetirer.class);
 
-  /** So many replicas share an fsync, and hold their content in memory meanwhile. */
+  /**
+   * The number of replicas packed at once. They share an fsync and are held in memory until then.
+   */
   private static final int MAX_RUNNING = 32;
 
   private final ReplicaTable table;
@@ -63,7 +65,7 @@ final class ReplicaRetirer {
     return table.terms().ttlNanos();
   }
 
-  /** A transient error kept it from being loaded or activated; its pack record is intact. */
+  /** Whether a transient error prevented loading or activation. The pack record is intact. */
   private static boolean isUnavailable(ReplicaLoop loop) {
     ReplicaReport report = loop.report();
     return loop.stored() == null
@@ -134,8 +136,8 @@ final class ReplicaRetirer {
     done(loop);
   }
 
-  private void postpone(ReplicaLoop loop, Throwable why) {
-    logger.warn("packing is postponed chunk={} reason=\"{}\"", loop.handle(), why.toString());
+  private void postpone(ReplicaLoop loop, Throwable cause) {
+    logger.warn("packing is postponed chunk={} reason=\"{}\"", loop.handle(), cause.toString());
     loop.markActive();
     done(loop);
   }

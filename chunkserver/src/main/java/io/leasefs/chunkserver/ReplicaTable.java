@@ -102,7 +102,10 @@ final class ReplicaTable {
                 : ReplicaCore.restarted(stored.image(), newTerms);
         ReplicaLoop loop = new ReplicaLoop(context, core, volume, stored, stripe(stored.handle()));
         put(loop);
-        volume.health().failure().ifPresent(why -> loop.post(new ReplicaEvent.DiskFailed(why)));
+        volume
+            .health()
+            .failure()
+            .ifPresent(reason -> loop.post(new ReplicaEvent.DiskFailed(reason)));
       }
     }
     firstSession = session.value();
@@ -174,14 +177,14 @@ final class ReplicaTable {
     }
   }
 
-  /** The error for a chunk that {@link #find} does not find. */
+  /** The error to return when {@link #find} finds no replica. */
   LeaseFsException notFound(ChunkHandle chunk) {
     if (!isServing()) {
       return new LeaseFsException(ErrorCode.STARTING, self + " has not registered yet");
     }
     return isUnreadable(chunk)
         ? new LeaseFsException(
-            ErrorCode.CORRUPT, "chunk " + chunk + " is damaged at " + self + ": it cannot be read")
+            ErrorCode.CORRUPT, "chunk " + chunk + " is corrupt at " + self + ": it cannot be read")
         : new LeaseFsException(ErrorCode.NOT_FOUND, "chunk " + chunk + " is not at " + self);
   }
 
@@ -239,14 +242,14 @@ final class ReplicaTable {
   /**
    * Marks the replica as corrupt, unless it has been repaired or replaced meanwhile. Any thread.
    */
-  void corruptionFound(ReplicaContent content, String why) {
-    logger.error("damage found chunk={} reason=\"{}\"", content.handle(), why);
+  void corruptionFound(ReplicaContent content, String reason) {
+    logger.error("corruption found chunk={} reason=\"{}\"", content.handle(), reason);
     stripe(content.handle())
         .execute(
             () -> {
               ReplicaLoop loop = content.isLeft() ? null : find(content.handle());
               if (loop != null) {
-                loop.step(new ReplicaEvent.DamageFound(why));
+                loop.step(new ReplicaEvent.DamageFound(reason));
               }
             });
   }
@@ -254,16 +257,16 @@ final class ReplicaTable {
   // ---------------------------------------------------------------- creation
 
   /**
-   * A first write creates a replica only in the process for which the chunk was allocated: an
-   * earlier process may have acknowledged that write and lost it.
+   * Whether the chunk was allocated after this process registered. Only then may a first write
+   * create its replica, because an earlier process may have acknowledged that write and lost it.
    */
-  private boolean isOfThisLife(ChunkHandle chunk) {
+  private boolean allocatedSinceStartup(ChunkHandle chunk) {
     return chunk.value() > firstSession;
   }
 
   /** Whether a first write may create this chunk. Any thread. */
   boolean mayCreate(ChunkHandle chunk) {
-    return isOfThisLife(chunk) && !tombstones.contains(chunk);
+    return allocatedSinceStartup(chunk) && !tombstones.contains(chunk);
   }
 
   /** The first frame of a chunk carries its configuration, and may come before the grant. */
@@ -278,16 +281,16 @@ final class ReplicaTable {
 
   @Nullable ReplicaLoop forGrant(LeaseGrant grant) {
     ReplicaLoop loop = find(grant.handle());
-    return loop == null && grant.version() == 1 && isOfThisLife(grant.handle())
+    return loop == null && grant.version() == 1 && allocatedSinceStartup(grant.handle())
         ? create(grant.spec(), grant.configuration().memberAt(self), Certainty.CERTAIN)
         : loop;
   }
 
-  /** The first mutation of a chunk creates the replica; a later one must find it. */
+  /** Finds the replica for a forwarded mutation. Only a chunk's first mutation may create it. */
   @Nullable ReplicaLoop forForward(PeerMessage.Forward forward) {
     ReplicaLoop loop = find(forward.chunk());
     boolean first = forward.mutation().version() == 1 && forward.mutation().serial() == 1;
-    return loop == null && first && isOfThisLife(forward.chunk())
+    return loop == null && first && allocatedSinceStartup(forward.chunk())
         ? create(
             forward.spec(),
             forward.chain().stream().filter(m -> m.server().equals(self)).findFirst(),
@@ -312,7 +315,7 @@ final class ReplicaTable {
     return create(
         seal.spec(),
         Optional.of(seal.member()),
-        isOfThisLife(seal.chunk()) ? Certainty.CERTAIN : Certainty.UNCERTAIN);
+        allocatedSinceStartup(seal.chunk()) ? Certainty.CERTAIN : Certainty.UNCERTAIN);
   }
 
   private @Nullable ReplicaLoop create(
@@ -361,7 +364,7 @@ final class ReplicaTable {
 
   // ---------------------------------------------------------------- removal
 
-  /** Removes a replica from memory; whatever is on the disk stays. */
+  /** Removes a replica from memory and leaves its files. */
   void unload(ReplicaLoop loop) {
     synchronized (this) {
       loops.remove(loop.handle(), loop);
@@ -373,7 +376,7 @@ final class ReplicaTable {
     return tombstones.covers(chunk, replica);
   }
 
-  /** Carries out the master's command if it still applies, and reports the outcome. */
+  /** Executes a delete command if it still applies, and reports the outcome. */
   void delete(Heartbeat.DeleteCommand command) {
     ChunkHandle chunk = command.chunk();
     ReplicaReport report = report(chunk);
@@ -390,7 +393,7 @@ final class ReplicaTable {
     }
   }
 
-  /** Deletes whatever is here of the chunk. Only a copy with a higher replica id can follow. */
+  /** Deletes any replica of the chunk. Afterwards only a higher replica id can be copied here. */
   void delete(ChunkHandle chunk, ReplicaId replica) {
     tombstones.add(chunk, replica);
     ReplicaLoop loop = loops.get(chunk);

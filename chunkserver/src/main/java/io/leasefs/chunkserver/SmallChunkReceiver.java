@@ -21,14 +21,14 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Stores batches of small chunks that clients send whole. Any thread; does not block. */
+/** Stores batches of small chunks that clients send whole. Thread-safe; does not block. */
 final class SmallChunkReceiver {
-  /** What a chunk in flight occupies beside its content. */
+  /** The memory used by a chunk in flight, in addition to its content. */
   private static final int OVERHEAD_BYTES = 1024;
 
   /**
-   * This many batches a second are reported at once, so that a single new file shows its replicas.
-   * The rest wait for a heartbeat.
+   * This many batches per second are reported immediately, so that the replicas of a single new
+   * file are visible at once. The rest wait for the next heartbeat.
    */
   private static final int URGENT_BATCHES = 16;
 
@@ -97,7 +97,7 @@ final class SmallChunkReceiver {
   private void report(List<ReplicaReport> reports) {
     boolean urgent = isUrgent(TimeUnit.NANOSECONDS.toSeconds(clock.nanos()));
     for (int i = 0; i < reports.size(); i++) {
-      // An urgent last report takes the others with it.
+      // Marking the last report as urgent sends the others too.
       news.accept(
           urgent && i == reports.size() - 1
               ? new News.Changed(reports.get(i))

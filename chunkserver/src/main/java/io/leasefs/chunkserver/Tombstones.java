@@ -24,9 +24,7 @@ final class Tombstones {
     return deleted.containsKey(chunk);
   }
 
-  /**
-   * Whether this replica or a later one was deleted. Created again, it would forget its promises.
-   */
+  /** Whether this replica or a later one was deleted. Recreating it would lose its promises. */
   synchronized boolean covers(ChunkHandle chunk, ReplicaId replica) {
     return deleted.getOrDefault(chunk, 0L) >= replica.value();
   }

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the background work of one data directory and tells its replicas when it fails or fills up.
- * Each directory has its own monitor, so that one that hangs does not hold up the others.
+ * Runs the background work of one data directory and notifies its replicas when it fails or fills
+ * up. Each directory has its own monitor, so a hung disk does not delay the others.
  */
 final class VolumeMonitor {
   private static final Logger logger = LoggerFactory.getLogger(VolumeMonitor.class);
@@ -60,7 +60,8 @@ final class VolumeMonitor {
   }
 
   /**
-   * Starts a check and runs {@code reported} after it. If the last one hangs, the disk is stalled.
+   * Starts a check and runs {@code reported} after it. If the previous check is still running, only
+   * updates whether the disk is stalled.
    */
   void tick(Runnable reported) {
     if (checking.getAndSet(true)) {
@@ -98,30 +99,30 @@ final class VolumeMonitor {
     }
   }
 
-  private void failed(String why) {
+  private void failed(String reason) {
     knownFailed = true;
     report = volume.report(0);
     logger.error(
         "disk has failed disk={} reason=\"{}\" hint=\"its chunks are copied elsewhere; repair the"
             + " disk and restart this server\"",
         volume.diskId(),
-        why);
-    record(EventKind.DISK_FAILED, Optional.empty(), Map.of("why", why));
-    tellReplicas(new ReplicaEvent.DiskFailed(why));
+        reason);
+    record(EventKind.DISK_FAILED, Optional.empty(), Map.of("why", reason));
+    notifyReplicas(new ReplicaEvent.DiskFailed(reason));
   }
 
   private void checkSpace() {
     if (volume.health().isNearlyFull() != knownFull) {
       knownFull = !knownFull;
       logger.warn("disk nearlyFull={} disk={}", knownFull, volume.diskId());
-      tellReplicas(new ReplicaEvent.SpaceChanged(knownFull));
+      notifyReplicas(new ReplicaEvent.SpaceChanged(knownFull));
     }
     if (!knownFull) {
       volume.outOfSpace().forEach(chunk -> repair.resume(chunk, "the disk can be written again"));
     }
   }
 
-  private void tellReplicas(ReplicaEvent event) {
+  private void notifyReplicas(ReplicaEvent event) {
     for (ReplicaLoop loop : table.all()) {
       if (loop.volume() == volume) {
         loop.post(event);

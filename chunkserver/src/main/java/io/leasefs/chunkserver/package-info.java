@@ -1,6 +1,6 @@
 /**
- * A chunkserver put together. {@code ChunkServer} takes in what clients, peers and the master say
- * and hands it to the chunk concerned; each chunk runs on a serial executor of its own.
+ * Assembles a chunkserver. {@code ChunkServer} routes requests from clients, peers and the master
+ * to the replica they concern. All work on one chunk runs on the same serial executor.
  */
 @NullMarked
 package io.leasefs.chunkserver;

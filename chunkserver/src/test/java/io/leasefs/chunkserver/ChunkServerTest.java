@@ -1064,7 +1064,7 @@ class ChunkServerTest {
                   throw new AssertionError("bad bytes were served");
                 });
     assertThat(time.passUntil(end::isDone, 2_000)).isTrue();
-    assertThat(end).failsWithin(Duration.ZERO).withThrowableThat().withMessageContaining("damaged");
+    assertThat(end).failsWithin(Duration.ZERO).withThrowableThat().withMessageContaining("corrupt");
     awaitReport(Heartbeat.ReplicaState.DAMAGED, member(CS3).replica());
     assertThat(read(CS2, 1, ReadMode.DEFAULT)).isEqualTo("good bytes");
   }

@@ -25,35 +25,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Mends copies some of whose blocks do not match their checksums: each is fetched from the other
- * replicas, one after the other, until one has the bytes that do match. So copies that have rotten
- * in different places make each other whole, though none of them is; and one flipped bit costs 64
- * KiB of the network, not a chunk.
+ * Repairs the corrupt blocks of replicas. Each block is requested from the other replicas in turn
+ * until one returns bytes that match its checksum. Replicas that are corrupt in different blocks
+ * can therefore repair each other, and one flipped bit costs a 64 KiB transfer instead of a whole
+ * chunk.
  *
- * <p>A copy's own checksums say which bytes are right, so no source needs to be trusted, and it is
- * all one whether the chunk is sealed. A few copies at a time, in the order in which they were
- * asked for; one that cannot be mended now is left alone, longer each time. Any thread.
+ * <p>The local checksums decide which bytes are correct, so no source needs to be trusted and the
+ * chunk need not be sealed. A few replicas are repaired at a time, in request order. A failed
+ * repair is subject to exponential backoff. Thread-safe.
  */
 public final class BlockMender {
   private static final Logger logger = LoggerFactory.getLogger(BlockMender.class);
 
   private static final int BLOCK = 64 << 10;
 
-  /** Copies that are mended side by side: each is read as a whole, twice. */
-  private static final int MOST = 4;
+  /** The maximum number of concurrent repairs. Each reads its whole replica twice. */
+  private static final int MAX_RUNNING = 4;
 
-  /** A source that has not sent a block by then is passed over. */
-  private static final long FETCH_NANOS = 2_000_000_000L;
+  /** How long to wait for a block before trying the next source. */
+  private static final long FETCH_TIMEOUT_NANOS = 2_000_000_000L;
 
-  private static final long LONGEST_PAUSE_NANOS = 300_000_000_000L;
+  private static final long MAX_BACKOFF_NANOS = 300_000_000_000L;
 
-  /** Goes on with a copy that is whole again. */
+  /** Returns a repaired replica to service. */
   @FunctionalInterface
   public interface Mended {
     /**
-     * All blocks match, and these did not.
+     * Called when all blocks match their checksums.
      *
-     * @param done to be told whether the copy goes on
+     * @param blocks the blocks that were repaired
+     * @param done must be called with whether the replica returns to service
      */
     void accept(StoredChunk stored, List<Long> blocks, Consumer<Boolean> done);
   }
@@ -64,13 +65,11 @@ public final class BlockMender {
   private final Clock clock;
 
   // Guarded by this.
-  private final CopyPauses pauses = new CopyPauses(LONGEST_PAUSE_NANOS);
-  private final Map<ChunkHandle, Mending> waiting = new LinkedHashMap<>();
-  private final Map<ChunkHandle, Mending> running = new LinkedHashMap<>();
+  private final CopyPauses pauses = new CopyPauses(MAX_BACKOFF_NANOS);
+  private final Map<ChunkHandle, Repair> waiting = new LinkedHashMap<>();
+  private final Map<ChunkHandle, Repair> running = new LinkedHashMap<>();
 
-  /**
-   * @param disk runs what waits for the disk
-   */
+  /** Creates a repairer whose blocking disk work runs on {@code disk}. */
   public BlockMender(PeerConnector peers, Executor disk, Scheduler scheduler, Clock clock) {
     this.peers = peers;
     this.disk = disk;
@@ -79,69 +78,70 @@ public final class BlockMender {
   }
 
   /**
-   * Carries an order out in its turn, unless that is under way or has failed just now.
+   * Queues a repair, unless one is running for this chunk or has failed recently.
    *
-   * @param stored the copy; whoever takes its mutations has stopped, and its disk actions are done
+   * @param stored the replica; it must accept no more mutations and have no outstanding disk
+   *     actions
    */
-  public void mend(MendCommand order, StoredChunk stored, Mended mended) {
+  public void mend(MendCommand command, StoredChunk stored, Mended callback) {
     synchronized (this) {
-      if (running.containsKey(order.chunk())
-          || !pauses.mayBegin(order.chunk(), order.member().replica(), clock.nanos())) {
+      if (running.containsKey(command.chunk())
+          || !pauses.mayBegin(command.chunk(), command.member().replica(), clock.nanos())) {
         return;
       }
       waiting.put(
-          order.chunk(), new Mending(order, stored, mended)); // in the place of an older one
+          command.chunk(), new Repair(command, stored, callback)); // replaces an older command
     }
     beginNext();
   }
 
   private void beginNext() {
-    Mending next;
+    Repair next;
     synchronized (this) {
-      Iterator<Mending> first = waiting.values().iterator();
-      if (running.size() >= MOST || !first.hasNext()) {
+      Iterator<Repair> first = waiting.values().iterator();
+      if (running.size() >= MAX_RUNNING || !first.hasNext()) {
         return;
       }
       next = first.next();
       first.remove();
-      running.put(next.order.chunk(), next);
+      running.put(next.command.chunk(), next);
     }
     next.step(next::begin);
   }
 
-  private void over(Mending one, boolean done) {
+  private void finished(Repair repair, boolean done) {
     synchronized (this) {
-      if (!running.remove(one.order.chunk(), one)) {
-        return; // it was told before
+      if (!running.remove(repair.command.chunk(), repair)) {
+        return; // already finished
       }
       if (done) {
-        pauses.done(one.order.chunk());
+        pauses.done(repair.command.chunk());
       } else {
-        pauses.failed(one.order.chunk(), one.order.member().replica(), clock.nanos());
+        pauses.failed(repair.command.chunk(), repair.command.member().replica(), clock.nanos());
       }
     }
     beginNext();
   }
 
-  /** Something with the disk. */
+  /** A step of a repair, which may block on the disk. */
   private interface Step {
     void run() throws IOException;
   }
 
-  /** One order; its steps follow one another, each as a task of its own. */
-  private final class Mending {
-    private final MendCommand order;
+  /** One repair. Its steps run in sequence, each as a separate task. */
+  private final class Repair {
+    private final MendCommand command;
     private final StoredChunk stored;
-    private final Mended mended;
+    private final Mended callback;
     private List<Long> bad = List.of();
 
-    /** Which source is asked first: the one that had the last block. */
+    /** The index of the source to try first: the one that supplied the previous block. */
     private int first;
 
-    Mending(MendCommand order, StoredChunk stored, Mended mended) {
-      this.order = order;
+    Repair(MendCommand command, StoredChunk stored, Mended callback) {
+      this.command = command;
       this.stored = stored;
-      this.mended = mended;
+      this.callback = callback;
     }
 
     private void step(Step step) {
@@ -157,17 +157,17 @@ public final class BlockMender {
 
     private void begin() throws IOException {
       bad = stored.badBlocks(0, Long.MAX_VALUE);
-      mendFrom(0);
+      repairFrom(0);
     }
 
-    private void mendFrom(int at) throws IOException {
+    private void repairFrom(int at) throws IOException {
       if (at < bad.size()) {
         fetch(at, 0);
         return;
       }
       List<Long> still = stored.badBlocks(0, Long.MAX_VALUE);
       if (still.isEmpty()) {
-        mended.accept(stored, bad, done -> over(this, done));
+        callback.accept(stored, bad, done -> finished(this, done));
       } else {
         giveUp("blocks " + still + " do not match");
       }
@@ -175,12 +175,12 @@ public final class BlockMender {
 
     private void fetch(int at, int tried) {
       long block = bad.get(at);
-      if (tried == order.sources().size()) {
-        giveUp("no replica that can be reached has block " + block + " whole");
+      if (tried == command.sources().size()) {
+        giveUp("no reachable replica has an intact block " + block);
         return;
       }
-      int asked = (first + tried) % order.sources().size();
-      Target source = order.sources().get(asked);
+      int asked = (first + tried) % command.sources().size();
+      Target source = command.sources().get(asked);
       Block bytes = new Block(block * BLOCK, stored.blockLength(block));
       Once<ByteBuffer> arrived =
           new Once<>(
@@ -193,20 +193,20 @@ public final class BlockMender {
                           putBack(at, tried, asked, whole);
                         }
                       }));
-      var _ = scheduler.after(FETCH_NANOS, () -> arrived.tell(null));
+      var _ = scheduler.after(FETCH_TIMEOUT_NANOS, () -> arrived.deliver(null));
       var _ =
           peers
               .connect(source.member().server(), source.address())
               .read(
                   new ReadRequest(
-                      order.chunk(),
+                      command.chunk(),
                       0,
                       Optional.empty(),
                       block * BLOCK,
                       bytes.wanted(),
                       ReadMode.STALE_OK),
                   bytes)
-              .whenComplete((end, failure) -> arrived.tell(bytes.whole()));
+              .whenComplete((end, failure) -> arrived.deliver(bytes.whole()));
     }
 
     private void putBack(int at, int tried, int asked, ByteBuffer whole) {
@@ -214,47 +214,48 @@ public final class BlockMender {
           stored
               .putBack(bad.get(at), whole)
               .whenComplete(
-                  (right, failure) ->
+                  (matches, failure) ->
                       step(
                           () -> {
                             if (failure != null) {
-                              giveUp("it cannot be written: " + failure.getMessage());
-                            } else if (right) {
+                              giveUp("the block cannot be written: " + failure.getMessage());
+                            } else if (matches) {
                               first = asked;
-                              mendFrom(at + 1);
+                              repairFrom(at + 1);
                             } else {
                               fetch(at, tried + 1);
                             }
                           }));
     }
 
-    private void giveUp(String why) {
-      logger.warn("copy not mended chunk={} blocks={} reason=\"{}\"", order.chunk(), bad, why);
-      over(this, false);
+    private void giveUp(String reason) {
+      logger.warn(
+          "block repair failed chunk={} blocks={} reason=\"{}\"", command.chunk(), bad, reason);
+      finished(this, false);
     }
   }
 
-  /** Hears of the first of several answers. */
+  /** Delivers only the first of several results. */
   private static final class Once<T> {
     private final Consumer<@Nullable T> receiver;
-    private boolean told;
+    private boolean delivered;
 
     Once(Consumer<@Nullable T> receiver) {
       this.receiver = receiver;
     }
 
-    void tell(@Nullable T answer) {
+    void deliver(@Nullable T answer) {
       synchronized (this) {
-        if (told) {
+        if (delivered) {
           return;
         }
-        told = true;
+        delivered = true;
       }
       receiver.accept(answer);
     }
   }
 
-  /** A block on its way, in parts. */
+  /** Collects the parts of a block as they arrive. */
   private static final class Block implements Sink<ReadPart> {
     private final long start;
     private final ByteBuffer bytes;
@@ -276,7 +277,7 @@ public final class BlockMender {
       }
     }
 
-    /** Null where not all has come. */
+    /** The block's bytes, or null if some are missing. */
     synchronized @Nullable ByteBuffer whole() {
       return bytes.hasRemaining() ? null : bytes.duplicate().flip();
     }

@@ -28,27 +28,28 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Fetches the copies that the master orders. A sealed chunk's copy is checked against the logged
- * length and checksum and then counts at once. An open chunk is pulled again and again, each time
- * from where the last pull ended, until a pull brought less than {@value #NEAR_BYTES} bytes: then
- * the copy is a learner, and the next recovery hands it the rest (protocol, section 4).
+ * Copies replicas to this server on the master's command. A copy of a sealed chunk is verified
+ * against the logged length and checksum, and is then a complete replica. An open chunk is pulled
+ * repeatedly, each time from where the previous pull ended, until a pull transfers at most {@value
+ * #NEAR_BYTES} bytes. The replica is then a learner, and receives the rest in the next version's
+ * recovery (protocol, section 4).
  *
- * <p>At most so many copies at a time, each no faster than the given rate. Any thread.
+ * <p>Limits the number of concurrent copies and the rate of each. Thread-safe.
  */
 public final class ChunkCopier {
   private static final Logger logger = LoggerFactory.getLogger(ChunkCopier.class);
 
-  /** A learner this near is near enough. */
+  /** A learner counts as caught up once a pull transfers no more than this. */
   static final long NEAR_BYTES = 4L << 20;
 
-  /** Pulls of one order before it is given up; the master asks again. */
-  private static final int MOST_PULLS = 64;
+  /** The maximum number of pulls for one command. The master repeats a command that fails. */
+  private static final int MAX_PULLS = 64;
 
   /** Small chunks are copied many at a time, so that they share fsyncs. */
-  private static final int PACKED_AT_A_TIME = 64;
+  private static final int MAX_RUNNING_PACKED = 64;
 
   private static final long RETRY_NANOS = 200_000_000;
-  private static final long MOST_WAITING_BYTES = 4L << 20;
+  private static final long MAX_WAITING_BYTES = 4L << 20;
 
   private final PeerConnector peers;
   private final CopyTarget.Factory targets;
@@ -59,13 +60,15 @@ public final class ChunkCopier {
   private final long bytesPerSecond;
 
   // Guarded by this.
-  private final CopyQueue packed = new CopyQueue(PACKED_AT_A_TIME);
+  private final CopyQueue packed = new CopyQueue(MAX_RUNNING_PACKED);
   private final CopyQueue large;
-  private final CopyPauses pauses = new CopyPauses(CopyPauses.LONGEST_NANOS);
+  private final CopyPauses pauses = new CopyPauses(CopyPauses.MAX_NANOS);
 
   /**
-   * @param executors a serial executor for a chunk's copy; may wait for the disk
-   * @param bytesPerSecond the most that one copy takes
+   * Creates a copier.
+   *
+   * @param executors supplies the serial executor of a chunk, whose tasks may block on the disk
+   * @param bytesPerSecond the rate limit of each copy
    */
   public ChunkCopier(
       PeerConnector peers,
@@ -73,49 +76,49 @@ public final class ChunkCopier {
       Function<ChunkHandle, Executor> executors,
       Scheduler scheduler,
       Clock clock,
-      int mostAtATime,
+      int maxRunning,
       long bytesPerSecond) {
     this.peers = peers;
     this.targets = targets;
     this.executors = executors;
     this.scheduler = scheduler;
     this.clock = clock;
-    this.large = new CopyQueue(mostAtATime);
+    this.large = new CopyQueue(maxRunning);
     this.bytesPerSecond = bytesPerSecond;
   }
 
   /**
-   * Carries an order out, later; the same one twice is carried out once. One that has failed is
-   * ignored for a while, longer each time.
+   * Queues a copy. A duplicate command is ignored, and so is one that has failed recently, with
+   * exponential backoff.
    */
-  public void copy(CopyCommand order) {
+  public void copy(CopyCommand command) {
     synchronized (this) {
-      if (packed.contains(order.chunk())
-          || large.contains(order.chunk())
-          || !pauses.mayBegin(order.chunk(), order.learner().replica(), clock.nanos())) {
+      if (packed.contains(command.chunk())
+          || large.contains(command.chunk())
+          || !pauses.mayBegin(command.chunk(), command.learner().replica(), clock.nanos())) {
         return;
       }
-      queueOf(order).add(order);
+      queueOf(command).add(command);
     }
-    startNext(queueOf(order));
+    startNext(queueOf(command));
   }
 
-  private CopyQueue queueOf(CopyCommand order) {
-    return CopyTarget.isPacked(order) ? packed : large;
+  private CopyQueue queueOf(CopyCommand command) {
+    return CopyTarget.isPacked(command) ? packed : large;
   }
 
-  private void done(CopyCommand order) {
+  private void done(CopyCommand command) {
     synchronized (this) {
-      pauses.done(order.chunk());
+      pauses.done(command.chunk());
     }
-    over(order);
+    dequeue(command);
   }
 
-  private void over(CopyCommand order) {
+  private void dequeue(CopyCommand command) {
     synchronized (this) {
-      queueOf(order).finished(order.chunk());
+      queueOf(command).finished(command.chunk());
     }
-    startNext(queueOf(order));
+    startNext(queueOf(command));
   }
 
   private void startNext(CopyQueue queue) {
@@ -124,28 +127,28 @@ public final class ChunkCopier {
       next = queue.start();
     }
     if (next != null) {
-      new Copying(next).begin();
+      new CopyTask(next).begin();
     }
   }
 
-  /** One order. Everything runs on the chunk's executor, but for the sink's methods. */
-  private final class Copying {
-    private final CopyCommand order;
+  /** One copy in progress. Everything except the sink's methods runs on the chunk's executor. */
+  private final class CopyTask {
+    private final CopyCommand command;
     private final Executor executor;
     private @Nullable CopyTarget install;
     private long serial;
     private int pulls;
 
-    Copying(CopyCommand order) {
-      this.order = order;
-      this.executor = executors.apply(order.chunk());
+    CopyTask(CopyCommand command) {
+      this.command = command;
+      this.executor = executors.apply(command.chunk());
     }
 
     void begin() {
       executor.execute(
           () -> {
             try {
-              install = targets.begin(order);
+              install = targets.begin(command);
               pull();
             } catch (IOException | LeaseFsException e) {
               giveUp(e);
@@ -155,24 +158,24 @@ public final class ChunkCopier {
 
     private void pull() {
       pulls++;
-      Landing sink = new Landing(this);
+      PartReceiver sink = new PartReceiver(this);
       var _ =
           peers
-              .connect(order.source().server(), order.sourceAddress())
+              .connect(command.source().server(), command.sourceAddress())
               .copy(
                   new CopyRequest(
-                      order.chunk(), order.version(), order.learner().replica(), serial),
+                      command.chunk(), command.version(), command.learner().replica(), serial),
                   sink)
               .whenComplete((end, failure) -> executor.execute(() -> pulled(sink, end, failure)));
     }
 
-    private void pulled(Landing sink, @Nullable CopyEnd end, @Nullable Throwable failure) {
+    private void pulled(PartReceiver sink, @Nullable CopyEnd end, @Nullable Throwable failure) {
       CopyTarget target = install;
       if (target == null) {
         return;
       }
       try {
-        sink.throwIfBroken(); // the source knows only that nobody listened any more
+        sink.throwIfBroken(); // first, because the source only sees that the receiver closed
         if (end == null) {
           failed(failure);
           return;
@@ -182,16 +185,16 @@ public final class ChunkCopier {
             || state.lengthBytes() != target.length()
             || end.lengthBytes() != target.length()) {
           throw new LeaseFsException(
-              ErrorCode.CORRUPT, "the copy of chunk " + order.chunk() + " is not whole");
+              ErrorCode.CORRUPT, "the copy of chunk " + command.chunk() + " is incomplete");
         }
         serial = state.serial();
-        if (order.seal().isPresent()) {
-          finishSealed(target, state, order.seal().get());
+        if (command.seal().isPresent()) {
+          finishSealed(target, state, command.seal().get());
         } else if (sink.bytes() <= NEAR_BYTES) {
           finish(target, state);
-        } else if (pulls >= MOST_PULLS) {
+        } else if (pulls >= MAX_PULLS) {
           throw new LeaseFsException(
-              ErrorCode.BUSY, "chunk " + order.chunk() + " grows faster than it can be copied");
+              ErrorCode.BUSY, "chunk " + command.chunk() + " grows faster than it can be copied");
         } else {
           pull();
         }
@@ -207,7 +210,7 @@ public final class ChunkCopier {
           || state.seal().isEmpty()) {
         throw new LeaseFsException(
             ErrorCode.CORRUPT,
-            "the copy of chunk " + order.chunk() + " does not match its seal " + seal);
+            "the copy of chunk " + command.chunk() + " does not match its seal " + seal);
       }
       finish(target, state);
     }
@@ -223,26 +226,28 @@ public final class ChunkCopier {
                       return;
                     }
                     logger
-                        .atLevel(CopyTarget.isPacked(order) ? Level.DEBUG : Level.INFO)
+                        .atLevel(CopyTarget.isPacked(command) ? Level.DEBUG : Level.INFO)
                         .log(
                             "copy done chunk={} bytes={} pulls={}",
-                            order.chunk(),
+                            command.chunk(),
                             state.lengthBytes(),
                             pulls);
-                    done(order);
+                    done(command);
                   });
     }
 
-    /** Overwritten meanwhile: once more from the start. Anything else: the master asks again. */
+    /**
+     * Restarts the copy if the source was overwritten. After any other error, the master retries.
+     */
     private void failed(@Nullable Throwable failure) throws IOException {
       Throwable cause =
           failure instanceof CompletionException && failure.getCause() != null
               ? failure.getCause()
               : failure;
       boolean again =
-          cause instanceof LeaseFsException told
-              && told.code() == ErrorCode.STALE_VERSION
-              && pulls < MOST_PULLS;
+          cause instanceof LeaseFsException known
+              && known.code() == ErrorCode.STALE_VERSION
+              && pulls < MAX_PULLS;
       if (!again) {
         giveUp(cause);
         return;
@@ -259,7 +264,7 @@ public final class ChunkCopier {
                   executor.execute(
                       () -> {
                         try {
-                          install = targets.begin(order);
+                          install = targets.begin(command);
                           pull();
                         } catch (IOException | LeaseFsException e) {
                           giveUp(e);
@@ -267,31 +272,34 @@ public final class ChunkCopier {
                       }));
     }
 
-    private void giveUp(@Nullable Throwable why) {
+    private void giveUp(@Nullable Throwable cause) {
       boolean done =
-          why instanceof LeaseFsException told && told.code() == ErrorCode.ALREADY_EXISTS;
+          cause instanceof LeaseFsException known && known.code() == ErrorCode.ALREADY_EXISTS;
       long pause;
       synchronized (ChunkCopier.this) {
-        pause = pauses.failed(order.chunk(), order.learner().replica(), clock.nanos());
+        pause = pauses.failed(command.chunk(), command.learner().replica(), clock.nanos());
       }
       logger
           .atLevel(done ? Level.DEBUG : Level.WARN)
           .log(
-              "copy given up chunk={} source={} pauseMillis={} reason=\"{}\"",
-              order.chunk(),
-              order.source().server(),
+              "copy failed chunk={} source={} pauseMillis={} reason=\"{}\"",
+              command.chunk(),
+              command.source().server(),
               pause / 1_000_000,
-              String.valueOf(why));
+              String.valueOf(cause));
       CopyTarget target = install;
       install = null;
       if (target != null) {
         try {
           target.abandon();
         } catch (IOException e) {
-          logger.warn("copy not removed chunk={} reason=\"{}\"", order.chunk(), e.toString());
+          logger.warn(
+              "partial replica cannot be removed chunk={} reason=\"{}\"",
+              command.chunk(),
+              e.toString());
         }
       }
-      over(order);
+      dequeue(command);
     }
 
     private void write(long offset, Checksums checksums, ByteBuffer payload) throws IOException {
@@ -302,9 +310,9 @@ public final class ChunkCopier {
     }
   }
 
-  /** Takes one pull's parts in, no faster than the disk and the rate allow. */
-  private final class Landing implements Sink<CopyPart> {
-    private final Copying copying;
+  /** Receives the parts of one pull, with backpressure from the disk and the rate limit. */
+  private final class PartReceiver implements Sink<CopyPart> {
+    private final CopyTask copyTask;
     private final long begun = clock.nanos();
     private final ByteArrayOutputStream image = new ByteArrayOutputStream();
     private final AtomicLong waitingBytes = new AtomicLong();
@@ -312,8 +320,8 @@ public final class ChunkCopier {
     private volatile @Nullable Exception broken;
     private volatile Runnable listener = () -> {};
 
-    Landing(Copying copying) {
-      this.copying = copying;
+    PartReceiver(CopyTask copyTask) {
+      this.copyTask = copyTask;
     }
 
     @Override
@@ -321,7 +329,7 @@ public final class ChunkCopier {
       ByteBuffer payload = ByteBuffer.allocate(part.payload().remaining());
       payload.put(part.payload().duplicate()).flip();
       waitingBytes.addAndGet(payload.remaining());
-      copying.executor.execute(
+      copyTask.executor.execute(
           () -> {
             try {
               take(part, payload);
@@ -342,14 +350,14 @@ public final class ChunkCopier {
         payload.duplicate().get(piece);
         image.writeBytes(piece);
       } else {
-        copying.write(part.offset(), part.checksums(), payload);
+        copyTask.write(part.offset(), part.checksums(), payload);
         bytes.addAndGet(payload.remaining());
       }
     }
 
     @Override
     public boolean isReady() {
-      if (waitingBytes.get() > MOST_WAITING_BYTES) {
+      if (waitingBytes.get() > MAX_WAITING_BYTES) {
         return false;
       }
       long due = begun + bytes.get() * 1_000_000_000L / bytesPerSecond;

@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Copy commands that wait or run, oldest first. Not thread-safe. */
+/** The waiting and running copy commands, oldest first. Not thread-safe. */
 final class CopyQueue {
   /** Further commands are dropped; the master repeats them. */
   private static final int MAX_WAITING = 4096;

@@ -26,33 +26,35 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Hands out copies: the chunk's state at one committed serial, then the bytes that belong to it.
+ * Sends a replica to another server: first a snapshot at one committed serial, then the content as
+ * of that snapshot.
  *
- * <p>The bytes are read while the chunk goes on. Appends lie beyond the state's length and do no
- * harm; where anything below it was overwritten or cut meanwhile, the copy fails with
- * STALE_VERSION, and whoever asked begins again. A copier that has a state of serial s asks for
- * what follows it: it gets a newer state and the bytes from the older one's length on, if only
- * appends lie between the two. Any thread.
+ * <p>Writes continue during the copy. Appends lie beyond the snapshot's length and do not affect
+ * it. If earlier bytes are overwritten or truncated, the copy fails with STALE_VERSION and the
+ * receiver starts again. A receiver that already has a snapshot can request an incremental copy. If
+ * there were only appends since, it gets a newer snapshot and the appended bytes. Thread-safe.
  */
 public final class CopySource {
-  /** Copiers that are remembered; past it the oldest has to begin again. */
-  private static final int MOST_COPIERS = 64;
+  /** The number of receivers remembered. Beyond it, the oldest must restart its copy. */
+  private static final int MAX_COPIERS = 64;
 
   private final Executor executor;
   private final BufferPool buffers;
   private final int partBytes;
 
-  /** A state that was handed out. */
-  private record Given(long serial, long lengthBytes, long epoch) {}
+  /** A snapshot that was sent. */
+  private record Sent(long serial, long lengthBytes, long epoch) {}
 
   private record Copier(io.leasefs.common.model.ChunkHandle chunk, long replica) {}
 
-  /** Guarded by itself: the newest state that each copier has. */
-  private final Map<Copier, Given> given = new LinkedHashMap<>();
+  /** The last snapshot sent to each receiver. Guarded by itself. */
+  private final Map<Copier, Sent> sent = new LinkedHashMap<>();
 
   /**
-   * @param executor pumps; may wait for the disk
-   * @param partBytes most bytes in a part; buffers hold 128 KiB more
+   * Creates a source.
+   *
+   * @param executor runs the transfers, which may block on the disk
+   * @param partBytes the maximum size of a part; buffers must hold 128 KiB more
    */
   public CopySource(Executor executor, BufferPool buffers, int partBytes) {
     this.executor = executor;
@@ -61,53 +63,54 @@ public final class CopySource {
   }
 
   /**
-   * Begins a copy.
+   * Starts a copy.
    *
-   * @param snapshot the committed state, all of it published by the store
-   * @param epoch the store's overwrite epoch, read before the snapshot was published
-   * @param damage told where a block does not match: this copy is damaged, whoever found it
+   * @param snapshot the committed state, which the store must have applied completely
+   * @param epoch the store's overwrite epoch, read before the store applied the snapshot
+   * @param onCorruption called if a block does not match its checksum, so that the replica is
+   *     marked
    */
   public void copy(
       CopyRequest request,
       ReplicaContent stored,
       Snapshot snapshot,
       long epoch,
-      Consumer<String> damage,
+      Consumer<String> onCorruption,
       Sink<CopyPart> parts,
       CompletableFuture<CopyEnd> future) {
     Copier copier = new Copier(request.chunk(), request.learner().value());
     long from = 0;
     if (request.fromSerial() > 0) {
-      Given before;
-      synchronized (given) {
-        before = given.get(copier);
+      Sent before;
+      synchronized (sent) {
+        before = sent.get(copier);
       }
       if (before == null
           || before.serial != request.fromSerial()
           || before.epoch != epoch
           || before.lengthBytes > snapshot.lengthBytes()) {
-        future.completeExceptionally(beginAgain(request));
+        future.completeExceptionally(restartRequired(request));
         return;
       }
       from = before.lengthBytes;
     }
-    Source source = new Source(request, copier, stored, snapshot, epoch, damage, from);
+    Source source = new Source(request, copier, stored, snapshot, epoch, onCorruption, from);
     new Pump<>(executor, source, parts, future).start();
   }
 
-  private static LeaseFsException beginAgain(CopyRequest request) {
+  private static LeaseFsException restartRequired(CopyRequest request) {
     return new LeaseFsException(
         ErrorCode.STALE_VERSION,
         "chunk " + request.chunk() + " was overwritten while it was copied",
         "begin again from serial 0");
   }
 
-  private void remember(Copier copier, Given newest) {
-    synchronized (given) {
-      given.remove(copier);
-      given.put(copier, newest);
-      if (given.size() > MOST_COPIERS) {
-        given.remove(given.keySet().iterator().next());
+  private void remember(Copier copier, Sent newest) {
+    synchronized (sent) {
+      sent.remove(copier);
+      sent.put(copier, newest);
+      if (sent.size() > MAX_COPIERS) {
+        sent.remove(sent.keySet().iterator().next());
       }
     }
   }
@@ -118,7 +121,7 @@ public final class CopySource {
     private final ReplicaContent stored;
     private final Snapshot snapshot;
     private final long epoch;
-    private final Consumer<String> damage;
+    private final Consumer<String> onCorruption;
     private final ByteBuffer image;
     private long imageSent;
     private long offset;
@@ -129,14 +132,14 @@ public final class CopySource {
         ReplicaContent stored,
         Snapshot snapshot,
         long epoch,
-        Consumer<String> damage,
+        Consumer<String> onCorruption,
         long offset) {
       this.request = request;
       this.copier = copier;
       this.stored = stored;
       this.snapshot = snapshot;
       this.epoch = epoch;
-      this.damage = damage;
+      this.onCorruption = onCorruption;
       this.offset = offset;
       this.image = SnapshotCodec.encode(snapshot);
     }
@@ -154,7 +157,7 @@ public final class CopySource {
       }
       boolean more = image.hasRemaining() || offset < snapshot.lengthBytes();
       if (!more && stored.overwriteEpoch() != epoch) {
-        throw beginAgain(request);
+        throw restartRequired(request);
       }
       return more;
     }
@@ -164,7 +167,7 @@ public final class CopySource {
       try {
         ReadPart part = stored.read(offset, partBytes, snapshot.lengthBytes(), n -> buffer);
         if (!part.payload().hasRemaining()) {
-          throw beginAgain(request);
+          throw restartRequired(request);
         }
         int length = part.payload().remaining();
         sink.accept(new CopyPart(false, offset, part.checksums(), part.payload()));
@@ -176,24 +179,24 @@ public final class CopySource {
 
     @Override
     public CopyEnd end() {
-      remember(copier, new Given(snapshot.serial(), snapshot.lengthBytes(), epoch));
+      remember(copier, new Sent(snapshot.serial(), snapshot.lengthBytes(), epoch));
       return new CopyEnd(
           snapshot.serial(), snapshot.lengthBytes(), snapshot.seal().flatMap(SealPoint::seal));
     }
 
     @Override
     public Throwable failed(Exception failure) {
-      if (failure instanceof LeaseFsException told) {
-        if (told.code() == ErrorCode.CORRUPT) {
-          damage.accept(String.valueOf(told.getMessage()));
+      if (failure instanceof LeaseFsException known) {
+        if (known.code() == ErrorCode.CORRUPT) {
+          onCorruption.accept(String.valueOf(known.getMessage()));
         }
-        return told;
+        return known;
       }
       return ReadFailure.of(request.chunk(), failure);
     }
   }
 
-  /** True where this state can be handed out: a sealed chunk's checksum must be known. */
+  /** Whether the snapshot can be sent, which requires that any seal has its checksum. */
   public static boolean isComplete(Snapshot snapshot) {
     Optional<SealPoint> seal = snapshot.seal();
     return seal.isEmpty() || seal.get().checksum().isPresent();

@@ -8,11 +8,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
-/** Where the bytes of one incoming copy go. Used on the chunk's executor; may block on the disk. */
+/** The destination of one incoming copy. Used on the chunk's executor; may block on the disk. */
 public interface CopyTarget {
-  /** Prepares for copies. */
+  /** Creates the target of a copy command. */
   interface Factory {
-    /** Removes an outdated replica; throws ALREADY_EXISTS if the one that is here must stay. */
+    /**
+     * Removes any outdated replica first; throws ALREADY_EXISTS if the existing one must be kept.
+     */
     CopyTarget begin(CopyCommand command) throws IOException;
   }
 
@@ -29,12 +31,12 @@ public interface CopyTarget {
 
   long length();
 
-  /** The CRC32C of what has arrived. */
+  /** The CRC32C of the bytes received. */
   int checksum();
 
   /** Makes the copy a durable replica with this state, and reports it to the master. */
   CompletableFuture<?> finish(Snapshot state) throws IOException;
 
-  /** Discards what has arrived, unless the copy was finished. */
+  /** Discards the received bytes, unless the copy was finished. */
   void abandon() throws IOException;
 }

@@ -1,7 +1,7 @@
 /**
- * Copies of chunks on their way from one server to another. The source hands out one committed
- * state; the copier pulls until it is near, and makes it a copy of its own. Runs on pool threads
- * that may wait for the disk.
+ * Copies replicas between servers and repairs corrupt blocks. The source sends a committed snapshot
+ * and its content, and the copier pulls until it has nearly caught up and then installs the
+ * replica. Runs on pool threads that may block on the disk.
  */
 @NullMarked
 package io.leasefs.chunkserver.copy;

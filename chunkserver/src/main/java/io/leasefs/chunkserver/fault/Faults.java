@@ -13,58 +13,68 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArraySet;
 
 /**
- * Which faults are on now.
+ * The faults that are currently injected into a server.
  *
- * <p>Commands: {@code cut master|clients|NAME [in|out|both]} drops what comes from there, goes
- * there, or both; {@code delay master|clients|NAME MILLIS [in|out|both]} has it take longer; {@code
- * heal [master|clients|NAME]} ends cuts and delays, all of them and every other fault where nothing
- * is named; {@code slow-disk MILLIS} delays every write and fsync; {@code full-disk} refuses
- * writes; {@code kill} ends the process as SIGKILL does; {@code freeze MILLIS} has it stand still
- * as a whole; {@code ls} does nothing. A stream that lost something while it was cut stays dead
- * until the healing breaks it, for no message may overtake a lost one.
+ * <p>Commands:
+ *
+ * <ul>
+ *   <li>{@code cut master|clients|NAME [in|out|both]} drops incoming traffic, outgoing traffic or
+ *       both.
+ *   <li>{@code delay master|clients|NAME MILLIS [in|out|both]} delays that traffic.
+ *   <li>{@code heal [master|clients|NAME]} removes a party's partitions and delays, or all faults
+ *       if no party is named.
+ *   <li>{@code slow-disk MILLIS} delays every write and fsync.
+ *   <li>{@code full-disk} fails writes.
+ *   <li>{@code kill} ends the process as SIGKILL does.
+ *   <li>{@code freeze MILLIS} pauses the whole process.
+ *   <li>{@code ls} changes nothing.
+ * </ul>
+ *
+ * <p>No message may overtake a lost one. A stream that loses a message therefore drops all later
+ * ones, and is reset when the partition heals.
  */
 public final class Faults {
-  /** The masters, as a party that can be cut off. */
+  /** The party name that selects all masters. */
   public static final String MASTER = "master";
 
-  /** All clients, as a party that can be cut off. */
+  /** The party name that selects all clients. */
   public static final String CLIENTS = "clients";
 
   private static final long MAX_DELAY_MILLIS = 600_000;
 
-  /** Guarded by this: parties whose messages do not arrive here. */
+  /** Parties whose incoming messages are dropped. Guarded by this. */
   private final Set<String> cutIn = new TreeSet<>();
 
-  /** Guarded by this: parties that messages from here do not reach. */
+  /** Parties to which outgoing messages are dropped. Guarded by this. */
   private final Set<String> cutOut = new TreeSet<>();
 
-  /** Guarded by this: how long messages of a party take to arrive here, nanoseconds. */
+  /** The delay of incoming messages by party, in nanoseconds. Guarded by this. */
   private final Map<String, Long> delayIn = new TreeMap<>();
 
-  /** Guarded by this: how long messages from here take to arrive at a party, nanoseconds. */
+  /** The delay of outgoing messages by party, in nanoseconds. Guarded by this. */
   private final Map<String, Long> delayOut = new TreeMap<>();
 
-  /** False while nobody is cut off or far away: then nothing else has to be looked at. */
-  private volatile boolean linesSuffer;
+  /** Lets message paths skip the lock while there is no partition or delay. */
+  private volatile boolean hasNetworkFaults;
 
-  /** Told of every healing. */
-  private final CopyOnWriteArraySet<Runnable> healings = new CopyOnWriteArraySet<>();
+  /** Run after every {@code heal} command. */
+  private final CopyOnWriteArraySet<Runnable> healListeners = new CopyOnWriteArraySet<>();
 
-  private final Optional<Harm> harm;
+  private final Optional<Harm> processFaults;
   private volatile long diskDelayNanos;
   private volatile boolean diskFull;
 
-  /** Of a server that shares its process with others: that one is not its to harm. */
+  /** For a server that shares its process with others, so {@code kill} and {@code freeze} fail. */
   public Faults() {
     this(Optional.empty());
   }
 
-  /** Of a server that may do this to its process. */
-  public Faults(Optional<Harm> harm) {
-    this.harm = harm;
+  /** For a server that may kill or freeze its process through {@code processFaults}, if present. */
+  public Faults(Optional<Harm> processFaults) {
+    this.processFaults = processFaults;
   }
 
-  /** Carries out a command. Throws INVALID_ARGUMENT where it makes no sense. */
+  /** Executes a command. Throws INVALID_ARGUMENT if it is malformed. */
   public void command(String command, List<String> arguments) {
     switch (command) {
       case "cut" -> cut(arguments);
@@ -72,18 +82,18 @@ public final class Faults {
       case "heal" -> heal(arguments);
       case "slow-disk" -> diskDelayNanos = nanos(arguments);
       case "full-disk" -> diskFull = true;
-      case "kill" -> harm().kill();
+      case "kill" -> processFaults().kill();
       case "freeze" -> {
         long forNanos = nanos(arguments);
-        harm().freeze(forNanos);
+        processFaults().freeze(forNanos);
       }
       case "ls" -> {}
-      default -> throw bad("unknown fault '" + command + "'");
+      default -> throw invalid("unknown fault '" + command + "'");
     }
   }
 
-  private Harm harm() {
-    return harm.orElseThrow(
+  private Harm processFaults() {
+    return processFaults.orElseThrow(
         () ->
             new LeaseFsException(
                 ErrorCode.PERMISSION, "this server shares its process with others"));
@@ -91,7 +101,7 @@ public final class Faults {
 
   private void cut(List<String> arguments) {
     if (arguments.isEmpty() || arguments.size() > 2) {
-      throw bad("cut whom?");
+      throw invalid("cut needs a target and an optional direction");
     }
     String party = party(arguments.get(0));
     String direction = direction(arguments, 1);
@@ -102,13 +112,13 @@ public final class Faults {
       if (!direction.equals("in")) {
         cutOut.add(party);
       }
-      lookAtLines();
+      updateHasNetworkFaults();
     }
   }
 
   private void delay(List<String> arguments) {
     if (arguments.size() < 2 || arguments.size() > 3) {
-      throw bad("delay whom, and how long?");
+      throw invalid("delay needs a target, a duration and an optional direction");
     }
     String party = party(arguments.get(0));
     long nanos = nanos(arguments.subList(1, 2));
@@ -122,21 +132,22 @@ public final class Faults {
       }
       delayIn.values().remove(0L);
       delayOut.values().remove(0L);
-      lookAtLines();
+      updateHasNetworkFaults();
     }
   }
 
   private static String direction(List<String> arguments, int index) {
     String direction = arguments.size() <= index ? "both" : arguments.get(index);
     if (!List.of("in", "out", "both").contains(direction)) {
-      throw bad("direction '" + direction + "'");
+      throw invalid("direction '" + direction + "'");
     }
     return direction;
   }
 
-  /** Holding this. */
-  private void lookAtLines() {
-    linesSuffer = !(cutIn.isEmpty() && cutOut.isEmpty() && delayIn.isEmpty() && delayOut.isEmpty());
+  /** The caller must hold the lock. */
+  private void updateHasNetworkFaults() {
+    hasNetworkFaults =
+        !(cutIn.isEmpty() && cutOut.isEmpty() && delayIn.isEmpty() && delayOut.isEmpty());
   }
 
   private void heal(List<String> arguments) {
@@ -148,13 +159,13 @@ public final class Faults {
           arguments.forEach(parties::remove);
         }
       }
-      lookAtLines();
+      updateHasNetworkFaults();
     }
     if (arguments.isEmpty()) {
       diskDelayNanos = 0;
       diskFull = false;
     }
-    healings.forEach(Runnable::run);
+    healListeners.forEach(Runnable::run);
   }
 
   private static String party(String name) {
@@ -168,15 +179,15 @@ public final class Faults {
         return millis * 1_000_000;
       }
     } catch (NumberFormatException e) {
-      // the same answer as for a number out of bounds
+      // reported below, like a number out of range
     }
-    throw bad("how many milliseconds, 0 to " + MAX_DELAY_MILLIS + "?");
+    throw invalid("expected a duration of 0 to " + MAX_DELAY_MILLIS + " milliseconds");
   }
 
-  private static LeaseFsException bad(String what) {
+  private static LeaseFsException invalid(String problem) {
     return new LeaseFsException(
         ErrorCode.INVALID_ARGUMENT,
-        "fault: " + what,
+        "fault: " + problem,
         "cut master|clients|NAME [in|out|both], delay master|clients|NAME MILLIS [in|out|both],"
             + " heal [NAME], slow-disk MILLIS, full-disk, kill, freeze MILLIS, ls");
   }
@@ -198,7 +209,7 @@ public final class Faults {
   }
 
   private boolean isIn(Set<String> parties, String party) {
-    if (!linesSuffer) {
+    if (!hasNetworkFaults) {
       return false;
     }
     synchronized (this) {
@@ -215,7 +226,7 @@ public final class Faults {
   }
 
   private long delayNanos(Map<String, Long> delays, String party) {
-    if (!linesSuffer) {
+    if (!hasNetworkFaults) {
       return 0;
     }
     synchronized (this) {
@@ -236,26 +247,28 @@ public final class Faults {
   }
 
   void onHeal(Runnable task) {
-    healings.add(task);
+    healListeners.add(task);
   }
 
   void forget(Runnable task) {
-    healings.remove(task);
+    healListeners.remove(task);
   }
 
-  /** What is on, for people. */
+  /** Describes the active faults for display. */
   public synchronized List<String> list() {
-    List<String> on = new ArrayList<>();
-    cutIn.forEach(party -> on.add("cut " + party + " in"));
-    cutOut.forEach(party -> on.add("cut " + party + " out"));
-    delayIn.forEach((party, nanos) -> on.add("delay " + party + " " + nanos / 1_000_000 + " in"));
-    delayOut.forEach((party, nanos) -> on.add("delay " + party + " " + nanos / 1_000_000 + " out"));
+    List<String> active = new ArrayList<>();
+    cutIn.forEach(party -> active.add("cut " + party + " in"));
+    cutOut.forEach(party -> active.add("cut " + party + " out"));
+    delayIn.forEach(
+        (party, nanos) -> active.add("delay " + party + " " + nanos / 1_000_000 + " in"));
+    delayOut.forEach(
+        (party, nanos) -> active.add("delay " + party + " " + nanos / 1_000_000 + " out"));
     if (diskDelayNanos > 0) {
-      on.add("slow-disk " + diskDelayNanos / 1_000_000);
+      active.add("slow-disk " + diskDelayNanos / 1_000_000);
     }
     if (diskFull) {
-      on.add("full-disk");
+      active.add("full-disk");
     }
-    return on;
+    return active;
   }
 }

@@ -16,26 +16,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ways of clients' data to and from this server, which can be cut or long: frames and their
- * answers, reads and their parts. What operators ask goes through, or nobody could heal the cut.
+ * Injects partitions and delays into clients' writes and reads. Operator requests are not affected,
+ * so that a partition can still be healed.
  */
 public final class FaultyClients {
   private final FaultyNetwork network;
   private final Consumer<ByteBuffer> payloads;
 
-  /**
-   * @param payloads is told of the payload of every lost frame, to use it again
-   */
+  /** Creates the injector. {@code payloads} recycles the payload of every dropped frame. */
   public FaultyClients(FaultyNetwork network, Consumer<ByteBuffer> payloads) {
     this.network = network;
     this.payloads = payloads;
   }
 
   /**
-   * A client's stream of frames, through the faults.
+   * Wraps a client's stream of frames.
    *
-   * @param broken told at the healing of a cut in which something was lost
-   * @param open makes the server's side, given where answers go
+   * @param broken called when a partition that dropped a message heals
+   * @param open creates the server's side of the stream, given the consumer of its answers
    */
   public FrameStream frames(
       Consumer<NamedAnswer> answers,
@@ -48,13 +46,13 @@ public final class FaultyClients {
 
   private final class Frames implements FrameStream {
     private final Consumer<NamedAnswer> answers;
-    private final Line line;
+    private final FaultyStream link;
     private volatile @Nullable FrameStream stream;
 
     Frames(Consumer<NamedAnswer> answers, Consumer<String> broken) {
       this.answers = answers;
-      this.line =
-          network.line(
+      this.link =
+          network.link(
               () -> Faults.CLIENTS,
               why -> {
                 stream().close();
@@ -63,20 +61,20 @@ public final class FaultyClients {
     }
 
     private FrameStream stream() {
-      FrameStream made = stream;
-      if (made == null) {
+      FrameStream opened = stream;
+      if (opened == null) {
         throw new IllegalStateException("used before it was opened");
       }
-      return made;
+      return opened;
     }
 
     void answer(NamedAnswer answer) {
-      line.send(0, () -> answers.accept(answer));
+      link.send(0, () -> answers.accept(answer));
     }
 
     @Override
     public void send(Frame frame) {
-      line.receive(
+      link.receive(
           frame.payload().remaining(),
           () -> stream().send(frame),
           () -> payloads.accept(frame.payload()));
@@ -84,74 +82,77 @@ public final class FaultyClients {
 
     @Override
     public boolean isReady() {
-      return !line.in().isFull() && stream().isReady();
+      return !link.in().isFull() && stream().isReady();
     }
 
     @Override
     public void onReady(Runnable task) {
-      line.in().onDrained(task);
+      link.in().onDrained(task);
       stream().onReady(task);
     }
 
     @Override
     public void close() {
-      boolean _ = line.end();
+      boolean _ = link.end();
       stream().close();
     }
   }
 
   /**
-   * A client's read, through the faults: once something is lost nothing more comes, and at the
-   * healing it fails.
+   * Wraps a client's read. After a part is dropped no more are delivered, and the read fails when
+   * the partition heals.
    *
    * @param serve reads into the sink that it is given
    */
   public CompletableFuture<ReadEnd> read(
       Sink<ReadPart> parts, Function<Sink<ReadPart>, CompletableFuture<ReadEnd>> serve) {
-    return over(line -> serve.apply(new Parts(parts, line)));
+    return withFaults(link -> serve.apply(new Parts(parts, link)));
   }
 
-  /** A client's call with a single answer, through the faults. */
+  /** Wraps a client's call that has a single response. */
   public <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> serve) {
-    return over(line -> serve.get());
+    return withFaults(link -> serve.get());
   }
 
-  private <T> CompletableFuture<T> over(Function<Line, CompletableFuture<T>> serve) {
-    CompletableFuture<T> told = new CompletableFuture<>();
-    Line line =
-        network.line(
+  private <T> CompletableFuture<T> withFaults(Function<FaultyStream, CompletableFuture<T>> serve) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    FaultyStream link =
+        network.link(
             () -> Faults.CLIENTS,
-            why -> told.completeExceptionally(new LeaseFsException(ErrorCode.UNREACHABLE, why)));
-    line.receive(
+            why -> result.completeExceptionally(new LeaseFsException(ErrorCode.UNREACHABLE, why)));
+    link.receive(
         0,
         () -> {
           var _ =
               serve
-                  .apply(line)
+                  .apply(link)
                   .whenComplete(
-                      (end, failure) -> line.send(0, () -> end(line, told, end, failure)));
+                      (end, failure) -> link.send(0, () -> end(link, result, end, failure)));
         });
-    return told;
+    return result;
   }
 
   private static <T> void end(
-      Line line, CompletableFuture<T> told, @Nullable T end, @Nullable Throwable failure) {
-    boolean _ = line.end();
+      FaultyStream link,
+      CompletableFuture<T> result,
+      @Nullable T end,
+      @Nullable Throwable failure) {
+    boolean _ = link.end();
     if (failure != null) {
-      told.completeExceptionally(failure);
+      result.completeExceptionally(failure);
     } else {
-      told.complete(end);
+      result.complete(end);
     }
   }
 
-  private record Parts(Sink<ReadPart> sink, Line line) implements Sink<ReadPart> {
+  private record Parts(Sink<ReadPart> sink, FaultyStream link) implements Sink<ReadPart> {
     @Override
     public void accept(ReadPart part) {
-      line.send(
+      link.send(
           part.payload().remaining(),
           () -> sink.accept(part),
           () -> {
-            // The producer uses its buffer again as soon as this returns.
+            // The producer reuses its buffer as soon as this returns.
             ByteBuffer payload = part.payload().duplicate();
             ByteBuffer copy = ByteBuffer.allocate(payload.remaining()).put(payload).flip();
             return () -> sink.accept(new ReadPart(part.offset(), part.checksums(), copy));
@@ -160,7 +161,7 @@ public final class FaultyClients {
 
     @Override
     public boolean isReady() {
-      return !line.out().isFull() && sink.isReady();
+      return !link.out().isFull() && sink.isReady();
     }
 
     @Override
@@ -170,7 +171,7 @@ public final class FaultyClients {
 
     @Override
     public void onReady(Runnable task) {
-      line.out().onDrained(task);
+      link.out().onDrained(task);
       sink.onReady(task);
     }
   }

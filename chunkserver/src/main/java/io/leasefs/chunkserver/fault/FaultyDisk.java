@@ -9,15 +9,13 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.LongConsumer;
 
-/** A disk that can be slow or full. */
+/** A disk that can be made slow or full. */
 public final class FaultyDisk implements Disk {
   private final Disk inner;
   private final Faults faults;
   private final LongConsumer pause;
 
-  /**
-   * @param pause makes the calling thread wait for so many nanoseconds
-   */
+  /** Wraps a disk. {@code pause} blocks the calling thread for the given nanoseconds. */
   public FaultyDisk(Disk inner, Faults faults, LongConsumer pause) {
     this.inner = inner;
     this.faults = faults;
@@ -30,7 +28,7 @@ public final class FaultyDisk implements Disk {
       pause.accept(delay);
     }
     if (needsRoom && faults.diskFull()) {
-      throw new DiskFullException("disk full, on demand");
+      throw new DiskFullException("disk full (injected fault)");
     }
   }
 

@@ -8,7 +8,7 @@ import io.leasefs.common.model.ServerAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** The way to the masters, which can be cut or long. */
+/** Injects partitions and delays into the connections to the masters. */
 public final class FaultyMasters implements ClusterConnector {
   private final ClusterConnector inner;
   private final FaultyNetwork network;
@@ -22,19 +22,19 @@ public final class FaultyMasters implements ClusterConnector {
 
   @Override
   public ClusterApi connect(ServerAddress master) {
-    return new Far(inner.connect(master));
+    return new FaultyMaster(inner.connect(master));
   }
 
-  private final class Far implements ClusterApi {
+  private final class FaultyMaster implements ClusterApi {
     private final ClusterApi master;
 
-    Far(ClusterApi master) {
+    FaultyMaster(ClusterApi master) {
       this.master = master;
     }
 
     @Override
     public CompletableFuture<Registration.Response> register(Registration.Request request) {
-      // Lost on its way there or back: whoever asked has a deadline of its own.
+      // A dropped request or response never completes; the caller has its own timeout.
       if (faults.dropsTo(Faults.MASTER)) {
         return new CompletableFuture<>();
       }
@@ -53,24 +53,24 @@ public final class FaultyMasters implements ClusterConnector {
     @Override
     public HeartbeatStream heartbeat(
         Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
-      Line line = network.line(() -> Faults.MASTER, broken);
+      FaultyStream link = network.link(() -> Faults.MASTER, broken);
       HeartbeatStream stream =
           master.heartbeat(
-              response -> line.receive(0, () -> responses.accept(response)),
+              response -> link.receive(0, () -> responses.accept(response)),
               why -> {
-                if (line.end()) {
+                if (link.end()) {
                   broken.accept(why);
                 }
               });
       return new HeartbeatStream() {
         @Override
         public void send(Heartbeat.Request request) {
-          line.send(0, () -> stream.send(request));
+          link.send(0, () -> stream.send(request));
         }
 
         @Override
         public void close() {
-          boolean _ = line.end();
+          boolean _ = link.end();
           stream.close();
         }
       };

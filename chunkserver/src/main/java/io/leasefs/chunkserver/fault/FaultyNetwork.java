@@ -10,29 +10,29 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * All lines of a server, and the faults that they suffer.
+ * Applies the injected network faults to a server's streams and calls.
  *
  * @param clock measures delays
- * @param scheduler delivers what was delayed; what it runs hands on at once
+ * @param scheduler delivers delayed messages; the delivery tasks do not block
  */
 public record FaultyNetwork(Faults faults, Clock clock, Scheduler scheduler) {
   private static final long DEADLINE_NANOS = 5_000_000_000L;
 
   /**
-   * A new stream.
+   * Creates the fault state of a new stream.
    *
-   * @param party whom it leads to; may be learned late, and is empty until then
-   * @param broken told at the healing, if anything was lost
+   * @param party supplies the name of the other end, or an empty string while that is unknown
+   * @param broken called when a partition that dropped a message heals
    */
-  Line line(Supplier<String> party, Consumer<String> broken) {
-    return new Line(this, party, broken);
+  FaultyStream link(Supplier<String> party, Consumer<String> broken) {
+    return new FaultyStream(this, party, broken);
   }
 
-  Way way(LongSupplier delayNanos) {
-    return new Way(clock, scheduler, delayNanos);
+  DelayedMessages delayedMessages(LongSupplier delayNanos) {
+    return new DelayedMessages(clock, scheduler, delayNanos);
   }
 
-  /** Asks after a while; at once where that is 0. */
+  /** Makes the call after a delay, or immediately if the delay is 0. */
   <T> CompletableFuture<T> later(long nanos, Supplier<CompletableFuture<T>> call) {
     if (nanos == 0) {
       return call.get();
@@ -42,9 +42,10 @@ public record FaultyNetwork(Faults faults, Clock clock, Scheduler scheduler) {
     return asked.thenCompose(answer -> answer);
   }
 
-  /** A call over a line that is cut: it ends at its deadline, as a real one does. */
-  <T> CompletableFuture<T> unanswered(String whom) {
-    LeaseFsException silence = new LeaseFsException(ErrorCode.TIMED_OUT, whom + " does not answer");
-    return later(DEADLINE_NANOS, () -> CompletableFuture.failedFuture(silence));
+  /** Simulates a call across a partition, which fails at its deadline. */
+  <T> CompletableFuture<T> unanswered(String party) {
+    LeaseFsException timeout =
+        new LeaseFsException(ErrorCode.TIMED_OUT, party + " does not answer");
+    return later(DEADLINE_NANOS, () -> CompletableFuture.failedFuture(timeout));
   }
 }

@@ -27,16 +27,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The ways to and from peers, which can be cut or long. */
+/** Injects partitions and delays into the connections to and from other chunkservers. */
 public final class FaultyPeers implements PeerConnector {
   private final PeerConnector inner;
   private final FaultyNetwork network;
   private final Faults faults;
   private final Consumer<ByteBuffer> payloads;
 
-  /**
-   * @param payloads recycles the payload of every message that is lost on its way in
-   */
+  /** Wraps a connector. {@code payloads} recycles the payload of every dropped incoming message. */
   public FaultyPeers(PeerConnector inner, FaultyNetwork network, Consumer<ByteBuffer> payloads) {
     this.payloads = payloads;
     this.inner = inner;
@@ -46,13 +44,13 @@ public final class FaultyPeers implements PeerConnector {
 
   @Override
   public ChunkApi connect(ServerId peer, ServerAddress address) {
-    return new Far(inner.connect(peer, address), peer.name());
+    return new FaultyPeer(inner.connect(peer, address), peer.name());
   }
 
   /**
-   * A stream that a peer opened to this server, through the faults.
+   * Wraps a stream that a peer opened to this server.
    *
-   * @param accept makes the server's side, given where answers go and who is told of the end
+   * @param accept creates the server's side of the stream, given the answer and failure callbacks
    */
   public PeerStream accepted(
       Consumer<PeerMessage> answers, Consumer<String> broken, Acceptor accept) {
@@ -61,21 +59,21 @@ public final class FaultyPeers implements PeerConnector {
     return inbound;
   }
 
-  /** As {@link ChunkApi#peer}. */
+  /** Accepts a stream, like {@link ChunkApi#peer}. */
   public interface Acceptor {
     PeerStream accept(Consumer<PeerMessage> answers, Consumer<String> broken);
   }
 
   private final class Inbound implements PeerStream {
     private final Consumer<PeerMessage> answers;
-    private final Line line;
+    private final FaultyStream link;
     private volatile String from = "";
     private volatile @Nullable PeerStream stream;
 
     Inbound(Consumer<PeerMessage> answers, Consumer<String> broken) {
       this.answers = answers;
-      this.line =
-          network.line(
+      this.link =
+          network.link(
               () -> from,
               why -> {
                 close();
@@ -84,77 +82,77 @@ public final class FaultyPeers implements PeerConnector {
     }
 
     void answer(PeerMessage message) {
-      line.send(0, () -> answers.accept(message));
+      link.send(0, () -> answers.accept(message));
     }
 
     private PeerStream stream() {
-      PeerStream made = stream;
-      if (made == null) {
+      PeerStream accepted = stream;
+      if (accepted == null) {
         throw new IllegalStateException("used before it was accepted");
       }
-      return made;
+      return accepted;
     }
 
     @Override
     public void introduce(ServerId sender, Map<ServerId, ServerAddress> listening) {
       from = sender.name();
-      line.receive(0, () -> stream().introduce(sender, listening));
+      link.receive(0, () -> stream().introduce(sender, listening));
     }
 
     @Override
     public void send(PeerMessage message) {
       ByteBuffer payload = PeerPayloads.of(message);
-      line.receive(
+      link.receive(
           payload.remaining(), () -> stream().send(message), () -> payloads.accept(payload));
     }
 
     @Override
     public boolean isReady() {
-      return !line.in().isFull() && stream().isReady();
+      return !link.in().isFull() && stream().isReady();
     }
 
     @Override
     public void onReady(Runnable task) {
-      line.in().onDrained(task);
+      link.in().onDrained(task);
       stream().onReady(task);
     }
 
     @Override
     public void close() {
-      boolean _ = line.end();
+      boolean _ = link.end();
       stream().close();
     }
   }
 
-  private final class Far implements ChunkApi {
+  private final class FaultyPeer implements ChunkApi {
     private final ChunkApi peer;
     private final String name;
 
-    Far(ChunkApi peer, String name) {
+    FaultyPeer(ChunkApi peer, String name) {
       this.peer = peer;
       this.name = name;
     }
 
     @Override
     public PeerStream peer(Consumer<PeerMessage> answers, Consumer<String> broken) {
-      Line line = network.line(() -> name, broken);
+      FaultyStream link = network.link(() -> name, broken);
       PeerStream stream =
           peer.peer(
-              answer -> line.receive(0, () -> answers.accept(answer)),
+              answer -> link.receive(0, () -> answers.accept(answer)),
               why -> {
-                if (line.end()) {
+                if (link.end()) {
                   broken.accept(why);
                 }
               });
       return new PeerStream() {
         @Override
         public void introduce(ServerId from, Map<ServerId, ServerAddress> listening) {
-          line.send(0, () -> stream.introduce(from, listening));
+          link.send(0, () -> stream.introduce(from, listening));
         }
 
         @Override
         public void send(PeerMessage message) {
-          line.send(
+          link.send(
               PeerPayloads.of(message).remaining(),
               () -> stream.send(message),
               () -> {
@@ -166,18 +164,18 @@ public final class FaultyPeers implements PeerConnector {
 
         @Override
         public boolean isReady() {
-          return !line.out().isFull() && stream.isReady();
+          return !link.out().isFull() && stream.isReady();
         }
 
         @Override
         public void onReady(Runnable task) {
-          line.out().onDrained(task);
+          link.out().onDrained(task);
           stream.onReady(task);
         }
 
         @Override
         public void close() {
-          boolean _ = line.end();
+          boolean _ = link.end();
           stream.close();
         }
       };
@@ -188,7 +186,7 @@ public final class FaultyPeers implements PeerConnector {
       return fetch(() -> peer.copy(request, parts));
     }
 
-    /** What is long is told as one delay, before it begins. */
+    /** Applies the delays of both directions once, before the call starts. */
     private <T> CompletableFuture<T> fetch(Supplier<CompletableFuture<T>> call) {
       return faults.isCut(name)
           ? network.unanswered(name)

@@ -1,13 +1,13 @@
 package io.leasefs.chunkserver.fault;
 
 /**
- * What can be done to the process as a whole. Any thread; both return at once, and happen a moment
- * later.
+ * Faults that affect the whole process. Thread-safe; both methods return immediately and take
+ * effect shortly afterwards.
  */
 public interface Harm {
-  /** Ends it as SIGKILL does. */
+  /** Ends the process as SIGKILL does. */
   void kill();
 
-  /** All of it stands still for so long, and then goes on. */
+  /** Pauses the whole process for this long. */
   void freeze(long nanos);
 }

@@ -1,7 +1,7 @@
 /**
- * Faults on demand, for demonstrations and torture: decorators around the server's edges, in place
- * only where the server was started to allow them. No rule of the protocol knows of them. Any
- * thread.
+ * Fault injection for demonstrations and torture tests. These thread-safe decorators wrap the
+ * server's network and disk interfaces, and are installed only if fault injection is enabled at
+ * startup. The protocol code does not depend on them.
  */
 @NullMarked
 package io.leasefs.chunkserver.fault;

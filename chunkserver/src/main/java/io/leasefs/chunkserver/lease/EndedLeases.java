@@ -19,7 +19,7 @@ final class EndedLeases {
   private long highestOrdinal;
   private long tokenFloor = -1;
 
-  /** No lease that the master has mentioned so far has a token above the highest ordinal seen. */
+  /** Records an ordinal. No lease seen so far has a token above the highest ordinal seen. */
   void sawOrdinal(long ordinal) {
     highestOrdinal = Math.max(highestOrdinal, ordinal);
   }

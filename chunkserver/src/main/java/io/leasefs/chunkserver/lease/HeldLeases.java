@@ -18,16 +18,16 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases of one session, as their holder knows them: which answers of the master it believes,
- * until when it may act, which grants it takes and which it never takes again (protocol, sections 1
- * and 2). The end counts from when the heartbeat was <em>sent</em>.
+ * The holder's view of the leases of one session (protocol, sections 1 and 2). Decides which
+ * heartbeat responses to accept, when the leases expire, and which grants to accept or refuse.
+ * Expiry is measured from when the heartbeat was <em>sent</em>.
  *
- * <p><b>Threads</b>: all methods on the session's executor, but for {@link #endNanos} and the
- * validities handed out, which may be asked from any thread.
+ * <p><b>Threads.</b> All methods run on the session's executor, except that any thread may use
+ * {@link #endNanos} and the returned {@link LeaseValidity} objects.
  */
 public final class HeldLeases {
-  /** How many sent heartbeats are remembered; an answer to an older one is not believed. */
-  private static final int REMEMBERED = 64;
+  /** The number of send times kept. A response to an older heartbeat is dropped. */
+  private static final int MAX_SEND_TIMES = 64;
 
   private final String clusterId;
   private final LeaseTerms terms;
@@ -46,12 +46,12 @@ public final class HeldLeases {
 
   private final EndedLeases ended = new EndedLeases();
 
-  /** What the master has to hear, and the first heartbeat that told it; 0 = none yet. */
+  /** Unacknowledged reports, each with the first heartbeat that carried it, or 0 if none has. */
   private final LinkedHashMap<LeaseName, Long> released = new LinkedHashMap<>();
 
   private final LinkedHashMap<LeaseName, Long> revoked = new LinkedHashMap<>();
 
-  /** One lease. Dead once, it stays so. */
+  /** One lease. Once it has ended, it never becomes valid again. */
   private final class Holding implements LeaseValidity {
     final LeaseGrant grant;
     private volatile boolean live = true;
@@ -71,36 +71,36 @@ public final class HeldLeases {
   }
 
   /**
-   * What an accepted or refused answer leads to.
+   * The result of processing a response.
    *
-   * @param accepted false: dropped whole; nothing else is set
-   * @param sessionLost register anew; every lease is gone
-   * @param granted new leases, to be told to their chunks
-   * @param over leases that have ended, to be told to their chunks
+   * @param accepted false if the response was dropped, in which case the other fields are empty
+   * @param sessionLost whether all leases are lost and the server must register again
+   * @param granted new leases, to be passed to their replicas
+   * @param over ended leases, to be passed to their replicas
    */
   public record Outcome(
       boolean accepted, boolean sessionLost, List<Granted> granted, List<LeaseName> over) {
     private static final Outcome DROPPED = new Outcome(false, false, List.of(), List.of());
   }
 
-  /** A lease that was taken. */
+  /** An accepted lease. */
   public record Granted(LeaseGrant grant, LeaseValidity validity) {}
 
   /**
-   * What a heartbeat says of leases.
+   * The lease information in one heartbeat.
    *
-   * @param digest of all that are held
-   * @param released given back and not yet known to have been heard
-   * @param revocationsAcknowledged likewise
+   * @param digest the digest of all held leases
+   * @param released releases that the master has not confirmed
+   * @param revocationsAcknowledged revocation acknowledgements that the master has not confirmed
    */
   public record Told(
       long digest, List<LeaseName> released, List<LeaseName> revocationsAcknowledged) {}
 
   /**
-   * The leases of a new session: none.
+   * Creates the empty lease set of a new session.
    *
-   * @param highestTerm highest master's term that this server has ever stored
-   * @param promised the promise of this server's replica of a chunk; 0 where it has none
+   * @param highestTerm the highest master term that this server has stored
+   * @param promised returns the promised version of a chunk's local replica, or 0 if there is none
    */
   public HeldLeases(
       String clusterId,
@@ -117,30 +117,30 @@ public final class HeldLeases {
 
   // ---- heartbeats --------------------------------------------------------------------------
 
-  /** The heartbeat with this sequence is sent now; answers what it has to say. */
+  /** Records the send time of a heartbeat and returns the lease information to include. */
   public Told sending(long sequence, long now) {
     if (!sentAt.isEmpty() && sequence <= sentAt.lastKey()) {
       throw new IllegalArgumentException("sequence " + sequence + " after " + sentAt.lastKey());
     }
     sentAt.put(sequence, now);
-    if (sentAt.size() > REMEMBERED) {
+    if (sentAt.size() > MAX_SEND_TIMES) {
       sentAt.pollFirstEntry();
     }
-    markTold(released, sequence);
-    markTold(revoked, sequence);
+    markSent(released, sequence);
+    markSent(revoked, sequence);
     return new Told(digest, List.copyOf(released.keySet()), List.copyOf(revoked.keySet()));
   }
 
-  private static void markTold(Map<LeaseName, Long> names, long sequence) {
+  private static void markSent(Map<LeaseName, Long> names, long sequence) {
     names.replaceAll((name, first) -> first == 0 ? sequence : first);
   }
 
   /**
-   * An answer has come. Where its term is above {@link #highestTerm}, the caller has stored it
-   * durably before.
+   * Processes a response. If its term is above {@link #highestTerm}, the caller must first have
+   * stored that term durably.
    */
   public Outcome receive(Response response) {
-    if (!believed(response)) {
+    if (!isAcceptable(response)) {
       return Outcome.DROPPED;
     }
     highestTerm = response.term();
@@ -154,8 +154,11 @@ public final class HeldLeases {
     };
   }
 
-  /** Does it answer a heartbeat of ours, no older than the last one answered, and newly so. */
-  private boolean believed(Response response) {
+  /**
+   * Whether the response is from the leader, answers a recent heartbeat, and is newer than the
+   * last.
+   */
+  private boolean isAcceptable(Response response) {
     return response.clusterId().equals(clusterId)
         && response.status() != Status.NOT_LEADER
         && response.status() != Status.WRONG_CLUSTER
@@ -169,8 +172,8 @@ public final class HeldLeases {
   private Outcome take(Response response) {
     ended.sawOrdinal(response.appliedOrdinal());
     response.grants().forEach(grant -> ended.sawOrdinal(grant.token()));
-    forgetTold(released, response.answersSequence());
-    forgetTold(revoked, response.answersSequence());
+    removeConfirmed(released, response.answersSequence());
+    removeConfirmed(revoked, response.answersSequence());
     List<LeaseName> over = new ArrayList<>();
     response.revocations().forEach(name -> revoke(name, over));
     Long sent = sentAt.get(response.answersSequence());
@@ -182,8 +185,8 @@ public final class HeldLeases {
     return new Outcome(true, false, List.copyOf(granted), List.copyOf(over));
   }
 
-  /** What a heartbeat told that has been answered was heard. */
-  private static void forgetTold(Map<LeaseName, Long> names, long answered) {
+  /** Removes the reports that an answered heartbeat carried. */
+  private static void removeConfirmed(Map<LeaseName, Long> names, long answered) {
     names.values().removeIf(first -> first != 0 && first <= answered);
   }
 
@@ -202,13 +205,13 @@ public final class HeldLeases {
     LeaseName name = new LeaseName(chunk, grant.version());
     Holding holding = held.get(chunk);
     if (holding != null && holding.grant.version() == grant.version()) {
-      return; // it is held: the answer was repeated
+      return; // a repeated grant
     }
     if (grant.version() <= ended.version(chunk)
         || grant.version() < promised.applyAsLong(chunk)
         || (holding == null && ended.mayHaveForgotten(grant))
         || (holding != null && grant.version() < holding.grant.version())) {
-      released.put(name, 0L); // never taken; the master has to hear so
+      released.put(name, 0L); // refused, which is reported as a release
       return;
     }
     if (holding != null) {
@@ -243,9 +246,9 @@ public final class HeldLeases {
     return LeaseDigest.of(grant.handle(), grant.version(), grant.token());
   }
 
-  // ---- the holder's own acts ---------------------------------------------------------------
+  // ---- changes by the holder ----
 
-  /** Gives a lease back: nothing is done under it from here on, and it is never taken again. */
+  /** Releases a lease. It is invalid from now on and is never accepted again. */
   public void release(LeaseName name) {
     ended.add(name);
     Holding holding = held.get(name.chunk());
@@ -255,7 +258,7 @@ public final class HeldLeases {
     released.putIfAbsent(name, 0L);
   }
 
-  /** A new session of the same process: no lease of the old one is valid in it. */
+  /** Starts a new session in the same process, which ends all leases of the old one. */
   public void newSession(SessionId newSession) {
     lose();
     session = newSession;
@@ -265,7 +268,7 @@ public final class HeldLeases {
     answeredNumber = -1;
   }
 
-  // ---- asked -------------------------------------------------------------------------------
+  // ---- queries ----
 
   public SessionId session() {
     return session;
@@ -276,24 +279,27 @@ public final class HeldLeases {
     return highestTerm;
   }
 
-  /** The instant from which nothing is done under any lease; {@code Long.MIN_VALUE}: no session. */
+  /** When all leases expire, or {@code Long.MIN_VALUE} if there is no session. */
   public long endNanos() {
     return end;
   }
 
-  /** True while this lease is held and valid. */
+  /** Whether this lease is held and valid. */
   public boolean valid(ChunkHandle chunk, long version, long now) {
     Holding holding = held.get(chunk);
     return holding != null && holding.grant.version() == version && holding.validAt(now);
   }
 
-  /** The validity of a held lease, for a chunk's core that was made after the grant. */
+  /** Returns a held lease, for a replica whose core was created after the grant. */
   public @Nullable Granted granted(ChunkHandle chunk) {
     Holding holding = held.get(chunk);
     return holding == null ? null : new Granted(holding.grant, holding);
   }
 
-  /** True where a lease is held at this very version, and not as this grant has it: no such. */
+  /**
+   * Whether a lease of the same version is held with a different token or configuration, which must
+   * never happen.
+   */
   public boolean contradicts(LeaseGrant grant) {
     Holding holding = held.get(grant.handle());
     return holding != null
@@ -302,7 +308,7 @@ public final class HeldLeases {
             || !holding.grant.configuration().equals(grant.configuration()));
   }
 
-  /** All held, by chunk. */
+  /** All held leases, ordered by chunk. */
   public List<HeldLease> heldInFull() {
     List<HeldLease> leases = new ArrayList<>(held.size());
     for (Holding holding : held.values()) {
@@ -311,12 +317,12 @@ public final class HeldLeases {
     return leases;
   }
 
-  /** How many are held, valid or not. */
+  /** The number of held leases, valid or not. */
   public int size() {
     return held.size();
   }
 
-  /** Those that are valid at this instant, by chunk. */
+  /** The leases that are valid at this time, ordered by chunk. */
   public List<HeldLease> validInFull(long now) {
     List<HeldLease> leases = new ArrayList<>(held.size());
     for (Holding holding : held.values()) {
@@ -327,19 +333,19 @@ public final class HeldLeases {
     return leases;
   }
 
-  /** True where the master has not heard yet what was released or acknowledged: send soon. */
+  /** Whether a release or a revocation acknowledgement has not been sent yet. */
   public boolean hasNews() {
     return released.containsValue(0L) || revoked.containsValue(0L);
   }
 
-  /** Checks what must hold after each call; throws where it does not. */
+  /** Checks the invariants that must hold after each call, and throws if one is violated. */
   public void invariant() {
     long sum = 0;
     for (Holding holding : held.values()) {
       sum += digestOf(holding.grant);
       ChunkHandle chunk = holding.grant.handle();
       if (!holding.live || holding.grant.version() <= ended.version(chunk)) {
-        throw new IllegalStateException("a dead lease is held: " + holding.grant);
+        throw new IllegalStateException("an ended lease is still held: " + holding.grant);
       }
     }
     if (sum != digest) {

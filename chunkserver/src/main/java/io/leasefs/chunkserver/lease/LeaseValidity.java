@@ -1,12 +1,12 @@
 package io.leasefs.chunkserver.lease;
 
-/** Whether one lease is valid, computed at each use. Any thread; never blocks. */
+/** The validity of one lease, evaluated at each use. Thread-safe; never blocks. */
 @FunctionalInterface
 public interface LeaseValidity {
   /**
-   * True while the lease is held and its session's end has not come.
+   * Whether the lease is held and its session has not expired.
    *
-   * @param now the holder's clock, nanoseconds
+   * @param now the holder's clock, in nanoseconds
    */
   boolean validAt(long now);
 }

@@ -1,6 +1,7 @@
 /**
- * The holder's side of leases (protocol, sections 1 and 2). Pure; stepped by the master session's
- * executor alone, while {@link io.leasefs.chunkserver.lease.LeaseValidity} may be asked from any.
+ * The holder's side of leases (protocol, sections 1 and 2), without I/O or clock. Only the
+ * session's executor changes this state; any thread may query a {@link
+ * io.leasefs.chunkserver.lease.LeaseValidity}.
  */
 @NullMarked
 package io.leasefs.chunkserver.lease;

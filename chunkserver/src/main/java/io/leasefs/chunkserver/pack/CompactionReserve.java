@@ -7,14 +7,14 @@ import java.nio.ByteBuffer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A file that holds the space which compaction needs on a full disk. One thread at a time. */
+/** A file that reserves the space which compaction needs on a full disk. Not thread-safe. */
 final class CompactionReserve {
   private static final Logger LOG = LoggerFactory.getLogger(CompactionReserve.class);
 
   private static final String NAME = "reserve";
   private static final long RETRY_NANOS = 60_000_000_000L;
 
-  /** Several steps of compaction, with their index entries. */
+  /** Enough for several compaction steps and their index entries. */
   private static final int BYTES = 4 << 20;
 
   private static final int BLOCK_BYTES = 256 << 10;
@@ -53,7 +53,7 @@ final class CompactionReserve {
     }
   }
 
-  /** Gives up the space, and returns whether there was a file. */
+  /** Deletes the file to free its space, and returns whether it existed. */
   boolean release() throws IOException {
     complete = false;
     if (!disk.exists(NAME)) {

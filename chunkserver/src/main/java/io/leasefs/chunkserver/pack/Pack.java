@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One pack file and its index file.
  *
- * <p>A record enters the index file only after the pack has been forced, so start-up trusts indexed
+ * <p>A record enters the index file only after the pack has been synced, so start-up trusts indexed
  * records and verifies all others. A deletion overwrites the record's index entry. Nothing is
  * appended to a pack after a restart or an error, so a torn record can only be near its end.
  *
@@ -37,7 +37,7 @@ final class Pack {
   static final String DATA = ".pack";
   static final String INDEX = ".index";
 
-  /** Index entries that are read or written at once. */
+  /** The maximum number of index entries in one read or write. */
   private static final int RUN_SLOTS = 2048;
 
   /** A longer read is checked against the file's size before its buffer is allocated. */
@@ -48,7 +48,7 @@ final class Pack {
   private final DiskFile data;
   private final DiskFile index;
 
-  // Entries that the index file lacks, by slot.
+  // Entries not yet written to the index file, by slot.
   private final NavigableMap<Integer, Slot> additions = new TreeMap<>();
   private final NavigableMap<Integer, Slot> deletions = new TreeMap<>();
 
@@ -95,7 +95,7 @@ final class Pack {
     return failed;
   }
 
-  /** Returns the records that a restart finds. */
+  /** Loads the pack at startup and returns its live records. */
   List<PackEntry> load() throws IOException {
     size = data.size();
     List<PackEntry> entries = scan(entry -> additions.put(entry.slot(), new Slot(entry, false)));
@@ -251,9 +251,9 @@ final class Pack {
   }
 
   /**
-   * Cuts off the deleted records at the end of a pack that is no longer appended to. Their marks
-   * are durable before the pack shrinks, and that before the index does, so a crash neither revives
-   * a record nor leaves a live entry without one.
+   * Truncates the deleted records at the end of a pack that is no longer appended to. The deletion
+   * marks are synced first, then the truncated pack, and the index is truncated last. A crash
+   * therefore neither revives a deleted record nor leaves a live entry without its record.
    */
   void trim() throws IOException {
     if (failed) {
@@ -274,7 +274,7 @@ final class Pack {
     }
   }
 
-  /** Notes that the kernel may have dropped whatever has not been forced yet. */
+  /** Records that the kernel may have dropped any writes that were not synced yet. */
   void writeBackFailed() {
     failed |= dataDirty || indexDirty;
   }
@@ -343,7 +343,7 @@ final class Pack {
     index.close();
   }
 
-  /** The index file goes last: a pack without it would bring its deleted records back. */
+  /** Deletes the index file last, because a pack without one would revive its deleted records. */
   void deleteFiles() throws IOException {
     close();
     disk.delete(name(number, DATA));

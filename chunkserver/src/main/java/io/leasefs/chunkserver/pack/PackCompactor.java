@@ -13,11 +13,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reclaims space by moving the live records out of packs that are at least a quarter garbage. It
- * works in small steps so that writes are served in between. One thread at a time.
+ * works in small steps so that writes are served in between. Not thread-safe.
  *
- * <p>On a nearly full disk it also takes packs with less garbage, and cuts the old pack after each
- * step. Records move from the end of the pack, so compaction needs no more free space than one step
- * takes. On a full disk that space comes from the {@link CompactionReserve}.
+ * <p>On a nearly full disk it also compacts packs with less garbage, and truncates the old pack
+ * after each step. Records move from the end of the pack, so compaction needs no more free space
+ * than one step takes. On a full disk that space comes from the {@link CompactionReserve}.
  */
 final class PackCompactor {
   private static final Logger LOG = LoggerFactory.getLogger(PackCompactor.class);
@@ -25,7 +25,7 @@ final class PackCompactor {
   private static final int STEP_BYTES = 1 << 20;
   private static final long RETRY_NANOS = 10_000_000_000L;
 
-  /** Enough for a whole pack above the limit at which a disk takes no new chunks. */
+  /** Leaves room for a whole pack above the threshold at which a disk accepts no new chunks. */
   private static final long NEARLY_FULL_BYTES = 128 << 20;
 
   private final Disk disk;
@@ -36,7 +36,7 @@ final class PackCompactor {
   private final AtomicLong compactions = new AtomicLong();
   private long pausedUntil = Long.MIN_VALUE;
 
-  /** From a write that found no space, as under a quota, until the end of a pack. */
+  /** Set when a write finds no space, as under a quota, and cleared when the pack is finished. */
   private boolean outOfSpace;
 
   PackCompactor(Disk disk, PackSet packs, SealedIndex index) {
@@ -46,7 +46,7 @@ final class PackCompactor {
     this.reserve = new CompactionReserve(disk);
   }
 
-  /** Any thread. */
+  /** The number of packs compacted. May be called from any thread. */
   long compactions() {
     return compactions.get();
   }
@@ -93,7 +93,7 @@ final class PackCompactor {
     return !remaining.isEmpty();
   }
 
-  /** Moves the last of the remaining records; after a failure they all remain. */
+  /** Moves a batch from the end of the remaining records. After a failure they all remain. */
   private void moveSome() throws IOException {
     List<PackEntry> last = new ArrayList<>();
     Iterator<PackEntry> backwards = remaining.descendingIterator();
@@ -116,7 +116,7 @@ final class PackCompactor {
     List<PackEntry> moved = packs.append(records, true);
     List<PackEntry> obsolete = new ArrayList<>();
     for (int i = 0; i < moved.size(); i++) {
-      // A replica that was deleted or reopened meanwhile must not come back.
+      // A replica that was deleted or reopened meanwhile must not be revived.
       obsolete.add(index.replace(originals.get(i), moved.get(i)) ? originals.get(i) : moved.get(i));
     }
     packs.delete(obsolete);

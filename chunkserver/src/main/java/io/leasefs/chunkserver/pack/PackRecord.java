@@ -3,11 +3,11 @@ package io.leasefs.chunkserver.pack;
 import io.leasefs.common.checksum.Crc32c;
 import java.nio.ByteBuffer;
 
-/** A sealed replica on its way into a pack. */
+/** A sealed replica, encoded for writing to a pack. */
 public final class PackRecord {
   final SealedSummary summary;
 
-  /** Ends with its checksum. */
+  /** The replica's encoded state, followed by its checksum. */
   final ByteBuffer state;
 
   final ByteBuffer content;

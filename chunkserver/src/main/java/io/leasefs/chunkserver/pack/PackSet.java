@@ -60,7 +60,7 @@ final class PackSet {
     this.files = files;
   }
 
-  /** Loads every pack into the index. Of two records of a chunk, the later one counts. */
+  /** Loads every pack into the index. If a chunk has two records, the later one wins. */
   synchronized void load(SealedIndex index) throws IOException {
     List<PackEntry> superseded = new ArrayList<>();
     for (String name : disk.list(Pack.DIRECTORY)) {
@@ -130,7 +130,8 @@ final class PackSet {
         || pack.size() >= PACK_BYTES
         || pack.slots() >= PACK_SLOTS) {
       disk.createFolder(Pack.DIRECTORY);
-      // A number may be used again after a restart: its old index file must not come back.
+      // Pack numbers may be reused after a restart, so the deletion of an old index file must be
+      // durable first.
       disk.forceFolder(Pack.DIRECTORY);
       pack = open(lastNumber + 1);
       lastNumber++;
@@ -167,7 +168,7 @@ final class PackSet {
     }
   }
 
-  /** Flushes the packs that have changed, and notes those that are worth compacting. */
+  /** Flushes the packs that have changed, and records those that are worth compacting. */
   synchronized void flush() {
     for (Pack pack : List.copyOf(unflushed)) {
       try {
@@ -215,7 +216,7 @@ final class PackSet {
     }
   }
 
-  /** Lists the records of the next pack to compact, and moves that pack to the end of the line. */
+  /** Lists the records of the next pack to compact, and moves that pack to the end of the queue. */
   synchronized List<PackEntry> nextToCompact(boolean nearlyFull) throws IOException {
     if (reclaimable.isEmpty() && nearlyFull) {
       dense.stream()

@@ -78,7 +78,7 @@ public final class PackStore {
     return index.size();
   }
 
-  /** The number of packs compacted since the start. */
+  /** The number of packs compacted since startup. */
   public long compactions() {
     return compactor.compactions();
   }
@@ -146,7 +146,7 @@ public final class PackStore {
             });
   }
 
-  /** Rewrites the unforced records, after a flush of the whole disk has failed. Blocks. */
+  /** Rewrites the unsynced records, after a flush of the whole disk has failed. Blocks. */
   public void writeBackFailed() {
     packs.writeBackFailed();
     maintain();

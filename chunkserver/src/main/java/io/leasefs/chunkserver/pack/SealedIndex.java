@@ -25,7 +25,7 @@ final class SealedIndex {
   private static final int PAGE_ROWS = 64;
   private static final int MAX_ROW_BYTES = 160;
 
-  /** By the lowest handle that a page may hold. */
+  /** The pages, keyed by the lowest handle that each may hold. */
   private final TreeMap<Long, Page> pages = new TreeMap<>();
 
   private final ByteBuffer scratch = ByteBuffer.allocate(MAX_ROW_BYTES);

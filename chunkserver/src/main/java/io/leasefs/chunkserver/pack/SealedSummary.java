@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param promised the highest version promised
  * @param accepted the version of the last version start
  * @param serial the last mutation, which is committed; version starts may follow the seal
- * @param uncertain whether a power cut may have cost the replica later mutations
+ * @param uncertain whether a power cut may have lost later mutations
  * @param packed true if the content is in the pack, false if it is in the chunk's own data file
  */
 public record SealedSummary(

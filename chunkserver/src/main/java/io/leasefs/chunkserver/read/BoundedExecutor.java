@@ -5,8 +5,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs at most so many tasks of a pool at a time; the others wait in the order in which they came.
- * The queue is as long as the number of open reads, which the server bounds. Any thread.
+ * Limits how many tasks run on a pool at once; the others wait in FIFO order. The queue holds at
+ * most one task per open read, and the server limits those. Thread-safe.
  */
 public final class BoundedExecutor implements Executor {
   private final Executor pool;

@@ -9,36 +9,36 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves parts from a source into a sink while the sink is ready, and stops, holding neither thread
- * nor buffer, while it is not. Ends its future after the last part, or when the source fails or
- * nobody listens any more.
+ * Moves parts from a source to a sink while the sink is ready. Under backpressure it holds neither
+ * a thread nor a buffer. Completes its future after the last part, or fails it if the source fails
+ * or the sink closes.
  *
- * @param <T> a part
- * @param <R> what is told at the end
+ * @param <T> the type of a part
+ * @param <R> the type of the final result
  */
 public final class Pump<T, R> {
-  /** Where parts come from. Called by one thread at a time; may block on the disk. */
+  /** Produces the parts. Called by one thread at a time; may block on the disk. */
   public interface Source<T, R> {
     /**
-     * Hands the next part to the sink.
+     * Passes the next part, if any, to the sink.
      *
-     * @return false where there was none left
+     * @return false if no parts remain
      */
     boolean next(Sink<T> sink) throws IOException;
 
-    /** What is told after the last part. */
+    /** The result after the last part. */
     R end();
 
-    /** {@link #next} failed: what whoever asked is told. */
+    /** Translates a failure of {@link #next} into the error for the caller. */
     Throwable failed(Exception failure);
   }
 
   private enum State {
     IDLE,
     RUNNING,
-    /** The sink called while the pump ran: it looks once more. */
+    /** The sink signalled readiness while the pump was running, so the pump must check again. */
     AGAIN,
-    OVER
+    DONE
   }
 
   private final Executor executor;
@@ -50,7 +50,9 @@ public final class Pump<T, R> {
   private State state = State.IDLE;
 
   /**
-   * @param executor runs it; may wait for the disk
+   * Creates a pump.
+   *
+   * @param executor runs the pump, which may block on the disk
    * @param future completed by this pump
    */
   public Pump(Executor executor, Source<T, R> source, Sink<T> sink, CompletableFuture<R> future) {
@@ -60,16 +62,16 @@ public final class Pump<T, R> {
     this.future = future;
   }
 
-  /** Begins. Any thread; returns at once. */
+  /** Starts the pump. May be called from any thread; does not block. */
   public void start() {
-    sink.onReady(this::kick);
-    kick();
+    sink.onReady(this::wake);
+    wake();
   }
 
-  private void kick() {
+  private void wake() {
     synchronized (this) {
       switch (state) {
-        case OVER, AGAIN -> {
+        case DONE, AGAIN -> {
           return;
         }
         case RUNNING -> {
@@ -84,32 +86,32 @@ public final class Pump<T, R> {
 
   private void run() {
     @Nullable Throwable failure = null;
-    boolean over = false;
+    boolean done = false;
     try {
       do {
-        over = pumpWhileReady();
-      } while (!over && again());
+        done = pumpWhileReady();
+      } while (!done && again());
     } catch (IOException | RuntimeException e) {
       failure = source.failed(e);
     }
-    if (failure != null || over) {
+    if (failure != null || done) {
       synchronized (this) {
-        state = State.OVER;
+        state = State.DONE;
       }
     }
-    // Outside of every lock: whoever waits may do anything.
+    // Complete the future outside the lock, because its callbacks may run arbitrary code.
     if (failure != null) {
       future.completeExceptionally(failure);
-    } else if (over) {
+    } else if (done) {
       future.complete(source.end());
     }
   }
 
-  /** True where the last part has been handed on. */
+  /** Returns true after the last part, or false if the sink is not ready. */
   private boolean pumpWhileReady() throws IOException {
     while (true) {
       if (!sink.isOpen()) {
-        throw new LeaseFsException(ErrorCode.UNREACHABLE, "nobody listens to the read any more");
+        throw new LeaseFsException(ErrorCode.UNREACHABLE, "the reader closed the stream");
       }
       if (!sink.isReady()) {
         return false;

@@ -1,6 +1,6 @@
 /**
- * Committed bytes on their way out: pumped from the store into sinks, a part at a time and only
- * while the sink takes them. Runs on a bounded number of threads that may wait for the disk.
+ * Streams committed bytes from the store to readers, one part at a time and with backpressure. Runs
+ * on a bounded number of threads that may block on the disk.
  */
 @NullMarked
 package io.leasefs.chunkserver.read;

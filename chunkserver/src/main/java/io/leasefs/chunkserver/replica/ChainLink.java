@@ -12,20 +12,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's link to the next one down the chain: what was sent to it, how far it and all below it
- * are, and what is sent again after a loss.
+ * A member's link to the next member of the replication chain. Forwards mutations, tracks the
+ * progress of all downstream members, and resends after a loss.
  */
 final class ChainLink {
-  /** Standing still this long, while more was sent, means that something was lost. */
+  /** Forwarded mutations are presumed lost after this long without progress. */
   private static final long RESEND_NANOS = 300_000_000;
 
   private static final long RESEND_NANOS_PER_MIB = 100_000_000;
   private static final long MAX_RESEND_NANOS = LeaseTerms.WRITE_TIMEOUT_NANOS * 4 / 5;
 
-  /** How long news of a commit may wait for a frame to ride on. */
-  private static final long COMMITTED_ALONE_NANOS = 20_000_000;
+  /** How long a new commit point may wait to be piggybacked on a forwarded mutation. */
+  private static final long COMMIT_DELAY_NANOS = 20_000_000;
 
-  /** Most mutations under way while a loss is made up for. */
+  /** Maximum number of unacknowledged mutations while resending. */
   private static final int RESEND_WINDOW = 32;
 
   private final Replica replica;
@@ -33,7 +33,7 @@ final class ChainLink {
   private final List<Member> chain;
   private final ServerId next;
 
-  /** Of the next member and all below it, in chain order. */
+  /** The downstream members, in chain order. */
   private final ServerId[] servers;
 
   private final long[] serials;
@@ -44,8 +44,8 @@ final class ChainLink {
   private long resentAt = Long.MIN_VALUE;
   private long progressedAt;
   private long heardAt;
-  private long toldCommitted;
-  private long tellCommittedAt = Long.MAX_VALUE;
+  private long sentCommitted;
+  private long commitMessageDueAt = Long.MAX_VALUE;
 
   private ChainLink(Replica replica, long version, List<Member> chain, int position, long from) {
     this.replica = replica;
@@ -62,13 +62,13 @@ final class ChainLink {
     }
     next = servers[0];
     sent = Math.max(from, replica.log.committedSerial());
-    toldCommitted = from;
+    sentCommitted = from;
     progressedAt = replica.now();
     heardAt = replica.now();
   }
 
   /**
-   * The link below the member at this position; null where it is the last.
+   * Returns the link from the member at this position to the next, or null for the last member.
    *
    * @param from the serial that every member of the chain is known to have
    */
@@ -99,7 +99,7 @@ final class ChainLink {
     return healths[index];
   }
 
-  /** The last serial that all below have. */
+  /** The highest serial that every downstream member has. */
   long lowestSerial() {
     long lowest = Long.MAX_VALUE;
     for (long serial : serials) {
@@ -108,7 +108,7 @@ final class ChainLink {
     return lowest;
   }
 
-  /** Sends the newest mutation on, unless an earlier one has to be made up for first. */
+  /** Forwards the newest mutation, unless earlier ones must be resent first. */
   void forwardNewest() {
     long last = replica.log.lastSerial();
     if (serials[0] >= last - 1) {
@@ -135,35 +135,37 @@ final class ChainLink {
 
   private void send(long serial) {
     Mutation mutation = replica.log.pending(serial);
-    toldCommitted = replica.log.committedSerial();
-    tellCommittedAt = Long.MAX_VALUE;
-    replica.send(next, new PeerMessage.Forward(replica.spec, chain, toldCommitted, mutation));
+    sentCommitted = replica.log.committedSerial();
+    commitMessageDueAt = Long.MAX_VALUE;
+    replica.send(next, new PeerMessage.Forward(replica.spec, chain, sentCommitted, mutation));
   }
 
-  /** The commit has moved on, or somebody below seems not to know. */
-  void tellCommittedSoon() {
-    tellCommittedAt = Math.min(tellCommittedAt, replica.now() + COMMITTED_ALONE_NANOS);
+  /** Schedules a commit message: the commit point advanced, or a downstream member may lack it. */
+  void scheduleCommitMessage() {
+    commitMessageDueAt = Math.min(commitMessageDueAt, replica.now() + COMMIT_DELAY_NANOS);
   }
 
-  /** Tells it now, where it was not told. */
-  void tellCommitted() {
-    tellCommittedAt = Long.MAX_VALUE;
-    toldCommitted = replica.log.committedSerial();
-    replica.send(next, new PeerMessage.Committed(replica.handle(), version, toldCommitted));
+  /** Sends the commit point now, in a message of its own. */
+  void sendCommitMessage() {
+    commitMessageDueAt = Long.MAX_VALUE;
+    sentCommitted = replica.log.committedSerial();
+    replica.send(next, new PeerMessage.Committed(replica.handle(), version, sentCommitted));
   }
 
-  /** The next one tells how it is. */
-  private void ask() {
+  /** Asks the next member for a progress report, which is what a commit point of 0 means. */
+  private void probe() {
     replica.send(next, new PeerMessage.Committed(replica.handle(), version, 0));
   }
 
-  /** Takes in how far they are. Serials never go down: what was journalled stays so. */
+  /**
+   * Records a progress report. Serials never decrease, since journaled mutations stay journaled.
+   */
   void heard(PeerMessage.ChainProgress progress) {
     heardAt = replica.now();
     for (MemberProgress member : progress.members()) {
       for (int i = 0; i < servers.length; i++) {
         if (servers[i].equals(member.server())) {
-          take(i, member);
+          recordProgress(i, member);
         }
       }
     }
@@ -171,11 +173,11 @@ final class ChainLink {
       pump();
     }
     if (healths[0] == Health.GOOD && replica.log.committedSerial() == replica.log.lastSerial()) {
-      tellCommittedSoon(); // or else it is asked how it is, from time to time
+      scheduleCommitMessage(); // tick() probes an unhealthy member instead
     }
   }
 
-  private void take(int index, MemberProgress member) {
+  private void recordProgress(int index, MemberProgress member) {
     healths[index] = member.health();
     long serial = Math.min(member.lastSerial(), replica.log.lastSerial());
     if (serial > serials[index]) {
@@ -186,7 +188,7 @@ final class ChainLink {
     }
   }
 
-  /** Somebody below has little room left. */
+  /** Whether the disk of any downstream member is nearly full. */
   boolean nearlyFull() {
     for (Health health : healths) {
       if (health == Health.NEARLY_FULL) {
@@ -196,34 +198,34 @@ final class ChainLink {
     return false;
   }
 
-  /** The stream to the next member broke. */
+  /** Records that the stream to the next member failed. */
   void broken() {
     healths[0] = Health.UNREACHABLE;
   }
 
-  /** The next member has been given something that it has not acknowledged. */
+  /** Whether the next member has unacknowledged mutations. */
   boolean waiting() {
     return serials[0] < replica.log.lastSerial();
   }
 
-  /** True while anything here needs a look from time to time. */
+  /** Whether this link needs periodic ticks. */
   boolean busy() {
-    return waiting() || !healths[0].works() || tellCommittedAt != Long.MAX_VALUE;
+    return waiting() || !healths[0].works() || commitMessageDueAt != Long.MAX_VALUE;
   }
 
-  long tellCommittedAt() {
-    return tellCommittedAt;
+  long commitMessageDueAt() {
+    return commitMessageDueAt;
   }
 
   void tick() {
     long now = replica.now();
-    if (now >= tellCommittedAt) {
-      tellCommitted();
+    if (now >= commitMessageDueAt) {
+      sendCommitMessage();
     }
     if (!waiting()) {
       if (!healths[0].works() && resendDue(now)) {
         resentAt = now;
-        ask();
+        probe();
       }
       return;
     }
@@ -252,7 +254,7 @@ final class ChainLink {
     return resentAt == Long.MIN_VALUE || now - resentAt >= resendAfterNanos();
   }
 
-  /** This member's and everybody's below, for the one above. */
+  /** The progress of this member and all downstream members, to be reported upstream. */
   List<MemberProgress> vector(MemberProgress own) {
     List<MemberProgress> members = new ArrayList<>(servers.length + 1);
     members.add(own);

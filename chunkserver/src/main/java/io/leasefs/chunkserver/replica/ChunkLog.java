@@ -13,20 +13,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The order of one chunk's mutations and the state they lead to: what is committed, and what is
- * pending above it and may still be cut. One path for live, recovered and replayed mutations.
+ * The ordered mutations of one chunk and the resulting state. Mutations above the commit point are
+ * pending and may still be truncated. Live, recovered and replayed mutations all use this code.
  */
 final class ChunkLog {
   /**
-   * Most committed version starts that are kept. Members need only the active version and later
-   * ones. The limit is far higher because released servers compare histories from the first entry,
-   * and refuse a recovery source whose history was trimmed.
+   * Maximum number of committed version starts to keep. Members need only the active version and
+   * later ones. The limit is far higher because released servers compare histories from the first
+   * entry, and refuse a recovery source whose history was trimmed.
    */
   static final int MAX_HISTORY = 1_024;
 
   private final DedupTable table;
 
-  /** The newest version starts, oldest first; those above the committed serial may be cut. */
+  /** The newest version starts, oldest first; those above the committed serial may be truncated. */
   private final ArrayList<VersionStart> history;
 
   /** Pending mutations; the one with serial s is at index (s - committedSerial - 1) from head. */
@@ -93,30 +93,30 @@ final class ChunkLog {
     return fence;
   }
 
-  /** The seal in force, pending included. */
+  /** The current seal, whether committed or pending. */
   @Nullable SealPoint seal() {
     return seal;
   }
 
   /**
-   * The seal that still describes the content: the one in force, or one followed only by a
-   * reopening that is neither committed nor written to. The master may yet abandon that reopening.
+   * The seal that still describes the content: the current one, or one followed only by a reopening
+   * that is neither committed nor written to. The master may still abandon that reopening.
    */
   @Nullable SealPoint heldSeal() {
     return heldSeal;
   }
 
-  /** The seal in force as far as is committed. */
+  /** The seal as of the commit point. */
   @Nullable SealPoint committedSeal() {
     return committedSeal;
   }
 
-  /** The seal in force is committed: no version start has opened the chunk again, or begun to. */
+  /** Whether the chunk has a committed seal and no pending or committed reopening after it. */
   boolean sealed() {
     return seal != null && committedSeal != null && seal.serial() == committedSeal.serial();
   }
 
-  /** The version of the last version start in the order. */
+  /** The version of the last version start in the log. */
   long version() {
     return history.get(history.size() - 1).version();
   }
@@ -139,7 +139,7 @@ final class ChunkLog {
     return requireNonNull(ring[(head + (int) index) & (ring.length - 1)]);
   }
 
-  /** Takes in the next mutation. */
+  /** Appends the mutation with the next serial. */
   void append(Mutation mutation) {
     if (mutation.serial() != lastSerial() + 1) {
       throw new IllegalStateException("serial " + mutation.serial() + " after " + lastSerial());
@@ -184,7 +184,7 @@ final class ChunkLog {
     head = 0;
   }
 
-  /** Everything up to this serial is committed. */
+  /** Advances the commit point to this serial. */
   void commit(long serial) {
     if (serial > lastSerial()) {
       throw new IllegalStateException("commit of " + serial + " above " + lastSerial());
@@ -220,7 +220,7 @@ final class ChunkLog {
     history.subList(0, Math.max(0, committed - MAX_HISTORY)).clear();
   }
 
-  /** Takes back everything above this serial, which is committed or pending. */
+  /** Discards all mutations above this serial, which must not be below the commit point. */
   void cut(long serial) {
     if (serial < committedSerial) {
       throw new IllegalStateException("cut to " + serial + " below committed " + committedSerial);
@@ -252,7 +252,7 @@ final class ChunkLog {
     table.cut(serial, remaining);
   }
 
-  /** The checksum of the sealed content is known. */
+  /** Records the checksum of the content that was sealed at this serial. */
   void sealChecksum(long serial, int checksum) {
     if (heldSeal != null && heldSeal.serial() == serial) {
       heldSeal = new SealPoint(serial, heldSeal.lengthBytes(), Optional.of(checksum));
@@ -265,7 +265,7 @@ final class ChunkLog {
     }
   }
 
-  /** The version under whose start the mutation with this serial lies. */
+  /** The version that the mutation with this serial belongs to. */
   long versionAt(long serial) {
     for (int i = history.size() - 1; i > 0; i--) {
       if (history.get(i).firstSerial() <= serial) {
@@ -285,7 +285,7 @@ final class ChunkLog {
     throw new IllegalStateException("version " + version + " is not in " + history);
   }
 
-  /** The last serial of this version here; -1 where it is not in the history. */
+  /** The last serial of this version in the log, or -1 if the version is not in the history. */
   long endOf(long version) {
     for (int i = 0; i < history.size(); i++) {
       if (history.get(i).version() == version) {
@@ -296,9 +296,10 @@ final class ChunkLog {
   }
 
   /**
-   * The last serial that this order and another one share. Per version one primary gives serials
-   * densely and none twice, so two orders agree up to the shorter end of the last version that both
-   * started at the same serial. Either history may lack its oldest entries.
+   * Returns the last serial that this log shares with another. In each version a single primary
+   * assigns serials without gaps or duplicates. Take the last version that starts at the same
+   * serial in both logs: they agree until that version ends in either. Either history may lack its
+   * oldest entries.
    *
    * @return -1 if the histories have no entry in common
    */
@@ -327,7 +328,7 @@ final class ChunkLog {
     return !other.isEmpty() && versionAt(committedSerial) < other.getFirst().version();
   }
 
-  /** True where a WRITE or TRUNCATE is pending: the end of the order is not only appends. */
+  /** Whether a WRITE or TRUNCATE is pending. */
   boolean overwritesAboveCommitted() {
     for (long s = committedSerial + 1; s <= lastSerial(); s++) {
       MutationKind kind = pending(s).kind();
@@ -361,7 +362,7 @@ final class ChunkLog {
     for (int i = 1; i < history.size(); i++) {
       if (history.get(i).version() <= history.get(i - 1).version()
           || history.get(i).firstSerial() <= history.get(i - 1).firstSerial()) {
-        throw new IllegalStateException("history does not rise: " + history);
+        throw new IllegalStateException("history is not ascending: " + history);
       }
     }
     if (history.get(history.size() - 1).firstSerial() > lastSerial()) {

@@ -17,18 +17,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of results: what became of each session's sequences in this chunk (protocol, section
- * 5). A chunk belongs to one file, so the session alone is the key.
+ * Records the result of each client sequence number in this chunk, so that retries take effect
+ * exactly once (protocol, section 5). A chunk belongs to one file, so the session alone is the key.
  *
- * <p>It runs ahead of what is committed: {@link #append} takes in a mutation as soon as it is in
- * the journal, {@link #cut} takes it back, {@link #commit} makes it final. Only a commit forgets
- * (results below a floor, dead sessions' rows), so a cut can always restore what was. Committed, it
- * depends on the committed mutations alone: at rest it is the same at every member.
+ * <p>The table includes pending mutations: {@link #append} adds a mutation when it is journaled,
+ * {@link #cut} undoes it, and {@link #commit} makes it final. Only a commit drops entries (results
+ * below a floor, rows of dead sessions), so a truncation can always restore the earlier state. The
+ * committed state depends only on the committed mutations, so all members of an idle chunk have the
+ * same table.
  */
 final class DedupTable {
   private final TreeMap<Long, SessionRow> rows = new TreeMap<>();
 
-  /** Session to the serial of its DEAD. */
+  /** Maps a session to the serial of its DEAD mutation. */
   private final TreeMap<Long, Long> dead = new TreeMap<>();
 
   private long forgottenBelow;
@@ -37,7 +38,7 @@ final class DedupTable {
   private static final class SessionRow {
     long committedFloor;
 
-    /** Counts pending mutations in. */
+    /** Includes pending mutations. */
     long floor;
 
     final TreeMap<Long, Result> results = new TreeMap<>();
@@ -56,49 +57,47 @@ final class DedupTable {
     snapshot.forgottenExceptions().forEach(s -> forgottenExceptions.add(s.value()));
   }
 
-  /** What became of it, pending included. */
+  /** Returns the committed or pending result of a sequence, or null if there is none. */
   @Nullable Result find(SessionId session, long sequence) {
     SessionRow row = rows.get(session.value());
     return row == null ? null : row.results.get(sequence);
   }
 
-  /** The lowest sequence whose answer the client still awaits, pending mutations counted in. */
+  /** The lowest sequence whose answer the client still awaits, including pending mutations. */
   long floor(SessionId session) {
     SessionRow row = rows.get(session.value());
     return row == null ? 0 : row.floor;
   }
 
-  /** The serial of the session's DEAD; 0 where there is none. */
+  /** The serial of the session's DEAD mutation, or 0 if there is none. */
   long deadSince(SessionId session) {
     return dead.getOrDefault(session.value(), 0L);
   }
 
-  /** True where the session's rows are gone: nothing about it can be told any more. */
+  /** Whether the session's results were dropped, so that the outcome of its frames is unknown. */
   boolean forgotten(SessionId session) {
     return session.value() < forgottenBelow && !forgottenExceptions.contains(session.value());
   }
 
-  /**
-   * True where forgetting would drop anything, or raise the watermark over a session known here.
-   */
-  boolean worthForgetting(long watermark, List<SessionId> living) {
+  /** Whether a FORGET with these arguments would drop a row or a DEAD entry. */
+  boolean worthForgetting(long watermark, List<SessionId> live) {
     if (watermark < forgottenBelow) {
       return false;
     }
     for (long session : rows.headMap(watermark).keySet()) {
-      if (!living.contains(new SessionId(session))) {
+      if (!live.contains(new SessionId(session))) {
         return true;
       }
     }
     for (long session : dead.headMap(watermark).keySet()) {
-      if (!living.contains(new SessionId(session))) {
+      if (!live.contains(new SessionId(session))) {
         return true;
       }
     }
     return false;
   }
 
-  /** Takes in a mutation that has been given its place. */
+  /** Adds a pending mutation that has been assigned its serial. */
   void append(Mutation mutation) {
     switch (mutation.kind()) {
       case WRITE, APPEND, TRUNCATE, SEAL -> appendOfClient(mutation, true);
@@ -154,7 +153,7 @@ final class DedupTable {
     return row;
   }
 
-  /** Makes a mutation final, in the order of serials. */
+  /** Makes a mutation final. Must be called in serial order. */
   void commit(Mutation mutation) {
     if (mutation.kind() == MutationKind.FORGET) {
       forget(mutation);
@@ -171,28 +170,28 @@ final class DedupTable {
   }
 
   private void forget(Mutation mutation) {
-    TreeSet<Long> living = new TreeSet<>(decodeSessions(mutation.payload()));
+    TreeSet<Long> live = new TreeSet<>(decodeSessions(mutation.payload()));
     long watermark = mutation.offset();
     if (watermark < forgottenBelow) {
       return;
     }
-    // who was forgotten before stays so, whoever the list names now
-    living.removeIf(s -> forgotten(new SessionId(s)));
-    rows.headMap(watermark).keySet().removeIf(s -> !living.contains(s));
-    // One that was declared dead after this is so in every copy, whenever it learns what is
-    // committed.
+    // A forgotten session stays forgotten, even if this FORGET lists it as live.
+    live.removeIf(s -> forgotten(new SessionId(s)));
+    rows.headMap(watermark).keySet().removeIf(s -> !live.contains(s));
+    // Keep sessions declared dead after this FORGET, so that the result does not depend on when a
+    // replica learns the commit point.
     dead.headMap(watermark)
         .entrySet()
-        .removeIf(e -> e.getValue() <= mutation.serial() && !living.contains(e.getKey()));
+        .removeIf(e -> e.getValue() <= mutation.serial() && !live.contains(e.getKey()));
     forgottenBelow = watermark;
     forgottenExceptions.clear();
-    forgottenExceptions.addAll(living.headSet(watermark));
+    forgottenExceptions.addAll(live.headSet(watermark));
   }
 
   /**
-   * Takes back all mutations above this serial.
+   * Undoes all mutations above this serial.
    *
-   * @param remaining the pending ones that stay, in order
+   * @param remaining the pending mutations that are kept, in order
    */
   void cut(long serial, Iterable<Mutation> remaining) {
     dead.values().removeIf(s -> s > serial);
@@ -209,7 +208,7 @@ final class DedupTable {
     rows.values().removeIf(r -> r.committedFloor == 0 && r.floor == 0 && r.results.isEmpty());
   }
 
-  /** The rows as of a committed serial: what lies above it is left out. */
+  /** The rows as of a committed serial, without later results. */
   List<Row> rows(long committedSerial) {
     List<Row> out = new ArrayList<>(rows.size());
     for (Map.Entry<Long, SessionRow> entry : rows.entrySet()) {
@@ -227,7 +226,7 @@ final class DedupTable {
     return out;
   }
 
-  /** Sessions with a committed DEAD, ascending. */
+  /** Sessions with a committed DEAD mutation, in ascending order. */
   List<SessionId> deadSessions(long committedSerial) {
     List<SessionId> out = new ArrayList<>();
     dead.forEach(
@@ -247,7 +246,7 @@ final class DedupTable {
     return forgottenExceptions.stream().map(SessionId::new).toList();
   }
 
-  /** The payload of a FORGET: the living exceptions, eight bytes each, big-endian. */
+  /** Encodes the payload of a FORGET: the sessions that are still live, as big-endian longs. */
   static ByteBuffer encodeSessions(List<SessionId> sessions) {
     ByteBuffer bytes = ByteBuffer.allocate(sessions.size() * Long.BYTES);
     sessions.forEach(s -> bytes.putLong(s.value()));
@@ -263,18 +262,19 @@ final class DedupTable {
     return sessions;
   }
 
-  /** Checks what must hold after each step. */
+  /** Checks the invariants that must hold after each step. */
   void invariant(long lastSerial) {
     for (Map.Entry<Long, SessionRow> entry : rows.entrySet()) {
       SessionRow row = entry.getValue();
       if (row.floor < row.committedFloor) {
-        throw new IllegalStateException("session " + entry.getKey() + ": floor went down");
+        throw new IllegalStateException("session " + entry.getKey() + ": floor decreased");
       }
       Iterator<Result> results = row.results.values().iterator();
       while (results.hasNext()) {
         Result result = results.next();
         if (result.serial() > lastSerial || result.sequence() < row.committedFloor) {
-          throw new IllegalStateException("session " + entry.getKey() + ": stray " + result);
+          throw new IllegalStateException(
+              "session " + entry.getKey() + ": result out of range: " + result);
         }
       }
     }

@@ -7,91 +7,93 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk actions of one chunk that are under way, in their one order. Because the store carries
- * them out in that order, whoever waits for one has waited for all before it: so does a promise for
- * every append accepted before it.
+ * Tracks the outstanding disk actions of one chunk. The store executes them in submission order, so
+ * the completion of one implies that of all earlier ones. In particular, a promise completes only
+ * after every append that was accepted before it.
  */
 final class DiskQueue {
   private static final long NO_SERIAL = -1;
 
   private final Consumer<ReplicaAction> out;
-  private final ArrayDeque<UnderWay> underWay = new ArrayDeque<>();
+  private final ArrayDeque<Outstanding> outstanding = new ArrayDeque<>();
   private long lastId;
   private long durableSerial;
   private boolean failed;
 
   /**
-   * One action.
+   * An outstanding action.
    *
-   * @param since when it was given out, nanoseconds
-   * @param serial of an append that counts; else {@link #NO_SERIAL}
+   * @param since when it was submitted, in nanoseconds
+   * @param serial the serial of an append that has not been truncated, otherwise {@link #NO_SERIAL}
    */
-  private record UnderWay(long id, long since, long serial, @Nullable Runnable whenDone) {}
+  private record Outstanding(long id, long since, long serial, @Nullable Runnable whenDone) {}
 
   DiskQueue(Consumer<ReplicaAction> out, long durableSerial) {
     this.out = out;
     this.durableSerial = durableSerial;
   }
 
-  /** The last serial that the journal holds under the chunk's durability. */
+  /** The last serial that is journaled as the chunk's durability level requires. */
   long durableSerial() {
     return durableSerial;
   }
 
-  /** After a failure nothing is given out any more. */
+  /** Drops the outstanding actions and ignores all later ones. */
   void fail() {
     failed = true;
-    underWay.clear();
+    outstanding.clear();
   }
 
   void append(Mutation mutation, boolean force, long now, @Nullable Runnable whenDone) {
-    give(new ReplicaAction.Append(nextId(), mutation, force), now, mutation.serial(), whenDone);
+    submit(new ReplicaAction.Append(nextId(), mutation, force), now, mutation.serial(), whenDone);
   }
 
   void commit(long serial, long lengthBytes, long now) {
-    give(new ReplicaAction.Commit(nextId(), serial, lengthBytes), now, NO_SERIAL, null);
+    submit(new ReplicaAction.Commit(nextId(), serial, lengthBytes), now, NO_SERIAL, null);
   }
 
   void promise(long version, long now, Runnable whenDone) {
-    give(new ReplicaAction.StorePromise(nextId(), version), now, NO_SERIAL, whenDone);
+    submit(new ReplicaAction.StorePromise(nextId(), version), now, NO_SERIAL, whenDone);
   }
 
-  /** Appends above the cut that are still under way count no more. */
+  /** Truncates the journal. Outstanding appends above the serial lose their effect and callback. */
   void cut(long serial, long lengthBytes, long now) {
-    for (int i = underWay.size(); i > 0; i--) {
-      UnderWay each = underWay.remove();
-      underWay.add(
-          each.serial() > serial ? new UnderWay(each.id(), each.since(), NO_SERIAL, null) : each);
+    for (int i = outstanding.size(); i > 0; i--) {
+      Outstanding each = outstanding.remove();
+      outstanding.add(
+          each.serial() > serial
+              ? new Outstanding(each.id(), each.since(), NO_SERIAL, null)
+              : each);
     }
     durableSerial = Math.min(durableSerial, serial);
-    give(new ReplicaAction.Cut(nextId(), serial, lengthBytes), now, NO_SERIAL, null);
+    submit(new ReplicaAction.Cut(nextId(), serial, lengthBytes), now, NO_SERIAL, null);
   }
 
   void standing(Certainty certainty, boolean learner, long now) {
-    give(new ReplicaAction.StoreStanding(nextId(), certainty, learner), now, NO_SERIAL, null);
+    submit(new ReplicaAction.StoreStanding(nextId(), certainty, learner), now, NO_SERIAL, null);
   }
 
-  /** Answers the id, by which the checksum comes back. */
+  /** Requests the content checksum and returns the id that the result will carry. */
   long checksum(long serial, long lengthBytes, long now) {
     long id = nextId();
-    give(new ReplicaAction.ComputeChecksum(id, serial, lengthBytes), now, NO_SERIAL, null);
+    submit(new ReplicaAction.ComputeChecksum(id, serial, lengthBytes), now, NO_SERIAL, null);
     return id;
   }
 
-  /** Answers the id, by which the records come back. */
+  /** Requests journal records and returns the id that the result will carry. */
   long readBack(long fromSerial, long maxBytes, long now) {
     long id = nextId();
-    give(new ReplicaAction.ReadBack(id, fromSerial, maxBytes), now, NO_SERIAL, null);
+    submit(new ReplicaAction.ReadBack(id, fromSerial, maxBytes), now, NO_SERIAL, null);
     return id;
   }
 
   void compact(ReplicaImage.Snapshot snapshot, long now) {
-    give(new ReplicaAction.Compact(nextId(), snapshot), now, NO_SERIAL, null);
+    submit(new ReplicaAction.Compact(nextId(), snapshot), now, NO_SERIAL, null);
   }
 
-  /** Runs it once all that is under way now is done; at once where nothing is. */
-  void whenQuiet(Runnable task) {
-    UnderWay last = underWay.pollLast();
+  /** Runs the task once all currently outstanding actions complete, or now if there are none. */
+  void afterOutstanding(Runnable task) {
+    Outstanding last = outstanding.pollLast();
     if (last == null) {
       task.run();
       return;
@@ -104,24 +106,24 @@ final class DiskQueue {
               first.run();
               task.run();
             };
-    underWay.add(new UnderWay(last.id(), last.since(), last.serial(), both));
+    outstanding.add(new Outstanding(last.id(), last.since(), last.serial(), both));
   }
 
   private long nextId() {
     return ++lastId;
   }
 
-  private void give(ReplicaAction action, long now, long serial, @Nullable Runnable whenDone) {
+  private void submit(ReplicaAction action, long now, long serial, @Nullable Runnable whenDone) {
     if (!failed) {
-      underWay.add(new UnderWay(lastId, now, serial, whenDone));
+      outstanding.add(new Outstanding(lastId, now, serial, whenDone));
       out.accept(action);
     }
   }
 
-  /** The store is done with all up to this id. */
+  /** Completes all actions up to and including this id. */
   void done(long throughId) {
-    while (!underWay.isEmpty() && underWay.peek().id() <= throughId) {
-      UnderWay each = underWay.remove();
+    while (!outstanding.isEmpty() && outstanding.peek().id() <= throughId) {
+      Outstanding each = outstanding.remove();
       if (each.serial() != NO_SERIAL) {
         durableSerial = each.serial();
       }
@@ -131,12 +133,14 @@ final class DiskQueue {
     }
   }
 
-  /** When the oldest action under way was given out; {@code Long.MAX_VALUE} where none is. */
+  /**
+   * When the oldest outstanding action was submitted, or {@code Long.MAX_VALUE} if there is none.
+   */
   long oldestSince() {
-    return underWay.isEmpty() ? Long.MAX_VALUE : underWay.peek().since();
+    return outstanding.isEmpty() ? Long.MAX_VALUE : outstanding.peek().since();
   }
 
   boolean idle() {
-    return underWay.isEmpty();
+    return outstanding.isEmpty();
   }
 }

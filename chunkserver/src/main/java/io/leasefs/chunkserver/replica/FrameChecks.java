@@ -11,20 +11,20 @@ import io.leasefs.common.model.ChunkSpec;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What is asked of a frame by itself, and what a sealed chunk answers to one without a primary. */
+/** Validates frames, and answers frames for a sealed chunk, which needs no primary. */
 final class FrameChecks {
   private FrameChecks() {}
 
-  /** What is wrong with the frame, whatever the state; null where nothing is. */
-  static @Nullable String flawOf(ChunkSpec granted, Frame frame) {
+  /** Returns why the frame is invalid regardless of the chunk's state, or null if it is valid. */
+  static @Nullable String validate(ChunkSpec granted, Frame frame) {
     // Concat moves chunks between files, so only a lease grant names the current one.
     if (!frame.file().equals(granted.file())) {
       return "chunk " + frame.chunk() + " does not belong to file " + frame.file();
     }
-    return flawOf(frame);
+    return validate(frame);
   }
 
-  private static @Nullable String flawOf(Frame frame) {
+  private static @Nullable String validate(Frame frame) {
     if (frame.session().value() == 0 || frame.sequence() < 1) {
       return "a frame needs a session and a sequence from 1";
     }
@@ -49,7 +49,7 @@ final class FrameChecks {
     };
   }
 
-  /** Is this the frame that has this result, come again. */
+  /** Whether the frame is a retry of the one that produced this result. */
   static boolean sameFrame(Result known, Frame frame) {
     int length = frame.payload().remaining();
     return known.kind() == frame.kind()
@@ -57,14 +57,14 @@ final class FrameChecks {
         && known.payloadChecksum() == frame.checksums().combined(length, Frame.PIECE);
   }
 
-  /** The sequence that the frame asks about: an ABORT's is the one that it aborts. */
+  /** The sequence that the frame refers to. For an ABORT, this is the sequence being aborted. */
   static long sequenceOf(Frame frame) {
     return frame.kind() == MutationKind.ABORT ? frame.offset() : frame.sequence();
   }
 
   /**
-   * What a sealed chunk says to a frame at any member: its table never changes again, so it needs
-   * neither primary nor lease. The seal is committed and its checksum known.
+   * Answers a frame for a sealed chunk. Any member can do so without a lease, because the dedup
+   * table no longer changes. The seal must be committed and its checksum known.
    */
   static FrameAnswer answerSealed(ChunkLog log, Frame frame, SealPoint seal) {
     if (frame.token() < log.fence()) {
@@ -74,9 +74,9 @@ final class FrameChecks {
     if (table.forgotten(frame.session())) {
       return new Refused(ErrorCode.OUTCOME_UNKNOWN, "the session is forgotten");
     }
-    String flaw = flawOf(frame);
-    if (flaw != null) {
-      return new Refused(ErrorCode.INVALID_ARGUMENT, flaw);
+    String error = validate(frame);
+    if (error != null) {
+      return new Refused(ErrorCode.INVALID_ARGUMENT, error);
     }
     boolean abort = frame.kind() == MutationKind.ABORT;
     Result known = table.find(frame.session(), sequenceOf(frame));

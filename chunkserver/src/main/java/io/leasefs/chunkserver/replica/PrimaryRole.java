@@ -25,20 +25,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The head of the chain at one version: gives serials, decides what is committed, answers clients,
- * and says who in its chain has failed (protocol, section 5).
+ * The head of the replication chain in one version. Assigns serials, advances the commit point,
+ * answers clients and reports failed members (protocol, section 5).
  *
- * <p><b>Its seal ends it.</b> From the moment at which the chunk's seal is committed here it leads
- * no more, however long its lease still runs. Nobody can have been told of that seal before: it is
- * committed by this role alone, once this copy and all others have it. So the master, that ends the
- * lease with a committed seal of this version, need not ask the holder again (protocol, E3 and
- * section 8), and may have the chunk reopened elsewhere before the holder hears of it. Nothing has
- * been given a serial since the seal was; what is asked of a sealed chunk any member answers.
+ * <p><b>Sealing ends the lease.</b> The primary stops leading as soon as it commits the chunk's
+ * seal, even if its lease has time left. No other node can learn of the committed seal earlier,
+ * because only this role commits it, after all members have journaled it. The master can therefore
+ * end the lease on a committed seal of this version without contacting the holder (protocol, E3 and
+ * section 8), and may reopen the chunk elsewhere before the holder is notified. No serial is
+ * assigned after the seal, and any member can answer requests for a sealed chunk.
  */
 final class PrimaryRole {
-  private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+  private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
-  /** A lease that is not used this long is given back. */
+  /** A lease that is unused for this long is released. */
   static final long IDLE_NANOS = 60_000_000_000L;
 
   private static final long REPORT_AGAIN_NANOS = 1_000_000_000;
@@ -49,20 +49,20 @@ final class PrimaryRole {
   private final @Nullable ChainLink link;
   private LeaseValidity lease;
 
-  /** Per member below: since when it stands still behind the one before it. */
+  /** For each downstream member, when it stopped making progress while behind its predecessor. */
   private final long[] behindSince;
 
   private final long[] behindSerial;
   private final long[] reportedAt;
 
-  /** Nothing is done under the lease any more; what is journalled may still commit. */
-  private boolean over;
+  /** Set when the lease may no longer be used. Journaled mutations may still commit. */
+  private boolean ended;
 
-  private boolean lateTold;
+  private boolean lateRefusalNoted;
   private long usedAt;
   private long lastAcknowledgedAt = NEVER;
 
-  /** When it gave the newest mutation its place. */
+  /** When the newest mutation was assigned its serial. */
   private long lastOrderedAt = NEVER;
 
   PrimaryRole(Replica replica, LeaseGrant grant, LeaseValidity lease) {
@@ -89,31 +89,32 @@ final class PrimaryRole {
     return grant.configuration().members();
   }
 
-  /** The same lease has come again, in a later response. */
+  /** Updates the validity when a later heartbeat response repeats the grant. */
   void renew(LeaseValidity validity) {
     lease = validity;
   }
 
-  /** May it act under its lease now. */
+  /** Whether this replica may act as primary now. */
   boolean leads() {
     return leadsAt(replica.now());
   }
 
-  /** May it act under its lease at this instant. */
+  /** Whether this replica may act as primary at the given time. */
   boolean leadsAt(long now) {
-    return !over && !replica.log.sealed() && replica.actsIn(version()) && lease.validAt(now);
+    return !ended && !replica.log.sealed() && replica.actsIn(version()) && lease.validAt(now);
   }
 
-  /** The lease is used: by a frame or a read. */
+  /** Resets the idle timer of the lease. Called for each frame and read. */
   void use() {
     usedAt = replica.now();
   }
 
   // ---- frames ------------------------------------------------------------------------------
 
-  /** Decides one frame of this version, in the order of section 5. */
+  /** Handles a frame of this version, with the checks in the order of protocol section 5. */
   void frame(long ticket, Frame frame) {
-    // A sealed chunk takes nothing: it says what it knows, or waits for the seal's checksum.
+    // A sealed chunk accepts no mutations and needs no lease. It answers from the dedup table and
+    // the seal, once the seal's checksum is known.
     if (!leads() && !replica.log.sealed()) {
       refuseLate(ticket);
       return;
@@ -129,9 +130,9 @@ final class PrimaryRole {
       refuse(ticket, ErrorCode.OUTCOME_UNKNOWN, "the session is forgotten");
       return;
     }
-    String flaw = FrameChecks.flawOf(grant.spec(), frame);
-    if (flaw != null) {
-      refuse(ticket, ErrorCode.INVALID_ARGUMENT, flaw);
+    String error = FrameChecks.validate(grant.spec(), frame);
+    if (error != null) {
+      refuse(ticket, ErrorCode.INVALID_ARGUMENT, error);
       return;
     }
     if (!answeredFromTable(ticket, frame)) {
@@ -140,14 +141,14 @@ final class PrimaryRole {
   }
 
   private void refuseLate(long ticket) {
-    if (!lateTold) {
-      lateTold = true;
+    if (!lateRefusalNoted) {
+      lateRefusalNoted = true;
       replica.note(EventKind.HOLDER_REFUSED_LATE, version(), replica.now());
     }
     refuse(ticket, ErrorCode.NOT_PRIMARY, "the lease is over");
   }
 
-  /** Answers or joins what is known of the sequence; a repeated frame ends here. */
+  /** Attaches a retried frame to its committed or pending result. Returns false for a new frame. */
   private boolean answeredFromTable(long ticket, Frame frame) {
     DedupTable table = replica.log.table();
     boolean abort = frame.kind() == MutationKind.ABORT;
@@ -168,7 +169,7 @@ final class PrimaryRole {
     return true;
   }
 
-  /** Gives an unknown sequence its place, or says why it gets none. */
+  /** Assigns a serial to a frame with a new sequence, or rejects it. */
   private void order(long ticket, Frame frame) {
     ChunkLog log = replica.log;
     long floor = log.table().floor(frame.session());
@@ -189,7 +190,7 @@ final class PrimaryRole {
       return;
     }
     if (sessionDead(frame.session())) {
-      append(kindOnly(MutationKind.DEAD, frame.session().value()));
+      append(internalMutation(MutationKind.DEAD, frame.session().value()));
       replica.waiters.forNotApplied(ticket, log.lastSerial());
       settle();
       return;
@@ -202,7 +203,7 @@ final class PrimaryRole {
       return;
     }
     if (log.pendingBytes() > ReplicaCore.PENDING_BYTES + Frame.MAX_PAYLOAD) {
-      refuse(ticket, ErrorCode.BUSY, "too much is pending in this chunk");
+      refuse(ticket, ErrorCode.BUSY, "too many uncommitted bytes in this chunk");
       return;
     }
     place(ticket, frame);
@@ -235,7 +236,7 @@ final class PrimaryRole {
     long length = tail;
     if (grant.fixedLength() > 0 && !FrameChecks.keepsLength(frame, tail)) {
       // Only a committed seal lets an appender move on to the next chunk.
-      append(kindOnly(MutationKind.SEAL, 0));
+      append(internalMutation(MutationKind.SEAL, 0));
       waitForSeal(ticket, frame, log.lastSerial());
       return;
     }
@@ -245,7 +246,7 @@ final class PrimaryRole {
         length = tail + bytes;
         // A seal needs little room: the writer goes on in a chunk on other disks.
         if (length > replica.spec.capacityBytes() || nearlyFull()) {
-          append(kindOnly(MutationKind.SEAL, 0));
+          append(internalMutation(MutationKind.SEAL, 0));
           waitForSeal(ticket, frame, log.lastSerial());
           return;
         }
@@ -267,7 +268,7 @@ final class PrimaryRole {
       refuse(
           ticket,
           ErrorCode.INVALID_ARGUMENT,
-          "offset " + offset + " leaves a gap or the chunk; its length is " + tail);
+          "offset " + offset + " leaves a gap or is outside the chunk; its length is " + tail);
       return;
     }
     boolean seals = frame.seals() && frame.kind() != MutationKind.ABORT;
@@ -293,7 +294,7 @@ final class PrimaryRole {
     settle();
   }
 
-  /** Cuts off the bytes that a truncation in the master's log has removed from the file. */
+  /** Truncates the chunk if a truncation in the master's log has removed bytes from the file. */
   private void trim() {
     long length = grant.fixedLength();
     if (length > 0 && replica.log.lastLength() > length) {
@@ -310,12 +311,12 @@ final class PrimaryRole {
               length,
               0,
               Checksums.NONE,
-              NOTHING));
+              EMPTY));
     }
   }
 
-  /** A mutation of the primary's own. */
-  private Mutation kindOnly(MutationKind kind, long detail) {
+  /** Creates a mutation that originates at the primary and has no session or payload. */
+  private Mutation internalMutation(MutationKind kind, long detail) {
     ChunkLog log = replica.log;
     return new Mutation(
         version(),
@@ -329,7 +330,7 @@ final class PrimaryRole {
         log.lastLength(),
         detail,
         Checksums.NONE,
-        NOTHING);
+        EMPTY);
   }
 
   private void append(Mutation mutation) {
@@ -340,31 +341,32 @@ final class PrimaryRole {
     }
   }
 
-  // ---- the master's wishes -----------------------------------------------------------------
+  // ---- commands from the master ----
 
-  /** Seals the chunk in its own order. */
+  /** Appends a seal, or reports the replica again if it is already sealed. */
   void close() {
     if (leads() && replica.log.seal() == null) {
       trim();
-      append(kindOnly(MutationKind.SEAL, 0));
+      append(internalMutation(MutationKind.SEAL, 0));
     } else if (replica.log.committedSeal() != null) {
       replica.emit(new ReplicaAction.ReportReplica(replica.report()));
     }
   }
 
-  private void giveBack() {
+  private void releaseLease() {
     end();
     replica.emit(
         new ReplicaAction.ReleaseLease(new Heartbeat.LeaseName(replica.handle(), version())));
   }
 
-  /** Nothing is done under the lease any more. */
+  /** Stops using the lease. */
   void end() {
-    if (!over) {
-      over = true;
+    if (!ended) {
+      ended = true;
       if (lastAcknowledgedAt != NEVER && lastOrderedAt != NEVER) {
-        // What it ordered in time may commit after its lease: a fact about journals, not an act of
-        // a primary. Its last act is no later than the last order.
+        // A mutation ordered under the lease may commit after the lease ends. That commit only
+        // reflects the state of the journals and needs no lease, so the recorded time is capped at
+        // that of the last ordered mutation.
         replica.note(
             EventKind.HOLDER_LAST_ACKNOWLEDGEMENT,
             version(),
@@ -373,21 +375,21 @@ final class PrimaryRole {
     }
   }
 
-  /** Sessions known to be dead, as the master last told. */
+  /** Sessions below this are dead, except the live ones, as last reported by the master. */
   private long deadWatermark;
 
-  private List<SessionId> living = List.of();
+  private List<SessionId> live = List.of();
 
   void sessionsDead(long watermark, List<SessionId> exceptions) {
     deadWatermark = watermark;
-    living = exceptions;
+    live = exceptions;
   }
 
   private boolean sessionDead(SessionId session) {
-    return session.value() < deadWatermark && !living.contains(session);
+    return session.value() < deadWatermark && !live.contains(session);
   }
 
-  /** Drops the rows of sessions that have been dead for long. */
+  /** Appends a FORGET that drops the results of sessions that ended long ago. */
   void forget(long watermark, List<SessionId> exceptions) {
     ChunkLog log = replica.log;
     if (!leads() || log.seal() != null || !log.table().worthForgetting(watermark, exceptions)) {
@@ -416,18 +418,18 @@ final class PrimaryRole {
     if (link != null && link.next().equals(from)) {
       link.heard(progress);
       settle();
-      blame();
+      reportFailedMember();
     }
   }
 
   void broken(ServerId peer) {
     if (link != null && link.next().equals(peer)) {
       link.broken();
-      blame();
+      reportFailedMember();
     }
   }
 
-  /** Commits what all members have, and answers. */
+  /** Commits the mutations that all members have, and answers their clients. */
   void settle() {
     if (!replica.actsIn(version())) {
       return;
@@ -438,7 +440,7 @@ final class PrimaryRole {
     }
     boolean moved = all > replica.log.committedSerial();
     boolean answered = replica.commitTo(all);
-    // a repeated frame may wait for what was committed long ago
+    // A retried frame may be waiting for a serial that was already committed.
     answered |=
         replica.waiters.committed(replica.log.committedSerial(), replica.log.committedSeal());
     if (answered) {
@@ -448,35 +450,35 @@ final class PrimaryRole {
       lastAcknowledgedAt = replica.now();
     }
     if (moved && link != null) {
-      link.tellCommittedSoon();
+      link.scheduleCommitMessage();
     }
-    if (!over && replica.log.sealed()) {
+    if (!ended && replica.log.sealed()) {
       end();
       replica.note(EventKind.HOLDER_ENDED, version(), replica.now());
     }
   }
 
-  /** Reports the first member that has failed, and stops where it is this one itself. */
-  private void blame() {
+  /** Reports the first failed downstream member to the master, if there is one. */
+  private void reportFailedMember() {
     if (link == null || !replica.actsIn(version())) {
       return;
     }
     long now = replica.now();
     long before = replica.disk.durableSerial();
     for (int i = 0; i < link.size(); i++) {
-      String why = complaint(i, before, now);
-      if (why != null) {
-        report(i, why, now);
+      String reason = failureReason(i, before, now);
+      if (reason != null) {
+        report(i, reason, now);
         return;
       }
       before = link.serial(i);
     }
   }
 
-  private @Nullable String complaint(int index, long before, long now) {
+  private @Nullable String failureReason(int index, long before, long now) {
     Health health = link == null ? Health.GOOD : link.health(index);
     if (health == Health.PROMISED_HIGHER) {
-      end(); // not a failure: this configuration is over
+      end(); // not a failure: a newer version replaces this configuration
       return null;
     }
     if (!health.works()) {
@@ -492,11 +494,11 @@ final class PrimaryRole {
       behindSerial[index] = serial;
     }
     return now - behindSince[index] >= LeaseTerms.WRITE_TIMEOUT_NANOS
-        ? "stands still at serial " + serial
+        ? "no progress beyond serial " + serial
         : null;
   }
 
-  private void report(int index, String why, long now) {
+  private void report(int index, String reason, long now) {
     if (link == null
         || (reportedAt[index] != NEVER && now - reportedAt[index] < REPORT_AGAIN_NANOS)) {
       return;
@@ -509,7 +511,7 @@ final class PrimaryRole {
                 version(),
                 link.server(index),
                 Heartbeat.MemberFailure.UNREACHABLE,
-                why)));
+                reason)));
   }
 
   // ---- time --------------------------------------------------------------------------------
@@ -518,21 +520,21 @@ final class PrimaryRole {
     long now = replica.now();
     if (link != null) {
       link.tick();
-      blame();
+      reportFailedMember();
     }
-    if (!over
+    if (!ended
         && !replica.disk.idle()
         && now - replica.disk.oldestSince() > replica.terms.stallNanos()) {
-      giveBack();
+      releaseLease();
     }
-    if (!over
+    if (!ended
         && now - usedAt >= IDLE_NANOS
         && replica.log.committedSerial() == replica.log.lastSerial()) {
-      giveBack();
+      releaseLease();
     }
   }
 
-  /** Something is under way that time may decide. */
+  /** Whether any work is outstanding that could time out. */
   boolean busy() {
     return !replica.disk.idle()
         || replica.log.committedSerial() < replica.log.lastSerial()
@@ -540,8 +542,8 @@ final class PrimaryRole {
   }
 
   long wakeAt() {
-    long idleAt = over ? Long.MAX_VALUE : usedAt + IDLE_NANOS;
-    return link == null ? idleAt : Math.min(idleAt, link.tellCommittedAt());
+    long idleAt = ended ? Long.MAX_VALUE : usedAt + IDLE_NANOS;
+    return link == null ? idleAt : Math.min(idleAt, link.commitMessageDueAt());
   }
 
   private void refuse(long ticket, ErrorCode code, String message) {
@@ -552,7 +554,7 @@ final class PrimaryRole {
     replica.emit(new ReplicaAction.Answer(ticket, answer));
   }
 
-  /** What a member of its chain is told that asks what is committed. */
+  /** Answers a secondary's query for the commit point. */
   void committedQuery(PeerMessage.CommittedQuery query) {
     boolean member = members().stream().anyMatch(m -> m.server().equals(query.from()));
     boolean valid = member && leads();
@@ -568,7 +570,7 @@ final class PrimaryRole {
             replica.log.committedLength()));
   }
 
-  /** The next member, where there is one. */
+  /** The next member of the chain, if any. */
   Optional<ServerId> next() {
     return link == null ? Optional.empty() : Optional.of(link.next());
   }

@@ -5,11 +5,12 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Reads that wait for one question to be answered. A read is answered only by a question that was
- * asked after the read arrived; so one is under way, and the next takes all that came meanwhile.
+ * Batches reads that wait for the answer to a query. A read may only use a query that was sent
+ * after the read arrived. One query is in flight at a time, and reads that arrive meanwhile share
+ * the next.
  */
 final class QueryBatch {
-  private static final long AGAIN_NANOS = 300_000_000;
+  private static final long RETRY_NANOS = 300_000_000;
 
   private final LongConsumer ask;
   private List<WaitingRead> asked = new ArrayList<>();
@@ -17,10 +18,9 @@ final class QueryBatch {
   private long number;
   private long askedAt;
 
-  /** Somebody's read. */
   record WaitingRead(long ticket, long since) {}
 
-  /** {@code ask} sends the question with this number. */
+  /** {@code ask} sends the query with the given number. */
   QueryBatch(LongConsumer ask) {
     this.ask = ask;
   }
@@ -41,7 +41,7 @@ final class QueryBatch {
     }
   }
 
-  /** The reads that this answer is for; none where it is late. */
+  /** Removes and returns the reads that waited for this answer. Returns none for a stale answer. */
   List<WaitingRead> answered(long answeredNumber, long now) {
     if (answeredNumber != number || asked.isEmpty()) {
       return List.of();
@@ -52,7 +52,7 @@ final class QueryBatch {
     return done;
   }
 
-  /** Takes out all that wait. */
+  /** Removes and returns all waiting reads. */
   List<WaitingRead> drain() {
     List<WaitingRead> all = new ArrayList<>(asked);
     all.addAll(next);
@@ -61,23 +61,23 @@ final class QueryBatch {
     return all;
   }
 
-  /** Takes out those that have waited too long; asks again where the question may be lost. */
+  /** Removes and returns the reads that timed out, and resends a query that may have been lost. */
   List<WaitingRead> tick(long now, long timeoutNanos) {
-    List<WaitingRead> late = new ArrayList<>();
-    takeLate(asked, late, now, timeoutNanos);
-    takeLate(next, late, now, timeoutNanos);
+    List<WaitingRead> expired = new ArrayList<>();
+    removeExpired(asked, expired, now, timeoutNanos);
+    removeExpired(next, expired, now, timeoutNanos);
     if (asked.isEmpty()) {
       launch(now);
-    } else if (now - askedAt >= AGAIN_NANOS) {
+    } else if (now - askedAt >= RETRY_NANOS) {
       askedAt = now;
       ask.accept(number);
     }
-    return late;
+    return expired;
   }
 
-  private static void takeLate(
-      List<WaitingRead> from, List<WaitingRead> late, long now, long timeoutNanos) {
-    from.removeIf(read -> now - read.since() >= timeoutNanos && late.add(read));
+  private static void removeExpired(
+      List<WaitingRead> from, List<WaitingRead> expired, long now, long timeoutNanos) {
+    from.removeIf(read -> now - read.since() >= timeoutNanos && expired.add(read));
   }
 
   void drop(long ticket) {

@@ -13,12 +13,11 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Which reads may be served, and which wait for what (protocol, section 7). */
+/** Decides when a read may be served, and holds reads that must wait (protocol, section 7). */
 final class ReadQueue {
   private static final long TIMEOUT_NANOS = 1_000_000_000;
 
-  /** Most reads that wait at once. */
-  private static final int MOST_WAITING = 4096;
+  private static final int MAX_WAITING_READS = 4096;
 
   private final Replica replica;
   private final QueryBatch committedQueries = new QueryBatch(this::askCommitted);
@@ -28,17 +27,17 @@ final class ReadQueue {
   private @Nullable SecondaryRole secondary;
   private @Nullable Relay relay;
 
-  /** Reads that may be served once this serial is published here. */
+  /** A read that may be served once the local commit point reaches this serial. */
   private record Unpublished(long ticket, long since, long serial) {}
 
-  /** A strict read's question that was passed down. */
+  /** A promise query for a strict read that was forwarded down the chain. */
   private record Relay(ServerId from, long version, long queryNumber) {}
 
   ReadQueue(Replica replica) {
     this.replica = replica;
   }
 
-  /** The roles have changed; whoever waited is told to look again. */
+  /** Updates the roles. If they changed, waiting reads are refused so that their clients retry. */
   void roles(@Nullable PrimaryRole newPrimary, @Nullable SecondaryRole newSecondary) {
     if (primary != newPrimary || secondary != newSecondary) {
       primary = newPrimary;
@@ -51,14 +50,14 @@ final class ReadQueue {
     }
   }
 
-  /** A read has arrived. */
+  /** Serves, queues or refuses a new read. */
   void read(long ticket, ReadRequest request) {
-    boolean ofContentOnly = request.seal().isPresent() || request.mode() == ReadMode.STALE_OK;
-    if (!replica.sound() && !(ofContentOnly && replica.readable())) {
+    boolean contentOnly = request.seal().isPresent() || request.mode() == ReadMode.STALE_OK;
+    if (!replica.healthy() && !(contentOnly && replica.readable())) {
       if (replica.readable()) {
-        refuse(ticket, ErrorCode.UNREACHABLE, "blocks of this copy are damaged and being fetched");
+        refuse(ticket, ErrorCode.UNREACHABLE, "this replica has corrupt blocks that await repair");
       } else {
-        refuse(ticket, ErrorCode.CORRUPT, "this copy is damaged");
+        refuse(ticket, ErrorCode.CORRUPT, "this replica is corrupt");
       }
     } else if (request.seal().isPresent()) {
       readSealed(ticket, request.seal().get());
@@ -71,14 +70,14 @@ final class ReadQueue {
     }
   }
 
-  /** Its bytes never change: any holder of this very seal may serve it, whatever was promised. */
+  /** Sealed content never changes, so any replica with this seal may serve it, despite promises. */
   private void readSealed(long ticket, ChunkSeal wanted) {
     SealPoint seal = replica.log.heldSeal();
     if (seal == null || !same(seal, wanted)) {
       refuse(ticket, ErrorCode.STALE_VERSION, "does not hold the seal at " + wanted.serial());
       return;
     }
-    replica.commitTo(seal.serial()); // only committed seals are logged, and so told to readers
+    replica.commitTo(seal.serial()); // readers only learn of seals that are committed
     serve(ticket);
   }
 
@@ -91,19 +90,19 @@ final class ReadQueue {
   }
 
   private void readOpen(long ticket, ReadMode mode) {
-    if (committedQueries.size() + promiseQueries.size() + unpublished.size() >= MOST_WAITING) {
-      refuse(ticket, ErrorCode.BUSY, "too many reads wait");
+    if (committedQueries.size() + promiseQueries.size() + unpublished.size() >= MAX_WAITING_READS) {
+      refuse(ticket, ErrorCode.BUSY, "too many waiting reads");
     } else if (mode == ReadMode.STRICT) {
       readStrict(ticket);
     } else if (replica.log.sealed()) {
-      serve(ticket); // and says that it is sealed: the reader asks the master what became of it
+      serve(ticket); // the reply says "sealed", so the reader refreshes its layout
     } else if (primary != null && primary.leads()) {
       primary.use();
       serve(ticket);
     } else if (primary == null && secondary != null) {
       committedQueries.add(ticket, replica.now());
     } else {
-      refuse(ticket, ErrorCode.NOT_PRIMARY, "no valid lease here, nor a primary to ask");
+      refuse(ticket, ErrorCode.NOT_PRIMARY, "no valid lease and no known primary");
     }
   }
 
@@ -111,7 +110,7 @@ final class ReadQueue {
     if (primary == null) {
       refuse(ticket, ErrorCode.NOT_PRIMARY, "a strict read goes to the primary");
     } else if (primary.next().isEmpty()) {
-      serve(ticket); // alone, it has asked itself
+      serve(ticket); // there is no other member to query
     } else {
       primary.use();
       promiseQueries.add(ticket, replica.now());
@@ -136,7 +135,7 @@ final class ReadQueue {
     }
   }
 
-  /** The primary has told what is committed. */
+  /** Handles the primary's answer to a query for the commit point. */
   void committedAnswer(ServerId from, PeerMessage.CommittedAnswer answer) {
     if (secondary == null
         || !from.equals(secondary.primary())
@@ -145,7 +144,7 @@ final class ReadQueue {
     }
     List<WaitingRead> reads = committedQueries.answered(answer.queryNumber(), replica.now());
     if (!answer.valid()) {
-      // What is committed stays so, whoever leads: perhaps that is the seal.
+      // The commit point is valid even without a lease, and it may cover the seal.
       secondary.committed(answer.serial());
       if (replica.log.sealed()) {
         reads.forEach(read -> serve(read.ticket()));
@@ -161,7 +160,7 @@ final class ReadQueue {
     published();
   }
 
-  /** Serves whoever waited for what is published by now. */
+  /** Serves the waiting reads whose serial is now committed on this replica. */
   void published() {
     Iterator<Unpublished> each = unpublished.iterator();
     while (each.hasNext()) {
@@ -173,7 +172,7 @@ final class ReadQueue {
     }
   }
 
-  /** Somebody above asks whether anyone has promised higher. */
+  /** Handles an upstream member's query whether any member has promised a higher version. */
   void promiseQuery(ServerId from, PeerMessage.PromiseQuery query) {
     int position = positionIn(query);
     if (position < 0 || !replica.actsIn(query.version())) {
@@ -194,12 +193,12 @@ final class ReadQueue {
     replica.send(to, new PeerMessage.PromiseAnswer(replica.handle(), version, number, standing));
   }
 
-  /** Nobody from the sender down has promised higher, or somebody has. */
+  /** Handles the answer whether the sender or any member after it has promised a higher version. */
   void promiseAnswer(ServerId from, PeerMessage.PromiseAnswer answer) {
     boolean standing = answer.standing() && replica.actsIn(answer.version());
     if (primary != null && primary.version() == answer.version()) {
       if (primary.next().filter(from::equals).isPresent()) {
-        promisesTold(answer.queryNumber(), standing);
+        completeStrictReads(answer.queryNumber(), standing);
       }
     } else if (relay != null
         && relay.version() == answer.version()
@@ -209,7 +208,7 @@ final class ReadQueue {
     }
   }
 
-  private void promisesTold(long number, boolean standing) {
+  private void completeStrictReads(long number, boolean standing) {
     List<WaitingRead> reads = promiseQueries.answered(number, replica.now());
     if (standing) {
       reads.forEach(read -> serve(read.ticket()));

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What all roles of one copy share: its order, its promise, its disk queue, and who waits. */
+/** The state that all roles of a replica share: log, promise, disk queue and waiting frames. */
 final class Replica {
   final ChunkSpec spec;
   final Member self;
@@ -30,12 +30,13 @@ final class Replica {
   final DiskQueue disk;
   final Waiters waiters;
 
-  /** Highest version promised: nothing stamped lower is done from the moment it is set. */
+  /** The highest promised version. Lower versions are rejected as soon as this is set. */
   private long promised;
 
   /**
-   * The version whose start (or birth) this incarnation has taken part in; it acts in no other: its
-   * acknowledgements of an earlier life may have been given for records that it lost since.
+   * The version whose start, or the chunk's creation, this incarnation took part in. The replica
+   * acts in no other version, because it may have lost records that it acknowledged before a
+   * restart.
    */
   private long joined;
 
@@ -43,13 +44,13 @@ final class Replica {
   private Certainty certainty;
   private @Nullable String failure;
 
-  /** Damaged as a whole; else, where it is damaged, only blocks of its content are. */
+  /** Whether the whole replica is unusable, as opposed to having only some corrupt blocks. */
   private boolean unreadable;
 
-  private boolean waitsForRoom;
+  private boolean waitingForSpace;
 
   private boolean nearlyFull;
-  private boolean sealTold;
+  private boolean sealReported;
   private long checksumId;
   private long checksumSerial;
 
@@ -97,7 +98,7 @@ final class Replica {
     actions.add(new ReplicaAction.Note(kind, version, atNanos));
   }
 
-  // ---- standing ----------------------------------------------------------------------------
+  // ---- status ----
 
   ChunkHandle handle() {
     return spec.handle();
@@ -118,7 +119,7 @@ final class Replica {
     return joined;
   }
 
-  /** This incarnation has taken this version's start: it may act in it once it is durable. */
+  /** Records that this incarnation has the version start. It may act in it once that is durable. */
   void join(long version) {
     joined = version;
   }
@@ -131,14 +132,17 @@ final class Replica {
     return learner;
   }
 
-  /** Not damaged, no failed disk. */
-  boolean sound() {
+  /** Whether the replica is free of known corruption and disk failures. */
+  boolean healthy() {
     return failure == null && certainty != Certainty.DAMAGED;
   }
 
-  /** A version start from another replica, or activation as seed, lifts every mark. */
+  /**
+   * Clears the uncertain and learner marks, after a version start from another replica or
+   * activation as the seed.
+   */
   void becomeCertain() {
-    if (sound() && (certainty != Certainty.CERTAIN || learner)) {
+    if (healthy() && (certainty != Certainty.CERTAIN || learner)) {
       certainty = Certainty.CERTAIN;
       learner = false;
       disk.standing(certainty, false, now);
@@ -146,54 +150,52 @@ final class Replica {
   }
 
   /**
-   * At most blocks of its content do not match their checksums. Every block is checked when it is
-   * read, so the others are as good as ever.
+   * Whether any corruption is limited to content blocks. Every block is verified when it is read,
+   * so the intact blocks can still be served.
    */
   boolean readable() {
     return !unreadable;
   }
 
-  /** Damaged in blocks of its content, and in nothing else: others may have them. */
+  /** Whether only content blocks are corrupt, so that they can be repaired from other replicas. */
   boolean isMendable() {
-    return !sound() && readable();
+    return !healthy() && readable();
   }
 
-  /**
-   * Blocks of this copy's content do not match: it is told, and has no part in writing any more.
-   */
-  void damageBlocks(String why) {
+  /** Marks the replica as having corrupt blocks, reports it, and stops it from accepting writes. */
+  void damageBlocks(String reason) {
     if (certainty != Certainty.DAMAGED) {
       certainty = Certainty.DAMAGED;
-      failure = why;
-      waiters.refuseAbove(log.committedSerial(), ErrorCode.STALE_VERSION, why);
+      failure = reason;
+      waiters.refuseAbove(log.committedSerial(), ErrorCode.STALE_VERSION, reason);
       emit(new ReplicaAction.ReportReplica(report()));
     }
   }
 
-  /** This copy is damaged: it is told, and does nothing more that rests on its bytes. */
-  private void damage(String why) {
-    boolean worse = isMendable();
+  /** Marks the whole replica as unreadable and reports it. */
+  private void damage(String reason) {
+    boolean wasRepairable = isMendable();
     unreadable = true;
-    damageBlocks(why);
-    if (worse) {
+    damageBlocks(reason);
+    if (wasRepairable) {
       emit(new ReplicaAction.ReportReplica(report()));
     }
   }
 
   /**
-   * Its disk is full: it is as after a crash, and another core goes on with it once there is room.
+   * Records that the disk is full. Once there is space, the replica is recovered as after a crash
+   * and gets a new core.
    */
-  void waitForRoom() {
-    waitsForRoom = true;
+  void waitForSpace() {
+    waitingForSpace = true;
   }
 
-  /** The disk has failed: nothing is tried again. */
-  void fail(String why) {
+  /** Fails the replica after a disk error. No disk action is retried. */
+  void fail(String reason) {
     disk.fail();
-    damage(why);
+    damage(reason);
   }
 
-  /** Its disk has little room left, or has room again. */
   void nearlyFull(boolean is) {
     nearlyFull = is;
   }
@@ -202,18 +204,18 @@ final class Replica {
     return nearlyFull;
   }
 
-  /** May it act in this version: it has started it in this incarnation and promised no higher. */
+  /** Whether this incarnation took part in starting this version and has promised no higher one. */
   boolean actsIn(long version) {
-    return sound()
+    return healthy()
         && certainty == Certainty.CERTAIN
         && joined == version
         && log.version() == version
         && promised == version;
   }
 
-  /** Its health, as its chain is told. */
+  /** The health that this replica reports to its chain. */
   Health health(long version) {
-    if (!sound()) {
+    if (!healthy()) {
       return Health.DISK_FAILED;
     }
     if (promised > version) {
@@ -225,12 +227,12 @@ final class Replica {
     return nearlyFull ? Health.NEARLY_FULL : Health.GOOD;
   }
 
-  // ---- order -------------------------------------------------------------------------------
+  // ---- log ----
 
   /**
-   * Takes the mutation into the order and gives it to the disk.
+   * Appends the mutation to the log and submits it to the disk.
    *
-   * @param keepPayload somebody down the chain may need it again
+   * @param keepPayload whether the payload may have to be resent to a downstream member
    */
   void append(Mutation mutation, boolean force, boolean keepPayload, @Nullable Runnable whenDone) {
     if (mutation.kind() == MutationKind.FORGET) {
@@ -243,13 +245,15 @@ final class Replica {
     disk.append(
         mutation, force || reseals || spec.durability() == Durability.SYNCED, now, whenDone);
     if (mutation.seals()) {
-      sealTold = false;
+      sealReported = false;
       checksumSerial = mutation.serial();
       checksumId = disk.checksum(mutation.serial(), mutation.chunkLength(), now);
     }
   }
 
-  /** What this copy holds up to this serial is committed. True where any frame was answered. */
+  /**
+   * Commits up to this serial, or as far as is durable here. Returns whether a frame was answered.
+   */
   boolean commitTo(long serial) {
     long to = Math.min(serial, disk.durableSerial());
     if (to <= log.committedSerial()) {
@@ -258,24 +262,24 @@ final class Replica {
     log.commit(to);
     disk.commit(to, log.committedLength(), now);
     boolean answered = waiters.committed(to, log.committedSeal());
-    tellSeal();
+    reportSeal();
     return answered;
   }
 
-  /** Drops all above this serial; runs the rest once that is durable. */
+  /** Discards all mutations above this serial, and runs the callback once that is durable. */
   void cut(long serial, Runnable whenDone) {
     if (serial < log.lastSerial()) {
       log.cut(serial);
       if (joined > log.version()) {
-        joined = 0; // its version start is gone
+        joined = 0; // its version start was truncated
       }
       waiters.refuseAbove(serial, ErrorCode.STALE_VERSION, "the primary has changed");
       disk.cut(serial, log.lastLength(), now);
     }
-    disk.whenQuiet(whenDone);
+    disk.afterOutstanding(whenDone);
   }
 
-  /** The store has computed the checksum of the sealed content. */
+  /** Handles the checksum of the sealed content, computed by the store. */
   void checksummed(long id, int checksum) {
     if (id != checksumId) {
       return;
@@ -285,36 +289,36 @@ final class Replica {
     if (seal != null && seal.serial() == checksumSerial) {
       waiters.sealed(seal);
     }
-    tellSeal();
+    reportSeal();
   }
 
-  private void tellSeal() {
+  private void reportSeal() {
     SealPoint seal = log.committedSeal();
-    if (seal != null && seal.checksum().isPresent() && !sealTold) {
-      sealTold = true;
+    if (seal != null && seal.checksum().isPresent() && !sealReported) {
+      sealReported = true;
       emit(new ReplicaAction.ReportReplica(report()));
       disk.compact(log.snapshot(), now);
     }
   }
 
-  /** A restart found a seal whose checksum was never computed. */
+  /** Requests the seal's checksum if it was not computed before a restart. */
   void completeSeal() {
     SealPoint seal = log.heldSeal();
-    if (seal != null && seal.checksum().isEmpty() && checksumId == 0 && sound()) {
+    if (seal != null && seal.checksum().isEmpty() && checksumId == 0 && healthy()) {
       checksumSerial = seal.serial();
-      // Version starts may be committed behind it; they leave the content as it is, and the store
-      // has no older one than what is committed.
+      // Version starts may be committed after the seal. They do not change the content, and the
+      // store cannot compute a checksum as of a serial below the commit point.
       long asOf = Math.max(seal.serial(), log.committedSerial());
       checksumId = disk.checksum(asOf, seal.lengthBytes(), now);
     } else if (seal != null && checksumId == 0) {
-      sealTold = true;
+      sealReported = true;
     }
   }
 
   Heartbeat.ReplicaReport report() {
     SealPoint seal = log.committedSeal();
     Heartbeat.ReplicaState state =
-        !sound()
+        !healthy()
             ? Heartbeat.ReplicaState.DAMAGED
             : learner
                 ? Heartbeat.ReplicaState.LEARNER
@@ -331,7 +335,7 @@ final class Replica {
         log.committedLength(),
         seal == null ? Optional.empty() : seal.seal(),
         isMendable(),
-        unreadable && !waitsForRoom);
+        unreadable && !waitingForSpace);
   }
 
   /** The accepted version: that of the last version start that is durable. */

@@ -9,77 +9,79 @@ import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
 
 /**
- * What a step wants done. Disk actions of one chunk are carried out one after another in the order
- * of their ids, across steps; everything else leaves at once, in the order given.
+ * An effect requested by a step of {@link ReplicaCore}. The disk actions of a chunk run one at a
+ * time in id order, across steps. All other actions run immediately, in list order.
  */
 public sealed interface ReplicaAction {
 
   // ---- disk, in step order -----------------------------------------------------------------
 
   /**
-   * Done by the chunk's queue. Ids count 1, 2, 3 ... for each {@link ReplicaCore}; completion is
-   * told in that order by {@link ReplicaEvent.DiskDone}, many at once where one fsync covers them.
+   * An action for the chunk's disk queue. Each {@link ReplicaCore} numbers them from 1. {@link
+   * ReplicaEvent.DiskDone} reports completions in that order, several at once if they share an
+   * fsync.
    */
   sealed interface DiskAction extends ReplicaAction {
     long id();
   }
 
   /**
-   * Append the record to the journal (payload in place where the rules of section 6 allow).
+   * Appends the record to the journal. The payload goes directly into the data file if protocol
+   * section 6 allows it.
    *
-   * @param force done only when it, and every record before it, is fsynced; else when the kernel
-   *     has it
+   * @param force if true, completes when this and all earlier records are fsynced; otherwise when
+   *     the record is in the page cache
    */
   record Append(long id, Mutation mutation, boolean force) implements DiskAction {}
 
-  /** Everything up to this serial is committed, the chunk is this long. No fsync. */
+  /** Advances the commit point to this serial, at which the chunk has this length. No fsync. */
   record Commit(long id, long serial, long lengthBytes) implements DiskAction {}
 
-  /** Store the promise; done when fsynced, with all records appended before it. */
+  /** Stores a promise. Completes when it and all earlier records are fsynced. */
   record StorePromise(long id, long version) implements DiskAction {}
 
-  /** Drop all records above this serial; the chunk is this long then. Done when fsynced. */
+  /** Discards all records above this serial, leaving this chunk length. Completes when fsynced. */
   record Cut(long id, long serial, long lengthBytes) implements DiskAction {}
 
-  /** Set or lift the mark, and whether this copy is a learner. Done when fsynced. */
+  /** Stores the replica's certainty and whether it is a learner. Completes when fsynced. */
   record StoreStanding(long id, Heartbeat.Certainty certainty, boolean learner)
       implements DiskAction {}
 
   /**
-   * CRC32C of the content as of this serial, records not yet in place counted in; answered by
-   * {@link ReplicaEvent.Checksummed} and remembered with the seal.
+   * Computes the CRC32C of the content as of this serial, including payload that is still only in
+   * the journal. The result arrives as {@link ReplicaEvent.Checksummed} and is kept with the seal.
    */
   record ComputeChecksum(long id, long serial, long lengthBytes) implements DiskAction {}
 
   /**
-   * Read records back, with payload, from this serial on, at least one and no more than about this
-   * many bytes; answered by {@link ReplicaEvent.RecordsRead}.
+   * Reads records with their payload, starting at this serial: at least one, and up to about {@code
+   * maxBytes}. The result arrives as {@link ReplicaEvent.RecordsRead}.
    */
   record ReadBack(long id, long fromSerial, long maxBytes) implements DiskAction {}
 
   /**
-   * Replace the journal up to the snapshot's serial (which is committed) by this snapshot; records
-   * above it stay. Everything up to it is in place and fsynced first.
+   * Replaces the journal's records up to the snapshot's serial, which is committed, with the
+   * snapshot. Their payload is first written to the data file and fsynced. Later records are kept.
    */
   record Compact(long id, ReplicaImage.Snapshot snapshot) implements DiskAction {}
 
   // ---- peers and clients -------------------------------------------------------------------
 
-  /** To the core of the same chunk at that server; dropped where there is no way. */
+  /** Sends a message to the chunk's replica on another server. Dropped if that is unreachable. */
   record Send(ServerId to, PeerMessage message) implements ReplicaAction {}
 
   /** Answers a frame. */
   record Answer(long ticket, FrameAnswer answer) implements ReplicaAction {}
 
   /**
-   * The read may be served: committed bytes below this length, as of this serial or later.
+   * Serves a read from the committed bytes below this length, as of this serial or later.
    *
-   * @param sealed true where the chunk ends here
+   * @param sealed whether the chunk is sealed at this length
    */
   record ServeRead(long ticket, long serial, long lengthBytes, long version, boolean sealed)
       implements ReplicaAction {}
 
-  /** The read is refused: STALE_VERSION, NOT_PRIMARY, CORRUPT, TIMED_OUT or BUSY. */
+  /** Refuses a read with STALE_VERSION, NOT_PRIMARY, UNREACHABLE, CORRUPT, TIMED_OUT or BUSY. */
   record RefuseRead(long ticket, ErrorCode code, String message) implements ReplicaAction {}
 
   // ---- for the next heartbeat --------------------------------------------------------------
@@ -87,24 +89,24 @@ public sealed interface ReplicaAction {
   /** The answer to a seal command. */
   record ReportSeal(Heartbeat.SealAnswer answer) implements ReplicaAction {}
 
-  /** A version start is durable here. */
+  /** Reports that a version start is durable on this replica. */
   record ReportVersionStarted(Heartbeat.VersionStarted started) implements ReplicaAction {}
 
-  /** A member of the chain has failed; told again every second while it lasts. */
+  /** Reports a failed member of the chain. Repeated every second while the failure lasts. */
   record ReportFailedMember(Heartbeat.FailedMember failed) implements ReplicaAction {}
 
-  /** This copy has changed: sealed, damaged, no learner any more. */
+  /** Reports a change of state: the replica is sealed, corrupt, or no longer a learner. */
   record ReportReplica(Heartbeat.ReplicaReport report) implements ReplicaAction {}
 
-  /** Give the lease back; from this step on nothing is done under it. */
+  /** Releases the lease. The core does not use it after this step. */
   record ReleaseLease(Heartbeat.LeaseName lease) implements ReplicaAction {}
 
-  // ---- for people --------------------------------------------------------------------------
+  // ---- event log ----
 
   /**
-   * Record an event of this chunk.
+   * Records an event for this chunk.
    *
-   * @param atNanos when, on the clock of {@code now}
+   * @param atNanos the time of the event, on the clock passed to {@link ReplicaCore#step}
    */
   record Note(EventKind kind, long version, long atNanos) implements ReplicaAction {}
 }

@@ -22,20 +22,20 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one copy of a chunk: takes events one at a time, answers with actions.
+ * The state machine of one replica. Each step takes an event and returns actions.
  *
- * <p><b>The fence.</b> A promise takes effect the moment its step begins: every role at a lower
- * version ends there, and whatever is stamped lower is refused from then on. It is answered when
- * the disk has it, which, the disk's order being the steps' order, is after every append accepted
- * before it. So appends and promises are in one order, the answer to a seal counts all that came
- * before it, and nothing after it is acknowledged (protocol, sections 0.4 and 4).
+ * <p><b>Fencing.</b> A promise takes effect at the start of its step: all roles of lower versions
+ * end, and messages of lower versions are refused from then on. The promise is confirmed once it is
+ * on disk. Disk actions run in step order, so by then every earlier append is on disk too. The
+ * answer to a seal command therefore includes all appends accepted before the promise, and no later
+ * append of a lower version is acknowledged (protocol, sections 0.4 and 4).
  *
- * <p><b>Roles.</b> At most one of primary and secondary, at the accepted version; at most one of
- * seed and target, at the promised version. A copy acts only in a version whose birth or version
- * start this incarnation has taken part in: what an earlier incarnation has acknowledged, this one
- * may have lost.
+ * <p><b>Roles.</b> A replica is primary, secondary or neither in its accepted version. It is the
+ * seed (recovery source), a recovery target or neither in its promised version. It acts in a
+ * version only if this incarnation took part in the chunk's creation or the version start, because
+ * a restart may have lost acknowledged writes.
  *
- * <p><b>Threads.</b> One step at a time, on whichever thread; no step blocks.
+ * <p><b>Threads.</b> Steps run one at a time, on any thread, and never block.
  *
  * @see ReplicaEvent
  * @see ReplicaAction
@@ -44,11 +44,11 @@ public final class ReplicaCore {
   /** The bound on {@link #pendingBytes}. */
   public static final long PENDING_BYTES = 16L << 20;
 
-  /** Most frames that wait for a grant to arrive. */
-  private static final int MOST_WAITING = 256;
+  /** Maximum number of frames that may wait for a lease grant. */
+  private static final int MAX_WAITING_FRAMES = 256;
 
-  /** How often a busy copy looks at its clock. */
-  private static final long BUSY_NANOS = 50_000_000;
+  /** The tick interval while work is outstanding. */
+  private static final long TICK_NANOS = 50_000_000;
 
   private final Replica replica;
   private final ReadQueue reads;
@@ -60,20 +60,22 @@ public final class ReplicaCore {
   /** Frames of a version whose grant has not arrived yet. */
   private final ArrayDeque<WaitingFrame> early = new ArrayDeque<>();
 
-  /** Who waits for pending serials of a version that is over, until here. */
+  /** When to refuse the frames that still wait for uncommitted serials of an ended version. */
   private long orphansUntil = Long.MAX_VALUE;
 
-  /** The answer to the promised version's seal: the same however often it is asked. */
+  /**
+   * The cached answer to the seal command of the promised version, so that retries get the same.
+   */
   private Heartbeat.@Nullable SealAnswer sealAnswer;
 
   private boolean promiseDurable = true;
   private boolean sealAsked;
 
-  /** The version start is durable and still to be told: by which seed. */
+  /** The seed of a durable version start that has not been reported to the master yet. */
   private @Nullable ServerId startedBy;
 
   private long deadWatermark;
-  private List<SessionId> living = List.of();
+  private List<SessionId> live = List.of();
 
   /** The newest sessions whose results may be dropped; kept for the next grant. */
   private ReplicaEvent.@Nullable SessionsDead forgettable;
@@ -88,28 +90,32 @@ public final class ReplicaCore {
     reads = new ReadQueue(replica);
   }
 
-  /** A chunk at its birth in this incarnation: it may act in version 1 at once. */
-  public static ReplicaCore born(ReplicaImage newborn, LeaseTerms terms) {
-    return new ReplicaCore(newborn, terms, 1);
+  /**
+   * Creates the core of a chunk created by this incarnation. It may act in version 1 immediately.
+   */
+  public static ReplicaCore born(ReplicaImage image, LeaseTerms terms) {
+    return new ReplicaCore(image, terms, 1);
   }
 
-  /** Goes on from what the disk has: it acts again from the next version start on. */
+  /** Restores a core from disk. It cannot take part in writes until the next version start. */
   public static ReplicaCore restarted(ReplicaImage image, LeaseTerms terms) {
     return new ReplicaCore(image, terms, 0);
   }
 
-  /** The core of a copy that counts as damaged only because there was no room to recover it. */
+  /**
+   * Restores a replica that is marked as damaged only because the disk was too full to recover it.
+   */
   public static ReplicaCore withoutRoom(ReplicaImage image, LeaseTerms terms) {
     ReplicaCore core = restarted(image, terms);
-    core.replica.waitForRoom();
+    core.replica.waitForSpace();
     return core;
   }
 
   /**
-   * Takes in one event.
+   * Processes one event.
    *
-   * @param now the server's monotonic clock, nanoseconds; never smaller than in the step before
-   * @return what to do, in order; the caller owns the list
+   * @param now the server's monotonic clock in nanoseconds; must not decrease between steps
+   * @return the actions to perform, in order; the caller owns the list
    */
   public List<ReplicaAction> step(ReplicaEvent event, long now) {
     steps++;
@@ -126,7 +132,7 @@ public final class ReplicaCore {
       case ReplicaEvent.Commanded(Heartbeat.Command command) -> command(command);
       case ReplicaEvent.SessionsDead dead -> sessionsDead(dead);
       case ReplicaEvent.DiskDone(long throughId) -> diskDone(throughId);
-      case ReplicaEvent.DiskFailed(String why, boolean full) -> diskFailed(why, full);
+      case ReplicaEvent.DiskFailed(String reason, boolean full) -> diskFailed(reason, full);
       case ReplicaEvent.SpaceChanged(boolean nearlyFull) -> replica.nearlyFull(nearlyFull);
       case ReplicaEvent.RecordsRead read -> {
         if (seed != null) {
@@ -134,7 +140,7 @@ public final class ReplicaCore {
         }
       }
       case ReplicaEvent.Checksummed(long id, int checksum) -> checksummed(id, checksum);
-      case ReplicaEvent.DamageFound(String why) -> blocksDamaged(why);
+      case ReplicaEvent.DamageFound(String reason) -> blocksDamaged(reason);
       case ReplicaEvent.CompactionWanted() -> replica.disk.compact(replica.log.snapshot(), now);
       case ReplicaEvent.Tick() -> tick();
     }
@@ -162,19 +168,19 @@ public final class ReplicaCore {
       primary.frame(ticket, frame);
     } else if (seal != null
         && seal.checksum().isPresent()
-        && replica.sound()
+        && replica.healthy()
         && replica.log.endOf(frame.version()) >= seal.serial()
         && replica.log.sealed()) {
       FrameAnswer answer = FrameChecks.answerSealed(replica.log, frame, seal);
       replica.emit(new ReplicaAction.Answer(ticket, answer));
     } else if (primary != null && frame.version() == primary.version()) {
       primary.frame(ticket, frame);
-    } else if (!replica.sound() || frame.version() < replica.promised()) {
+    } else if (!replica.healthy() || frame.version() < replica.promised()) {
       refuse(ticket, ErrorCode.STALE_VERSION, "version " + replica.promised() + " is promised");
     } else if (secondary != null && frame.version() == secondary.version()) {
       refuse(ticket, ErrorCode.NOT_PRIMARY, "the primary is " + secondary.primary());
-    } else if (early.size() >= MOST_WAITING) {
-      refuse(ticket, ErrorCode.BUSY, "too many frames wait for a grant");
+    } else if (early.size() >= MAX_WAITING_FRAMES) {
+      refuse(ticket, ErrorCode.BUSY, "too many frames are waiting for a lease grant");
     } else {
       early.add(new WaitingFrame(ticket, frame, until));
     }
@@ -203,7 +209,7 @@ public final class ReplicaCore {
     if (version != replica.promised()
         || version != replica.joined()
         || version != replica.durableVersion()
-        || !replica.sound()
+        || !replica.healthy()
         || members.isEmpty()
         || !members.get(0).equals(replica.self)) {
       replica.emit(
@@ -211,21 +217,21 @@ public final class ReplicaCore {
       return;
     }
     replica.becomeCertain();
-    settledRoles();
+    endRecovery();
     primary = new PrimaryRole(replica, grant, granted.lease());
-    primary.sessionsDead(deadWatermark, living);
+    primary.sessionsDead(deadWatermark, live);
     secondary = null;
     orphansUntil = Long.MAX_VALUE;
     reads.roles(primary, null);
-    // activated: all members have the version start, so all below it is committed
+    // Activation means that all members have the version start, so it is committed.
     replica.commitTo(grant.configuration().firstSerial());
     primary.settle();
     forgetSessions();
     replayEarly();
   }
 
-  /** The version is active: what recovery there was is over. */
-  private void settledRoles() {
+  /** Ends the recovery roles once the version is active. */
+  private void endRecovery() {
     if (seed != null) {
       seed.activated();
     }
@@ -252,9 +258,9 @@ public final class ReplicaCore {
       return;
     }
     deadWatermark = dead.watermark();
-    living = dead.living();
+    live = dead.living();
     if (primary != null) {
-      primary.sessionsDead(deadWatermark, living);
+      primary.sessionsDead(deadWatermark, live);
     }
   }
 
@@ -276,9 +282,9 @@ public final class ReplicaCore {
         }
       }
       case Heartbeat.SettledCommand settled -> settled(settled.version(), settled.serial());
-      case Heartbeat.CopyCommand copy -> {} // the copier's
-      case Heartbeat.MendCommand mend -> {} // the mender's
-      case Heartbeat.DeleteCommand delete -> {} // the shell's, which asks mayDelete
+      case Heartbeat.CopyCommand copy -> {} // handled by ChunkCopier
+      case Heartbeat.MendCommand mend -> {} // handled by BlockMender
+      case Heartbeat.DeleteCommand delete -> {} // handled by the caller; see mayDelete
     }
   }
 
@@ -290,7 +296,7 @@ public final class ReplicaCore {
       promise(command.version());
       sealAsked = true;
     } else if (command.version() < replica.promised()) {
-      answerSeal(sealAnswer(command.version())); // refused: it tells what is promised
+      answerSeal(sealAnswer(command.version())); // a refusal that names the promised version
     } else if (sealAnswer != null) {
       answerSeal(sealAnswer);
     } else {
@@ -299,7 +305,7 @@ public final class ReplicaCore {
     answerPromised();
   }
 
-  /** Everything stamped lower is over, from here on. */
+  /** Promises this version, which ends the roles and waiting frames of all lower versions. */
   private void promise(long version) {
     replica.setPromised(version);
     promiseDurable = false;
@@ -350,9 +356,10 @@ public final class ReplicaCore {
     if (!sealAsked) {
       return;
     }
-    if (!replica.sound()) {
+    if (!replica.healthy()) {
       sealAsked = false;
-      answerSeal(sealAnswer(replica.promised())); // it counts as damage, promised or not
+      answerSeal(
+          sealAnswer(replica.promised())); // reports the damage without waiting for the promise
     } else if (promiseDurable && replica.disk.durableSerial() == replica.log.lastSerial()) {
       sealAsked = false;
       sealAnswer = sealAnswer(replica.promised());
@@ -382,36 +389,36 @@ public final class ReplicaCore {
 
   private void recover(Heartbeat.RecoverCommand command) {
     long version = command.version();
-    if (!replica.sound() || version < replica.promised()) {
+    if (!replica.healthy() || version < replica.promised()) {
       return;
     }
     if (version > replica.promised()) {
       promise(version);
     }
     if (target != null || (replica.log.version() == version && replica.joined() != version)) {
-      return; // another seed's, or an earlier incarnation's: never two
+      return; // another seed or an earlier incarnation started this version
     }
     if (seed == null) {
       seed = SeedRole.begin(replica, command, () -> started(version, replica.self.server()));
     } else if (replica.durableVersion() == version) {
       startedBy = replica.self.server();
-      tellStarted();
+      reportStarted();
     }
     if (primary == null) {
       seed.targets(command.targets());
     }
   }
 
-  /** The version start is durable: the version is accepted. */
+  /** Called when the version start is durable, which makes the version the accepted one. */
   private void started(long version, ServerId by) {
     if (replica.log.version() == version && replica.promised() == version) {
       replica.note(EventKind.REPLICA_STARTED_VERSION, version, replica.now());
       startedBy = by;
-      tellStarted();
+      reportStarted();
     }
   }
 
-  private void tellStarted() {
+  private void reportStarted() {
     if (startedBy != null) {
       Heartbeat.VersionStarted started = SeedRole.started(replica, startedBy);
       if (started != null) {
@@ -421,7 +428,7 @@ public final class ReplicaCore {
     }
   }
 
-  /** The master has logged it: of what that version's order is here, this much is committed. */
+  /** Commits this version's mutations up to a serial that the master has logged as committed. */
   private void settled(long version, long serial) {
     long end = replica.log.endOf(version);
     boolean sealed = replica.log.heldSeal() != null;
@@ -432,7 +439,7 @@ public final class ReplicaCore {
       if (replica.joined() == version) {
         replica.becomeCertain();
       }
-      settledRoles();
+      endRecovery();
     }
     replica.commitTo(Math.min(serial, end));
     replayEarly();
@@ -473,14 +480,14 @@ public final class ReplicaCore {
     long version = forward.mutation().version();
     int position = forward.chain().indexOf(replica.self);
     if (!replica.actsIn(version) || position < 1 || primary != null) {
-      sayHealth(from, version);
+      sendHealth(from, version);
       return;
     }
     if (replica.durableVersion() != version) {
-      return; // cannot be active yet
+      return; // the version cannot be active yet
     }
     if (secondary == null || !secondary.isIn(forward.chain())) {
-      settledRoles();
+      endRecovery();
       List<Member> chain = List.copyOf(forward.chain());
       secondary =
           new SecondaryRole(replica, version, chain, position, replica.log.startOf(version));
@@ -489,8 +496,8 @@ public final class ReplicaCore {
     secondary.forward(from, forward);
   }
 
-  /** What a member is told that takes this copy for one of its chain. */
-  private void sayHealth(ServerId to, long version) {
+  /** Reports this replica's health to a member that wrongly treats it as an active secondary. */
+  private void sendHealth(ServerId to, long version) {
     replica.send(
         to,
         new PeerMessage.ChainProgress(
@@ -503,7 +510,7 @@ public final class ReplicaCore {
     if (secondary != null && secondary.version() == committed.version()) {
       secondary.committedAlone(from, committed.serial());
     } else if (!replica.actsIn(committed.version())) {
-      sayHealth(from, committed.version());
+      sendHealth(from, committed.version());
     }
   }
 
@@ -532,7 +539,7 @@ public final class ReplicaCore {
         || !message.seed().equals(from)) {
       return;
     }
-    if (version < replica.promised() || !replica.sound()) {
+    if (version < replica.promised() || !replica.healthy()) {
       replica.send(
           from,
           new PeerMessage.ReconcileRefused(
@@ -540,12 +547,12 @@ public final class ReplicaCore {
               replica.self.server(),
               version,
               replica.promised(),
-              !replica.sound()));
+              !replica.healthy()));
       return;
     }
     if (seed != null || primary != null || secondary != null) {
       if (version == replica.promised()) {
-        return; // a late double: the version is active, or has another seed
+        return; // a late duplicate: the version is active or has another seed
       }
     }
     if (version > replica.promised()) {
@@ -597,16 +604,16 @@ public final class ReplicaCore {
     }
   }
 
-  private void diskFailed(String why, boolean full) {
+  private void diskFailed(String reason, boolean full) {
     if (full) {
-      replica.waitForRoom();
+      replica.waitForSpace();
     }
-    replica.fail(why);
+    replica.fail(reason);
     damaged();
   }
 
-  private void blocksDamaged(String why) {
-    replica.damageBlocks(why);
+  private void blocksDamaged(String reason) {
+    replica.damageBlocks(reason);
     damaged();
   }
 
@@ -625,7 +632,7 @@ public final class ReplicaCore {
 
   private void checksummed(long id, int checksum) {
     replica.checksummed(id, checksum);
-    tellStarted();
+    reportStarted();
     replayEarly();
   }
 
@@ -673,12 +680,12 @@ public final class ReplicaCore {
 
   private void planTick() {
     if (tickAt == Long.MAX_VALUE && busy()) {
-      tickAt = replica.now() + BUSY_NANOS;
+      tickAt = replica.now() + TICK_NANOS;
     }
   }
 
   /**
-   * When a {@link ReplicaEvent.Tick} is due; {@code Long.MAX_VALUE} where nothing is waited for.
+   * When the next {@link ReplicaEvent.Tick} is due, or {@code Long.MAX_VALUE} if none is needed.
    */
   public long wakeAt() {
     long at = tickAt;
@@ -691,21 +698,21 @@ public final class ReplicaCore {
     return at;
   }
 
-  // ---- asked by the shell ------------------------------------------------------------------
+  // ---- queries ----
 
-  /** What this copy is, for a report to the master. */
+  /** The replica's state, as reported to the master. */
   public Heartbeat.ReplicaReport report() {
     return replica.report();
   }
 
-  /** This copy: server, disk and replica id. */
+  /** The server, disk and id of this replica. */
   public Member self() {
     return replica.self;
   }
 
   /**
-   * Payload bytes that are held until they are committed; while it is above {@link #PENDING_BYTES},
-   * the shell takes in no more frames for this chunk.
+   * The payload bytes held in memory until they are committed. The caller must stop submitting
+   * frames for this chunk while this exceeds {@link #PENDING_BYTES}.
    */
   public long pendingBytes() {
     return replica.log.pendingBytes();
@@ -722,7 +729,7 @@ public final class ReplicaCore {
         : replica.log.committedSerial() + 1;
   }
 
-  /** True while it is primary and its lease is valid at this instant. */
+  /** Whether this replica is the primary and its lease is valid at the given time. */
   public boolean leads(long now) {
     return primary != null && primary.leadsAt(now);
   }
@@ -736,48 +743,48 @@ public final class ReplicaCore {
       return replica.actsIn(version);
     }
     SealPoint own = replica.log.heldSeal();
-    return replica.sound() && own != null && own.seal().equals(seal);
+    return replica.healthy() && own != null && own.seal().equals(seal);
   }
 
-  /** True where the order to delete this copy still applies to it. */
+  /** Whether the delete command still applies to this replica. */
   public boolean mayDelete(Heartbeat.DeleteCommand command) {
     return command.replica().equals(replica.self.replica())
         && replica.log.version() <= command.highestVersion();
   }
 
-  /** True where it is damaged, and by nothing but blocks of its content: they can be mended. */
+  /** Whether only content blocks are corrupt, so that they can be repaired from other replicas. */
   public boolean isMendable() {
     return replica.isMendable();
   }
 
-  /** What it says of itself in a seal's answer. */
+  /** The certainty that this replica reports in answer to a seal command. */
   public Heartbeat.Certainty certainty() {
-    return replica.sound() ? replica.certainty() : Heartbeat.Certainty.DAMAGED;
+    return replica.healthy() ? replica.certainty() : Heartbeat.Certainty.DAMAGED;
   }
 
-  /** The committed state: what a copy for a learner starts from, and what a compaction writes. */
+  /** The committed state, used to copy the replica to a learner and to compact the journal. */
   public ReplicaImage.Snapshot snapshot() {
     return replica.log.snapshot();
   }
 
-  /** The serial with which this version starts here, where it has started. */
+  /** The serial of this version's start, if it is in the history. */
   public OptionalLong startOf(long version) {
     return replica.log.endOf(version) < 0
         ? OptionalLong.empty()
         : OptionalLong.of(replica.log.startOf(version));
   }
 
-  /** The last serial that its disk has told to be stored, as the chunk's durability wants it. */
+  /** The last serial that is journaled as the chunk's durability level requires. */
   public long durableSerial() {
     return replica.disk.durableSerial();
   }
 
-  /** How many steps it has taken: whoever watches sees whether a task has changed anything. */
+  /** The number of steps taken, which lets an observer detect whether a task changed the core. */
   public long steps() {
     return steps;
   }
 
-  /** Checks what must hold after each step; throws where it does not. */
+  /** Checks the invariants that must hold after each step, and throws if one is violated. */
   public void invariant() {
     replica.log.invariant();
     check(replica.promised() >= replica.log.version(), "accepted above promised");

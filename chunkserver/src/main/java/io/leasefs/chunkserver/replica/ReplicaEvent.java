@@ -11,49 +11,50 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 
-/** What can happen to one copy of a chunk. Every one is safe to repeat. */
+/** An input to {@link ReplicaCore}. Every event is safe to repeat. */
 public sealed interface ReplicaEvent {
   /**
-   * A client's frame. Its payload has been checked against its checksums.
+   * A client's frame, whose payload has been verified against its checksums.
    *
-   * @param ticket names the frame towards the shell; it comes back in exactly one {@link
+   * @param ticket identifies the frame to the caller; returned in exactly one {@link
    *     ReplicaAction.Answer}, in this step or a later one
    */
   record FrameArrived(long ticket, Frame frame) implements ReplicaEvent {}
 
-  /** A peer's message. Payloads have been checked. */
+  /** A message from a peer, whose payload has been verified. */
   record PeerArrived(ServerId from, PeerMessage message) implements ReplicaEvent {}
 
-  /** The stream to or from this peer broke: what was under way is lost. */
+  /** The stream to or from this peer failed, and messages in flight are lost. */
   record PeerBroken(ServerId peer) implements ReplicaEvent {}
 
   /**
-   * A read.
+   * A read request.
    *
-   * @param ticket comes back in exactly one {@link ReplicaAction.ServeRead} or {@link
+   * @param ticket returned in exactly one {@link ReplicaAction.ServeRead} or {@link
    *     ReplicaAction.RefuseRead}
    */
   record ReadArrived(long ticket, ReadRequest request) implements ReplicaEvent {}
 
-  /** Whoever waited under this ticket (frame or read) is gone; nothing comes back for it. */
+  /** The frame or read with this ticket was cancelled and gets no answer. */
   record TicketDropped(long ticket) implements ReplicaEvent {}
 
-  /** The lease arrived, and {@code HeldLeases} took it. */
+  /** A lease was granted, and {@code HeldLeases} accepted it. */
   record Granted(LeaseGrant grant, LeaseValidity lease) implements ReplicaEvent {}
 
-  /** The lease at this version is over: revoked, released, or the session is gone. */
+  /** The lease of this version was revoked or released, or its session ended. */
   record LeaseOver(long version) implements ReplicaEvent {}
 
   /**
-   * An order of the master: seal, recover, close, release or settled. Copy and delete are the
-   * shell's (see {@link ReplicaCore#mayDelete}).
+   * A seal, recover, close or settled command from the master. The caller handles copy, repair and
+   * delete commands itself (see {@link ReplicaCore#mayDelete}).
    */
   record Commanded(Heartbeat.Command command) implements ReplicaEvent {}
 
   /**
-   * All sessions below the watermark are dead, but for the exceptions.
+   * All client sessions below the watermark are dead, except those in {@code living}.
    *
-   * @param forget true ten minutes later: their rows may go, and they are refused for ever
+   * @param forget true ten minutes after they ended: their results may be dropped, and their frames
+   *     are then refused permanently
    */
   record SessionsDead(long watermark, List<SessionId> living, boolean forget)
       implements ReplicaEvent {
@@ -62,16 +63,18 @@ public sealed interface ReplicaEvent {
     }
   }
 
-  /** The store has carried out all disk actions up to and including this id. */
+  /** The store has completed all disk actions up to and including this id. */
   record DiskDone(long throughId) implements ReplicaEvent {}
 
-  /** The disk has turned nearly full, or is that no more: chunks should not grow while it is. */
+  /**
+   * The disk became nearly full, or has space again. Chunks should not grow on a nearly full disk.
+   */
   record SpaceChanged(boolean nearlyFull) implements ReplicaEvent {}
 
   /**
-   * A disk action failed: this copy is damaged from now on; nothing is tried again.
+   * A disk action failed. The replica is marked as damaged, and the action is not retried.
    *
-   * @param full only for want of room: nothing that was stored is lost
+   * @param full true if the disk only ran out of space, so that no stored data is lost
    */
   record DiskFailed(String why, boolean full) implements ReplicaEvent {
     public DiskFailed(String why) {
@@ -80,10 +83,10 @@ public sealed interface ReplicaEvent {
   }
 
   /**
-   * Answers {@link ReplicaAction.ReadBack}.
+   * The result of {@link ReplicaAction.ReadBack}.
    *
-   * @param records in order from the serial asked for, with payload; empty where the journal does
-   *     not reach back so far
+   * @param records consecutive records from the requested serial, with payload; empty if the
+   *     journal no longer holds that serial
    */
   record RecordsRead(long id, List<Mutation> records) implements ReplicaEvent {
     public RecordsRead {
@@ -91,15 +94,17 @@ public sealed interface ReplicaEvent {
     }
   }
 
-  /** Answers {@link ReplicaAction.ComputeChecksum}. */
+  /** The result of {@link ReplicaAction.ComputeChecksum}. */
   record Checksummed(long id, int checksum) implements ReplicaEvent {}
 
-  /** Scrub or a read found a block that does not match: this copy is damaged. */
+  /** The scrubber or a read found a block that does not match its checksum. */
   record DamageFound(String why) implements ReplicaEvent {}
 
-  /** The store would like to compact the journal; answered by {@link ReplicaAction.Compact}. */
+  /**
+   * The store requests a journal compaction. The core responds with {@link ReplicaAction.Compact}.
+   */
   record CompactionWanted() implements ReplicaEvent {}
 
-  /** Time has passed; due by {@link ReplicaCore#wakeAt} at the latest. */
+  /** A timer tick, which must be delivered no later than {@link ReplicaCore#wakeAt}. */
   record Tick() implements ReplicaEvent {}
 }

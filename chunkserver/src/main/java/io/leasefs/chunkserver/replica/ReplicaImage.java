@@ -12,18 +12,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A copy of a chunk as its disk has it: a snapshot at a committed serial, and the headers of the
- * records that the journal holds above it. What the core needs to go on after a restart, and what a
- * learner is handed.
+ * The persistent state of a replica: a snapshot at a committed serial, and the headers of the
+ * journal records after it. Used to restore a core after a restart and to initialize a learner.
  *
- * @param spec what never changes
- * @param self this copy: server, disk, replica id
- * @param promised highest version promised; at least the accepted one
- * @param learner true until a version start has been taken from a seed
+ * @param spec the chunk's immutable properties
+ * @param self the server, disk and id of this replica
+ * @param promised the highest promised version; at least the accepted one
+ * @param learner true until the replica has received a version start from a seed
  * @param certainty CERTAIN, UNCERTAIN or DAMAGED
  * @param snapshot the chunk's state at a committed serial
- * @param committedSerial highest serial known to be committed; at least the snapshot's
- * @param tail records from the snapshot's serial + 1 on, without payload (FORGET keeps its own)
+ * @param committedSerial the highest serial known to be committed; at least the snapshot's
+ * @param tail the records after the snapshot, without payload except for FORGET
  */
 public record ReplicaImage(
     ChunkSpec spec,
@@ -44,18 +43,19 @@ public record ReplicaImage(
   }
 
   /**
-   * The state of a chunk right after one serial: all that a journal may forget about the records
-   * below it.
+   * The state of a chunk immediately after one serial. It replaces the journal records up to that
+   * serial.
    *
-   * @param serial the last mutation counted in
+   * @param serial the last mutation included
    * @param lengthBytes the chunk's length
-   * @param history the newest versions and where they start, oldest first; never empty
-   * @param rows the table of results, by session
-   * @param deadSessions sessions whose unknown sequences are refused, ascending
-   * @param forgottenBelow sessions below are refused for ever, but for the exceptions
-   * @param forgottenExceptions those below that lived when the rest was forgotten, ascending
-   * @param fenceFloor the lowest token accepted
-   * @param seal where the chunk is sealed
+   * @param history the newest versions and their first serials, oldest first; never empty
+   * @param rows the dedup table, by session
+   * @param deadSessions sessions whose new sequences are refused, ascending
+   * @param forgottenBelow sessions below this are refused permanently, apart from the exceptions
+   * @param forgottenExceptions sessions below {@code forgottenBelow} that were still live when the
+   *     others were forgotten, ascending
+   * @param fenceFloor the lowest accepted fencing token
+   * @param seal present if the chunk is sealed
    */
   public record Snapshot(
       long serial,
@@ -77,7 +77,7 @@ public record ReplicaImage(
       }
     }
 
-    /** The version of the last version start: the accepted one. */
+    /** The accepted version, which is that of the last version start. */
     public long accepted() {
       return history.get(history.size() - 1).version();
     }
@@ -86,23 +86,22 @@ public record ReplicaImage(
   /**
    * Where a chunk was sealed.
    *
-   * @param serial of the mutation that sealed it
+   * @param serial the serial of the sealing mutation
    * @param lengthBytes the final length
    * @param checksum CRC32C of the whole content; empty until the store has computed it
    */
   public record SealPoint(long serial, long lengthBytes, Optional<Integer> checksum) {
-    /** As the rest of the cluster knows a seal; empty until the checksum is known. */
+    /** The seal in the form that other nodes use; empty until the checksum is known. */
     public Optional<ChunkSeal> seal() {
       return checksum.map(crc -> new ChunkSeal(serial, lengthBytes, crc));
     }
   }
 
   /**
-   * What is remembered of one session.
+   * The dedup table's entry for one client session.
    *
-   * @param session the client's
    * @param floor the lowest sequence whose answer the client still awaited
-   * @param results at and above the floor, by sequence
+   * @param results the results at and above the floor, ordered by sequence
    */
   public record Row(SessionId session, long floor, List<Result> results) {
     public Row {
@@ -111,17 +110,17 @@ public record ReplicaImage(
   }
 
   /**
-   * The one true result of a sequence.
+   * The outcome of a frame, which every retry of it receives.
    *
-   * @param sequence the client's number
-   * @param kind what the frame asked for
-   * @param applied false where it never takes effect (aborted)
-   * @param offset where it was applied, bytes
-   * @param version of the configuration in which it got its serial
-   * @param serial its place in the order
-   * @param seals true where it sealed the chunk as well
-   * @param payloadBytes length of its payload
-   * @param payloadChecksum CRC32C of its payload
+   * @param sequence the client's sequence number
+   * @param kind the requested mutation
+   * @param applied false if the frame was aborted and never takes effect
+   * @param offset the byte offset at which it was applied
+   * @param version the version in which it was assigned its serial
+   * @param serial its position in the log
+   * @param seals whether it also sealed the chunk
+   * @param payloadBytes the length of its payload
+   * @param payloadChecksum the CRC32C of its payload
    */
   public record Result(
       long sequence,
@@ -134,7 +133,9 @@ public record ReplicaImage(
       int payloadBytes,
       int payloadChecksum) {}
 
-  /** Whether its history ends in a seal, committed or not: its version takes no more bytes. */
+  /**
+   * Whether the history ends in a committed or pending seal, so the version accepts no more data.
+   */
   public boolean endsInSeal() {
     boolean sealed = snapshot.seal().isPresent();
     for (Mutation mutation : tail) {
@@ -143,12 +144,12 @@ public record ReplicaImage(
     return sealed;
   }
 
-  /** A chunk at its birth: version 1, empty, promised nothing else. */
+  /** The image of a newly created replica: empty, at version 1, with no higher promise. */
   public static ReplicaImage newborn(ChunkSpec spec, Member self, Certainty certainty) {
     return new ReplicaImage(spec, self, 1, false, certainty, emptySnapshot(), 0, List.of());
   }
 
-  /** The state of a chunk at its birth. */
+  /** The snapshot of a newly created chunk. */
   public static Snapshot emptySnapshot() {
     return new Snapshot(
         0,

@@ -12,11 +12,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place in the chain below the primary, at one version: appends in the primary's order, passes
- * on, and tells the one above how far it and all below it are (protocol, section 5).
+ * A member of the replication chain other than the primary, in one version. Appends mutations in
+ * serial order, forwards them, and reports its own and all downstream progress upstream (protocol,
+ * section 5).
  */
 final class SecondaryRole {
-  /** Most mutations held back after a gap. */
+  /** Maximum number of out-of-order mutations to buffer. */
   static final int HELD_BACK = 64;
 
   private static final long PROGRESS_NANOS = 100_000_000;
@@ -30,11 +31,11 @@ final class SecondaryRole {
   private long committed;
   private boolean diverged;
   private boolean progressDue;
-  private long toldAt;
-  private long toldSerial;
+  private long reportedAt;
+  private long reportedSerial;
 
   /**
-   * A role at this position of the chain.
+   * Creates the role for this position in the chain.
    *
    * @param from the serial of the version start, which all members have
    */
@@ -45,7 +46,7 @@ final class SecondaryRole {
     this.upstream = chain.get(position - 1).server();
     this.link = ChainLink.below(replica, version, chain, position, from);
     this.committed = from;
-    this.toldAt = replica.now();
+    this.reportedAt = replica.now();
   }
 
   long version() {
@@ -60,12 +61,12 @@ final class SecondaryRole {
     return chain.get(0).server();
   }
 
-  /** A mutation from above. */
+  /** Handles a mutation forwarded by the upstream member. */
   void forward(ServerId from, Forward forward) {
     if (!from.equals(upstream)) {
       return;
     }
-    committed(forward.committedSerial()); // before it is passed on, so that it rides along
+    committed(forward.committedSerial()); // first, so that it is piggybacked downstream
     Mutation mutation = forward.mutation();
     long last = replica.log.lastSerial();
     if (mutation.serial() == last + 1) {
@@ -81,7 +82,7 @@ final class SecondaryRole {
       progressDue = true;
     } else {
       diverged |= !same(mutation);
-      progressDue = true; // it was lost on its way up, or this is its double
+      progressDue = true; // a duplicate, or the last progress report was lost
     }
   }
 
@@ -92,7 +93,7 @@ final class SecondaryRole {
     }
   }
 
-  /** Is this the mutation that is already here under its serial. */
+  /** Whether the mutation equals the one that the log already has at its serial. */
   private boolean same(Mutation mutation) {
     if (mutation.serial() <= replica.log.committedSerial()) {
       return replica.log.versionAt(mutation.serial()) == mutation.version();
@@ -107,15 +108,16 @@ final class SecondaryRole {
         && own.checksums().equals(mutation.checksums());
   }
 
-  /** Everything up to this serial is committed, as the primary says. */
+  /** Records the primary's commit point. */
   void committed(long serial) {
     committed = Math.max(committed, serial);
     settle();
   }
 
   /**
-   * The same, by a message of its own, which is passed on. Serial 0 asks how we are. What is known
-   * already is not answered: the one above tells it again whenever it hears from us.
+   * Records and forwards a commit point that arrived in a message of its own. Serial 0 requests a
+   * progress report. Other serials get no reply, because the upstream member resends the commit
+   * point after every report, which would loop.
    */
   void committedAlone(ServerId from, long serial) {
     if (!from.equals(upstream)) {
@@ -124,7 +126,7 @@ final class SecondaryRole {
     progressDue |= serial == 0;
     committed(serial);
     if (link != null) {
-      link.tellCommitted();
+      link.sendCommitMessage();
     }
   }
 
@@ -142,10 +144,10 @@ final class SecondaryRole {
     }
   }
 
-  /** Something became durable here. */
+  /** Called when the durable serial has advanced. */
   void durable() {
     // Until the next member has acknowledged more, a report could not advance the commit.
-    progressDue |= link == null || link.serial(0) > toldSerial;
+    progressDue |= link == null || link.serial(0) > reportedSerial;
     settle();
   }
 
@@ -155,19 +157,19 @@ final class SecondaryRole {
       replica.commitTo(committed);
     }
     if (link != null && replica.log.committedSerial() > before) {
-      link.tellCommittedSoon();
+      link.scheduleCommitMessage();
     }
   }
 
-  /** At the end of a step: tells the one above, once, whatever has changed. */
+  /** Sends at most one progress report upstream. Called at the end of each step. */
   void flush() {
     if (progressDue) {
       progressDue = false;
-      toldAt = replica.now();
+      reportedAt = replica.now();
       Health health = diverged ? Health.DIVERGED : replica.health(version);
-      // an acknowledgement re-checks the promise as it leaves
+      // Check the promise again at the moment the acknowledgement is sent.
       long serial = replica.actsIn(version) ? replica.disk.durableSerial() : 0;
-      toldSerial = serial;
+      reportedSerial = serial;
       MemberProgress own = new MemberProgress(replica.self.server(), serial, health);
       replica.send(
           upstream,
@@ -176,7 +178,7 @@ final class SecondaryRole {
     }
   }
 
-  /** A higher version is promised: the one above is told, as the last thing in this role. */
+  /** Sends a final report upstream when the role ends, such as after a higher promise. */
   void end() {
     progressDue = true;
     flush();
@@ -189,14 +191,14 @@ final class SecondaryRole {
   }
 
   long wakeAt() {
-    return link == null ? Long.MAX_VALUE : link.tellCommittedAt();
+    return link == null ? Long.MAX_VALUE : link.commitMessageDueAt();
   }
 
   void tick() {
     if (link != null) {
       link.tick();
     }
-    if (busy() && replica.now() - toldAt >= PROGRESS_NANOS) {
+    if (busy() && replica.now() - reportedAt >= PROGRESS_NANOS) {
       progressDue = true;
     }
   }

@@ -20,29 +20,29 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The seed of one version: starts it at the end of its own order and hands that order to the
- * targets, record by record, in a bounded window (protocol, section 4, step 4).
+ * The recovery source of one version. Appends the version start to its own log, and sends the
+ * targets the records they lack, in a bounded window (protocol, section 4, step 4).
  */
 final class SeedRole {
-  private static final long AGAIN_NANOS = 300_000_000;
+  private static final long RETRY_NANOS = 300_000_000;
 
   /**
    * Unanswered requests in a row after which a target is reported unreachable. It is still retried.
    */
   private static final int MAX_UNANSWERED = 2;
 
-  /** Most bytes read back at once for one target. */
+  /** Maximum number of bytes read from the journal at once for one target. */
   private static final long WINDOW_BYTES = 4L << 20;
 
   private final Replica replica;
   private final long version;
 
-  /** The serial of the version start: what is recovered ends here. */
+  /** The serial of the version start, which is the last record to send. */
   private final long end;
 
   private final TreeMap<ServerId, Target> targets = new TreeMap<>();
 
-  /** By the id of the read-back that is under way for them. */
+  /** Targets with an outstanding journal read, by the id of that read. */
   private final TreeMap<Long, Target> reading = new TreeMap<>();
 
   private static final class Target {
@@ -51,7 +51,7 @@ final class SeedRole {
     boolean readingBack;
     long acknowledged;
     long sent;
-    long movedAt;
+    long progressedAt;
     int unanswered;
 
     Target(Member member) {
@@ -65,7 +65,7 @@ final class SeedRole {
     this.end = end;
   }
 
-  /** Starts the version here, where that has not been done, and takes the role. */
+  /** Creates the role, and appends the version start unless the log already has it. */
   static SeedRole begin(Replica replica, RecoverCommand command, Runnable whenStarted) {
     ChunkLog log = replica.log;
     if (log.version() < command.version()) {
@@ -109,7 +109,7 @@ final class SeedRole {
     return version;
   }
 
-  /** Takes on the targets that it does not know yet. */
+  /** Starts the recovery of each listed target that is not being recovered yet. */
   void targets(List<Heartbeat.Target> wanted) {
     for (Heartbeat.Target each : wanted) {
       Member member = each.member();
@@ -125,7 +125,7 @@ final class SeedRole {
 
   private void reconcile(Target target) {
     target.reconciled = false;
-    target.movedAt = replica.now();
+    target.progressedAt = replica.now();
     ChunkLog log = replica.log;
     List<VersionStart> history = List.copyOf(log.history());
     replica.send(
@@ -147,7 +147,7 @@ final class SeedRole {
       target.unanswered = 0;
       target.acknowledged = message.commonSerial();
       target.sent = message.commonSerial();
-      target.movedAt = replica.now();
+      target.progressedAt = replica.now();
       pump(target);
     }
   }
@@ -172,12 +172,12 @@ final class SeedRole {
       targets.remove(message.target());
     } else if (target.reconciled && message.lastSerial() > target.acknowledged) {
       target.acknowledged = message.lastSerial();
-      target.movedAt = replica.now();
+      target.progressedAt = replica.now();
       pump(target);
     }
   }
 
-  /** Reads the next records back once the last ones have arrived. */
+  /** Reads the next records from the journal once the target has acknowledged the previous ones. */
   private void pump(Target target) {
     target.sent = Math.max(target.sent, target.acknowledged);
     if (target.reconciled
@@ -189,7 +189,7 @@ final class SeedRole {
     }
   }
 
-  /** Records have been read back. */
+  /** Sends the records of a completed journal read to their target. */
   void read(long id, List<Mutation> records) {
     Target target = reading.remove(id);
     if (target == null || targets.get(target.member.server()) != target) {
@@ -197,7 +197,7 @@ final class SeedRole {
     }
     target.readingBack = false;
     if (!target.reconciled) {
-      return; // it is being reconciled anew
+      return; // reconciliation has restarted
     }
     if (records.isEmpty() || records.get(0).serial() > target.sent + 1) {
       fail(
@@ -214,30 +214,30 @@ final class SeedRole {
             new PeerMessage.Recovery(replica.handle(), version, replica.self.server(), mutation));
       }
     }
-    target.movedAt = replica.now();
+    target.progressedAt = replica.now();
   }
 
-  private void fail(Target target, MemberFailure failure, String why) {
+  private void fail(Target target, MemberFailure failure, String reason) {
     targets.remove(target.member.server());
-    report(target, failure, why);
+    report(target, failure, reason);
   }
 
-  private void report(Target target, MemberFailure failure, String why) {
+  private void report(Target target, MemberFailure failure, String reason) {
     replica.emit(
         new ReplicaAction.ReportFailedMember(
             new Heartbeat.FailedMember(
-                replica.handle(), version, target.member.server(), failure, why)));
+                replica.handle(), version, target.member.server(), failure, reason)));
   }
 
   boolean busy() {
     return !targets.isEmpty();
   }
 
-  /** Whatever was lost is made up for from the beginning: all of it may be repeated. */
+  /** Restarts the recovery of stalled targets from reconciliation. Every step is idempotent. */
   void tick() {
     for (Map.Entry<ServerId, Target> entry : targets.entrySet()) {
       Target target = entry.getValue();
-      if (replica.now() - target.movedAt >= AGAIN_NANOS && !target.readingBack) {
+      if (replica.now() - target.progressedAt >= RETRY_NANOS && !target.readingBack) {
         if (!target.reconciled && ++target.unanswered == MAX_UNANSWERED) {
           report(target, MemberFailure.UNREACHABLE, "does not answer");
         }
@@ -246,13 +246,15 @@ final class SeedRole {
     }
   }
 
-  /** The master has activated or sealed the version: who is not there yet is not in it. */
+  /**
+   * Drops unfinished targets, which are not members of the version that was activated or sealed.
+   */
   void activated() {
     targets.clear();
     reading.clear();
   }
 
-  /** What the master is told of the version start here; null until the seal's checksum is known. */
+  /** The report of the version start for the master, or null while a seal lacks its checksum. */
   static Heartbeat.@Nullable VersionStarted started(Replica replica, ServerId seed) {
     ChunkLog log = replica.log;
     SealPoint seal = log.seal();

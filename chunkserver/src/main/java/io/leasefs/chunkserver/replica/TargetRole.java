@@ -6,15 +6,16 @@ import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.model.ServerId;
 
 /**
- * A target of one version's recovery: cuts to what it shares with the seed and takes the rest, up
- * to the version start and nothing after (protocol, section 4, step 4).
+ * A recovery target in one version. Truncates its log to the prefix that it shares with the seed,
+ * then appends the seed's records up to and including the version start (protocol, section 4, step
+ * 4).
  */
 final class TargetRole {
   private final Replica replica;
   private final long version;
   private final ServerId seed;
 
-  /** The cut is durable: records may come. */
+  /** Set once the truncation is durable, after which records are accepted. */
   private boolean ready;
 
   private boolean progressDue;
@@ -33,11 +34,13 @@ final class TargetRole {
     return seed;
   }
 
-  /** The seed's order against this one. */
+  /**
+   * Compares the seed's history with the local one and truncates the log to their common prefix.
+   */
   void reconcile(PeerMessage.Reconcile message) {
     ChunkLog log = replica.log;
     if (log.version() == version) {
-      progressDue = true; // the version start is here
+      progressDue = true; // already has the version start
       return;
     }
     long common = log.commonWith(message.history(), message.lastSerial());
@@ -68,7 +71,7 @@ final class TargetRole {
         seed, new PeerMessage.Reconciled(replica.handle(), replica.self.server(), version, common));
   }
 
-  /** A record from the seed. */
+  /** Appends a record from the seed if it has the next serial. */
   void recovery(ServerId from, Mutation mutation, Runnable whenStarted) {
     ChunkLog log = replica.log;
     if (!from.equals(seed)) {
@@ -83,7 +86,7 @@ final class TargetRole {
       replica.join(version);
       replica.append(mutation, true, false, null);
       replica.becomeCertain();
-      replica.disk.whenQuiet(whenStarted);
+      replica.disk.afterOutstanding(whenStarted);
     } else {
       // A replica that ends with a seal is certain after a power cut, so reopening it must be
       // durable.
@@ -95,7 +98,7 @@ final class TargetRole {
     progressDue = true;
   }
 
-  /** Tells the seed how far this copy shares its order, durably. */
+  /** Reports the durable serial to the seed, if a report is due. */
   void flush() {
     if (progressDue
         && replica.promised() == version

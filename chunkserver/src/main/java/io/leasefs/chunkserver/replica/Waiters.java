@@ -15,17 +15,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frames that wait for a serial to commit, and what they are answered then: the result of their
- * sequence, or that the chunk is full, or that they are not applied.
+ * Holds frames until a serial commits, and then answers each with its result, "chunk full" or "not
+ * applied".
  */
 final class Waiters {
   private final Consumer<ReplicaAction> out;
   private final TreeMap<Long, List<Waiter>> bySerial = new TreeMap<>();
 
-  /** Committed, but their answer names a seal whose checksum is not known yet. */
+  /** Committed frames whose answer includes a seal whose checksum is not known yet. */
   private final List<Waiter> forChecksum = new ArrayList<>();
 
-  /** What a frame waits for. */
+  /** A waiting frame and the kind of answer it will get. */
   private sealed interface Waiter {
     long ticket();
   }
@@ -40,17 +40,17 @@ final class Waiters {
     this.out = out;
   }
 
-  /** The answer is this result, once its serial is committed. */
+  /** Answers with this result once its serial is committed. */
   void forResult(long ticket, Result result) {
     add(result.serial(), new ForResult(ticket, result));
   }
 
-  /** The answer is that the chunk is full, once the seal with this serial is committed. */
+  /** Answers "chunk full" once the seal with this serial is committed. */
   void forFull(long ticket, long version, long sealSerial) {
     add(sealSerial, new ForFull(ticket, version));
   }
 
-  /** The answer is that it is not applied, once this serial is committed. */
+  /** Answers "not applied" once this serial is committed. */
   void forNotApplied(long ticket, long serial) {
     add(serial, new ForNotApplied(ticket));
   }
@@ -59,7 +59,7 @@ final class Waiters {
     bySerial.computeIfAbsent(serial, s -> new ArrayList<>(1)).add(waiter);
   }
 
-  /** Everything up to this serial is committed. True where anybody was answered. */
+  /** Answers the frames that wait for serials up to this one. Returns whether any was answered. */
   boolean committed(long serial, @Nullable SealPoint seal) {
     boolean any = false;
     while (!bySerial.isEmpty() && bySerial.firstKey() <= serial) {
@@ -70,7 +70,7 @@ final class Waiters {
     return any;
   }
 
-  /** The checksum of the seal is known. */
+  /** Answers the frames that waited for the seal's checksum. */
   void sealed(SealPoint seal) {
     List<Waiter> ready = List.copyOf(forChecksum);
     forChecksum.clear();
@@ -92,7 +92,7 @@ final class Waiters {
     return true;
   }
 
-  /** The definite answer of a committed result; empty while its seal's checksum is not known. */
+  /** The final answer for a committed result; empty while its seal's checksum is not known. */
   static Optional<FrameAnswer> answerOf(Result result, @Nullable SealPoint seal) {
     if (!result.applied()) {
       return Optional.of(new FrameAnswer.NotApplied());
@@ -108,12 +108,12 @@ final class Waiters {
   }
 
   private static Optional<FrameAnswer> full(long version, @Nullable SealPoint seal) {
-    return seal == null // reopened at once: the frame may still be applied
+    return seal == null // already reopened, so a retry may still be applied
         ? Optional.of(new FrameAnswer.Refused(ErrorCode.STALE_VERSION, "the chunk was reopened"))
         : seal.seal().map(known -> new FrameAnswer.ChunkFull(version, known));
   }
 
-  /** Refuses whoever waits for a serial above this one, which has been cut. */
+  /** Refuses the frames that wait for a serial above this one, such as after a truncation. */
   void refuseAbove(long serial, ErrorCode code, String message) {
     Map<Long, List<Waiter>> gone = bySerial.tailMap(serial, false);
     gone.values().forEach(list -> list.forEach(w -> refuse(w, code, message)));
@@ -124,7 +124,7 @@ final class Waiters {
     out.accept(new ReplicaAction.Answer(waiter.ticket(), new FrameAnswer.Refused(code, message)));
   }
 
-  /** Nobody wants this answer any more. */
+  /** Removes a cancelled frame without answering it. */
   void drop(long ticket) {
     forChecksum.removeIf(w -> w.ticket() == ticket);
     Iterator<List<Waiter>> lists = bySerial.values().iterator();

@@ -1,7 +1,7 @@
 /**
- * The rules of one chunk's copy (protocol, sections 4 to 8): promise, order, table of results, seal
- * and recovery. Pure: no clock, I/O, lock or thread; runs on whichever executor the shell has given
- * the chunk, one step at a time.
+ * The replication protocol of one replica (protocol, sections 4 to 8): promises, mutation order,
+ * deduplication, sealing and recovery. This code uses no clock, I/O, lock or thread. The caller
+ * runs one step at a time on the chunk's executor.
  */
 @NullMarked
 package io.leasefs.chunkserver.replica;

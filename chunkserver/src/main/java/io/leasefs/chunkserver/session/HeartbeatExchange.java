@@ -31,7 +31,7 @@ final class HeartbeatExchange {
   private boolean sendSoon;
   private long deadWatermark;
 
-  /** Heartbeats list all held leases until one that did is answered. */
+  /** While set, heartbeats list all held leases. Cleared when such a heartbeat is answered. */
   private boolean listDue;
 
   private long listSequence = NOT_SENT;
@@ -97,7 +97,10 @@ final class HeartbeatExchange {
     }
   }
 
-  /** A disk that fills up affects placement at once. One that fails changes many replicas. */
+  /**
+   * Updates the disk reports. A change in fullness is sent at once because it affects placement. A
+   * failed disk changes many replicas, so it triggers a full report.
+   */
   void disks(List<DiskReport> newest) {
     sendSoon |= !matching(newest, DiskReport::full).equals(matching(disks, DiskReport::full));
     Predicate<DiskReport> working = disk -> disk.totalBytes() > 0;
@@ -131,7 +134,7 @@ final class HeartbeatExchange {
     }
     sendSoon = false;
     listSequence = Math.min(listSequence, sequence);
-    HeldLeases.Told told = leases.sending(sequence, now);
+    HeldLeases.Told leaseReport = leases.sending(sequence, now);
     List<News> news = recoveryNews.take(sequence);
     ReplicaReporter.Batch batch = replicas.take(sequence);
     return new Heartbeat.Request(
@@ -141,10 +144,10 @@ final class HeartbeatExchange {
         sequence,
         log.term(),
         self.session(),
-        told.digest(),
+        leaseReport.digest(),
         listDue ? Optional.of(leases.heldInFull()) : Optional.empty(),
-        told.released(),
-        told.revocationsAcknowledged(),
+        leaseReport.released(),
+        leaseReport.revocationsAcknowledged(),
         select(news, News.Sealed.class, News.Sealed::answer),
         select(news, News.Started.class, News.Started::started),
         select(news, News.Failed.class, News.Failed::failed),

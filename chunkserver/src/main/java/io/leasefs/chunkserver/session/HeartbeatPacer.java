@@ -5,7 +5,7 @@ package io.leasefs.chunkserver.session;
  * small window of unanswered ones, so a slow master receives only one per interval.
  */
 final class HeartbeatPacer {
-  /** The minimum gap between heartbeats, which batches news that arrives together. */
+  /** The minimum gap between heartbeats, which batches updates that arrive together. */
   private static final long URGENT_GAP_NANOS = 2_000_000;
 
   static final int WINDOW = 3;
@@ -41,7 +41,7 @@ final class HeartbeatPacer {
     return lastSentAt + (urgent && sequence - answered < WINDOW ? URGENT_GAP_NANOS : intervalNanos);
   }
 
-  /** When the master will have been silent for the given time with a heartbeat unanswered. */
+  /** When an unanswered heartbeat times out, if the master stays silent until then. */
   long timeoutAt(long timeoutNanos) {
     return isWaiting() ? waitingSince + timeoutNanos : Long.MAX_VALUE;
   }

@@ -14,6 +14,6 @@ public interface IncarnationStore {
   /** Lets the master recognize a disk that was restored from an older image. */
   Lineage lineage();
 
-  /** Discards the open replicas, which cannot be trusted on a restored disk. */
+  /** Marks the open replicas as failed, because they cannot be trusted on a restored disk. */
   void giveUpOpenCopies() throws IOException;
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * detect that its log was rolled back.
  */
 final class LogPosition {
-  /** Newer ordinals that matter to this server are on its disks anyway, in replicas. */
+  /** Storing rarely is enough: the newer ordinals that matter here are also stored in replicas. */
   private static final long STORE_ORDINAL_NANOS = 10_000_000_000L;
 
   private final Consumer<SessionAction> actions;
@@ -45,7 +45,7 @@ final class LogPosition {
     held.add(response);
   }
 
-  /** The next response that may be obeyed. Responses of older terms are dropped. */
+  /** The next response that may be processed. Responses of older terms are dropped. */
   Heartbeat.@Nullable Response poll() {
     while (!held.isEmpty() && held.getFirst().term() < term) {
       held.removeFirst();

@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses the master to talk to, how long to wait for it, and how long to pause between tries. */
+/**
+ * Chooses the master to contact, how long to wait for it, and how long to pause between attempts.
+ */
 final class MasterSelector {
   static final long MAX_BACKOFF_NANOS = 1_000_000_000;
   private static final long MIN_BACKOFF_NANOS = 20_000_000;
@@ -17,7 +19,7 @@ final class MasterSelector {
 
   /**
    * Prompt answers needed after a slow one before the timeout shrinks. Otherwise round trips near
-   * the timeout keep closing the stream, which the master takes for a crash.
+   * the timeout keep closing the stream, which the master interprets as a crash.
    */
   private static final int PROMPT_ANSWERS_TO_RESET = 32;
 
@@ -37,7 +39,7 @@ final class MasterSelector {
     return hint != null ? hint : masters.get(index);
   }
 
-  /** Follows a leader hint. Returns false if there is none or the hints go in a circle. */
+  /** Follows a leader hint. Returns false if there is none or the hints form a cycle. */
   boolean redirect(Optional<ServerAddress> leader) {
     redirects++;
     if (leader.isEmpty() || leader.get().equals(current()) || redirects > MAX_REDIRECTS) {
@@ -75,7 +77,7 @@ final class MasterSelector {
     failures = 0;
   }
 
-  /** The leader has answered a heartbeat; {@code promptly}: within the RPC timeout. */
+  /** Records an answered heartbeat. {@code promptly} means within the RPC timeout. */
   void succeeded(boolean promptly) {
     foundLeader();
     if (!promptly) {
@@ -88,9 +90,9 @@ final class MasterSelector {
   }
 
   /**
-   * How long to wait for a silent master. A single master gets twice as long, because it takes a
-   * closed stream for a crash. The timeout also doubles after each round without an answer, so that
-   * slow masters are eventually heard.
+   * How long to wait for an unresponsive master. A single master gets twice as long, because it
+   * interprets a closed stream as a crash. The timeout also doubles after each round without an
+   * answer, so that slow masters can eventually respond in time.
    */
   long timeoutNanos(LeaseTerms terms) {
     boolean single = hint == null && masters.size() == 1;

@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Carries out what {@link SessionCore} decides: streams to the masters, the server's record on the
- * disk, timers. Everything runs on the serial executor given to it; any thread may {@link #post}.
+ * Executes the actions of {@link SessionCore}: it manages the streams to the masters, the {@link
+ * ServerRecord} and timers. Everything runs on one serial executor; any thread may call {@link
+ * #post}.
  */
 public final class MasterSession {
   private static final Logger logger = LoggerFactory.getLogger(MasterSession.class);
@@ -46,21 +47,23 @@ public final class MasterSession {
   private ClusterApi.@Nullable HeartbeatStream stream;
   private long streamConnection;
   private Scheduler.@Nullable Cancellable timer;
-  private String lastComplaint = "";
+  private String lastWarning = "";
 
-  /** The newest connection has been answered; so is the one before the first. */
-  private boolean heard = true;
+  /** Whether the latest connection has had a response. Initially true, so the first is logged. */
+  private boolean responded = true;
 
-  /** The incarnation that registers, or did last. */
+  /** The incarnation of the latest registration attempt. */
   private long registering;
 
   private volatile int heldLeases;
   private volatile boolean leaderAnswers;
 
   /**
-   * @param store keeps the incarnation
-   * @param executor serial, and for the session alone: nothing that waits may run on it
-   * @param diskExecutor serial; writes the server's record
+   * Creates a session.
+   *
+   * @param store persists the incarnation
+   * @param executor a serial executor used only by the session; its tasks must not block
+   * @param diskExecutor a serial executor for writing the server's record
    */
   public MasterSession(
       ServerId self,
@@ -89,45 +92,45 @@ public final class MasterSession {
     this.events = events;
   }
 
-  /** Something happened. Any thread; returns at once. */
+  /** Submits an event. May be called from any thread; does not block. */
   public void post(SessionEvent event) {
     executor.execute(() -> step(event));
   }
 
-  /** When the held leases end, on the holder's clock; whatever is held. Any thread. */
+  /** When the session's leases expire on the holder's clock, even if it has none. Thread-safe. */
   public long leaseEndNanos() {
     return core.leaseEndNanos();
   }
 
-  /** The leases that are held and valid now. On the session's executor, or where nothing runs. */
+  /** The leases that are valid now. Call on the session's executor, or while that is idle. */
   public List<Heartbeat.HeldLease> validLeases() {
     return core.validLeases(clock.nanos());
   }
 
-  /** The leases held that were valid so long ago. Likewise. */
+  /** Like {@link #validLeases}, but checks the held leases against a time this long ago. */
   public List<Heartbeat.HeldLease> leasesValidAgo(long nanos) {
     return core.validLeases(clock.nanos() - nanos);
   }
 
-  /** How many leases were held at the newest step. Any thread. */
+  /** The number of leases held after the last step. Thread-safe. */
   public int heldLeases() {
     return heldLeases;
   }
 
-  /** Whether the leader currently answers this server's heartbeats. Any thread. */
+  /** Whether the leader currently answers this server's heartbeats. Thread-safe. */
   public boolean isConnected() {
     return leaderAnswers;
   }
 
   private void step(SessionEvent event) {
     for (SessionAction action : core.step(event, clock.nanos())) {
-      carryOut(action);
+      execute(action);
     }
     heldLeases = core.heldLeases();
     leaderAnswers = core.leaderAnswers();
   }
 
-  private void carryOut(SessionAction action) {
+  private void execute(SessionAction action) {
     switch (action) {
       case SessionAction.RaiseIncarnation raise -> raiseIncarnation(raise);
       case SessionAction.StoreTerm store -> storeTerm(store.term());
@@ -145,7 +148,7 @@ public final class MasterSession {
       case SessionAction.Obey obey -> listener.obey(obey.command());
       case SessionAction.WakeAt wake -> wakeAt(wake.nanos());
       case SessionAction.PauseSeen pause -> pauseSeen(pause.forNanos());
-      case SessionAction.Complain complaint -> complain(complaint.what());
+      case SessionAction.Complain warning -> warn(warning.what());
       case SessionAction.GiveUp refused ->
           listener.refused(new LeaseFsException(refused.code(), refused.why(), refused.hint()));
       case SessionAction.Stopped stopped -> listener.stopped(stopped.givenBack());
@@ -212,7 +215,7 @@ public final class MasterSession {
   }
 
   private void register(SessionAction.Register register) {
-    // Masters may be away for long: the first try is news, the others are not.
+    // Masters may be down for a long time, so only the first attempt is logged at INFO.
     boolean first = register.request().incarnation() != registering;
     registering = register.request().incarnation();
     logger
@@ -230,7 +233,7 @@ public final class MasterSession {
   }
 
   private void joined(SessionAction.Joined joined) {
-    lastComplaint = "";
+    lastWarning = "";
     logger.info(
         "registered cluster={} session={} ttlMillis={}",
         joined.clusterId(),
@@ -242,7 +245,7 @@ public final class MasterSession {
             record.storeCluster(joined.clusterId());
             store.confirmIncarnation();
           } catch (IOException e) {
-            logger.error("the registration cannot be noted reason=\"{}\"", e.toString());
+            logger.error("the registration cannot be stored reason=\"{}\"", e.toString());
           }
         });
     listener.joined(joined.clusterId(), joined.session(), joined.terms());
@@ -252,11 +255,12 @@ public final class MasterSession {
     closeStream();
     long connection = connect.connection();
     streamConnection = connection;
-    // Masters may be away for long: that one is tried after it had answered is news, or the first.
+    // Masters may be down for a long time, so log at INFO only for the first connection and after
+    // one that worked.
     logger
-        .atLevel(heard ? Level.INFO : Level.DEBUG)
-        .log("heartbeats go to master={} connection={}", connect.master(), connection);
-    heard = false;
+        .atLevel(responded ? Level.INFO : Level.DEBUG)
+        .log("heartbeat stream opened master={} connection={}", connect.master(), connection);
+    responded = false;
     stream =
         master(connect.master())
             .heartbeat(
@@ -265,16 +269,16 @@ public final class MasterSession {
   }
 
   private void answered(long connection, Heartbeat.Response response) {
-    if (!heard && connection == streamConnection) {
-      heard = true;
+    if (!responded && connection == streamConnection) {
+      responded = true;
       logger.info("heartbeats are answered connection={}", connection);
     }
     step(new SessionEvent.Answered(connection, response));
   }
 
   private void broken(long connection, String why) {
-    if (heard && connection == streamConnection) {
-      logger.warn("heartbeats broke connection={} reason=\"{}\"", connection, why);
+    if (responded && connection == streamConnection) {
+      logger.warn("heartbeat stream failed connection={} reason=\"{}\"", connection, why);
     }
     step(new SessionEvent.Broken(connection, why));
   }
@@ -340,7 +344,7 @@ public final class MasterSession {
     listener.over(lease);
   }
 
-  // ---- the rest ------------------------------------------------------------------------------
+  // ---- timers and warnings ----
 
   private void wakeAt(long nanos) {
     Scheduler.Cancellable pending = timer;
@@ -355,7 +359,7 @@ public final class MasterSession {
   }
 
   private void pauseSeen(long forNanos) {
-    logger.warn("pause seen millis={}", forNanos / 1_000_000);
+    logger.warn("process pause detected millis={}", forNanos / 1_000_000);
     events.record(
         EventKind.PAUSE_SEEN,
         Optional.of(self),
@@ -364,11 +368,11 @@ public final class MasterSession {
         Map.of("pauseNanos", String.valueOf(forNanos)));
   }
 
-  private void complain(String what) {
-    // Once a matter, not once a try: masters may be away for long.
-    if (!what.equals(lastComplaint)) {
-      lastComplaint = what;
-      logger.warn("session: {}", what);
+  private void warn(String message) {
+    // Masters may be down for a long time, so a repeated warning is logged only once.
+    if (!message.equals(lastWarning)) {
+      lastWarning = message;
+      logger.warn("session: {}", message);
     }
   }
 }

@@ -9,32 +9,32 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
 
 /**
- * Something that the master has to learn at once. Every request carries it until a response answers
- * one that did; newer news of the same subject takes the place of older.
+ * An update for the master. Every heartbeat repeats it until one that carried it is answered. A
+ * newer update about the same subject replaces an older one.
  */
 public sealed interface News {
-  /** A lease was given back: nothing is pending, and nothing will be acknowledged under it. */
+  /** A lease was released: nothing is pending, and nothing more will be acknowledged under it. */
   record Released(LeaseName lease) implements News {}
 
-  /** A promise is durable, and what the replica has. */
+  /** A promise is durable. The answer describes the replica's log. */
   record Sealed(SealAnswer answer) implements News {}
 
   /** A version start is durable. */
   record Started(VersionStarted started) implements News {}
 
-  /** The primary blames a member. */
+  /** The primary reports a failed member. */
   record Failed(FailedMember failed) implements News {}
 
   /**
-   * A replica was born: by a chunk's first mutation, its lease, or an order to seal it. Not urgent,
-   * for the log names it; but it may be born so late that the log does so no more, and who has not
-   * heard of it could not have it deleted.
+   * A replica was created by a chunk's first mutation, its lease grant, or a seal command. This is
+   * not urgent, because the master's log already lists the replica. But a late creation may come
+   * after the log has dropped it, and the master can only delete replicas that it knows about.
    */
   record Born(ReplicaReport report) implements News {}
 
-  /** A replica is new, has changed its state, or a learner has come nearer. */
+  /** A replica was added or changed its state, or a learner made progress. */
   record Changed(ReplicaReport report) implements News {}
 
-  /** A replica is not here any more. */
+  /** A replica was deleted. */
   record Gone(ChunkHandle chunk, ReplicaId replica) implements News {}
 }

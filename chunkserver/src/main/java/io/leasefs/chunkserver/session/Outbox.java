@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * News that the master has not acknowledged, with only the newest item per subject. A heartbeat
+ * Updates that the master has not acknowledged, with only the newest item per subject. A heartbeat
  * carries at most {@link #BATCH} items. An item that has been sent is repeated in every heartbeat
  * until one of those is answered, so lost messages need no other handling.
  */

@@ -7,7 +7,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 
-/** This server as it registers: its cluster, its incarnation, and the attempt in progress. */
+/** The registration state of this server: its cluster, its incarnation and the current attempt. */
 final class Registrant {
   private static final long MAX_INCARNATION_STEP = 1L << 20;
 
@@ -50,7 +50,9 @@ final class Registrant {
     lineage = restoring ? raised.lineage().asRestored() : raised.lineage();
   }
 
-  /** A replaced disk counts from zero and has to overtake the incarnations of the old one. */
+  /**
+   * Doubles the increment, because a replaced disk starts at zero and must overtake the old one.
+   */
   void incarnationTooLow() {
     incarnationStep = Math.min(2 * incarnationStep, MAX_INCARNATION_STEP);
   }
@@ -79,7 +81,10 @@ final class Registrant {
             log.ordinal()));
   }
 
-  /** Any attempt of this incarnation counts: an overloaded master answers all of them late. */
+  /**
+   * Whether to accept an answer to this attempt. Any attempt of this incarnation counts, because an
+   * overloaded master answers all of them late.
+   */
   boolean awaits(long answeredAttempt) {
     return !isRegistered() && answeredAttempt >= firstAttemptOfIncarnation;
   }

@@ -15,10 +15,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the master which replicas this server has: changes as they happen, and a page of a full
- * report whenever the master requests one. Both travel in heartbeats, and a page is read when its
- * heartbeat is built, so the master applies them in the order in which they were true. Nothing is
- * kept per sealed replica.
+ * Reports to the master which replicas this server has: changes as they happen, and a page of a
+ * full report whenever the master requests one. Both travel in heartbeats, and a page is read when
+ * its heartbeat is built, so the master applies them in the order in which they occurred. Nothing
+ * is kept per sealed replica.
  */
 final class ReplicaReporter {
   /** A longer backlog of changes is dropped in favor of a new full report. */
@@ -26,7 +26,7 @@ final class ReplicaReporter {
 
   private static final int MAX_PAGE = 16_384;
 
-  /** What one heartbeat says about replicas. */
+  /** The replica information in one heartbeat. */
   record Batch(List<ReplicaReport> changed, List<ChunkHandle> gone, Optional<ReportPage> page) {}
 
   private final ReplicaInventory inventory;

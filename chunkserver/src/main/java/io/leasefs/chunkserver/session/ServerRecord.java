@@ -15,9 +15,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a server must not forget about its masters: the highest term that it has seen, its cluster,
- * and how far it has heard of their log. (Its incarnation is the disk's.) File {@code server} of
- * the data folder:
+ * The persistent state of a server about its masters: the highest term and log ordinal that it has
+ * seen, and its cluster id. The incarnation is stored separately, in the file {@code disk}. This
+ * record is the file {@code server} in the data directory:
  *
  * <pre>
  * term: 281474976710658
@@ -26,10 +26,10 @@ import java.util.regex.Pattern;
  * crc32c: 6dbfc7d4
  * </pre>
  *
- * The CRC is over all bytes before its line; the cluster is empty until the server has joined one;
- * the ordinal, of an entry of the masters' log, is left out in folders of format 1. Replaced as a
- * whole and fsynced. A file that does not read is an error: nothing is made up, for with a lower
- * term the orders of a deposed master would be obeyed. Used by one thread at a time.
+ * The CRC covers all preceding lines. The cluster is empty until the server has joined one.
+ * Directories of format 1 have no ordinal. The file is replaced atomically and fsynced. An
+ * unreadable file is an error and has no default, because with a lower term the server would obey a
+ * deposed master. Not thread-safe.
  *
  * <p>With several data directories each has a copy. The highest values count, and one working copy
  * is enough.
@@ -52,9 +52,9 @@ public final class ServerRecord {
   }
 
   /**
-   * Reads it; a folder without one belongs to a server that never was.
+   * Reads the record. If the directory has none, the server is new.
    *
-   * @throws LeaseFsException CORRUPT where it does not read
+   * @throws LeaseFsException CORRUPT if the file cannot be parsed
    */
   public static ServerRecord open(Disk disk) throws IOException {
     return open(List.of(disk));
@@ -109,7 +109,7 @@ public final class ServerRecord {
     Matcher matcher = FORM.matcher(text);
     if (!matcher.matches() || !matcher.group(5).equals(crc(matcher.group(1)))) {
       throw new LeaseFsException(
-          ErrorCode.CORRUPT, "the file '" + NAME + "' of the data folder is damaged");
+          ErrorCode.CORRUPT, "the file '" + NAME + "' in the data directory is corrupt");
     }
     term = Math.max(term, Long.parseLong(matcher.group(2)));
     ordinal = Math.max(ordinal, matcher.group(4) == null ? 0 : Long.parseLong(matcher.group(4)));
@@ -120,17 +120,17 @@ public final class ServerRecord {
     return term;
   }
 
-  /** Empty where it has never joined one. */
+  /** The cluster id; empty if the server has never joined a cluster. */
   public String clusterId() {
     return clusterId;
   }
 
-  /** The highest ordinal of the masters' log that was heard of; 0 where none was noted. */
+  /** The highest stored ordinal of the masters' log, or 0 if there is none. */
   public long ordinal() {
     return ordinal;
   }
 
-  /** On the disk when this returns; a lower one changes nothing. */
+  /** Durably stores the term, if it is higher than the stored one. */
   public void storeTerm(long seen) throws IOException {
     if (seen > term) {
       write(seen, clusterId, ordinal);
@@ -138,7 +138,7 @@ public final class ServerRecord {
     }
   }
 
-  /** On the disk when this returns. */
+  /** Durably stores the cluster id. */
   public void storeCluster(String joined) throws IOException {
     if (!joined.equals(clusterId) || !onAllDisks) {
       write(term, joined, ordinal);
@@ -146,11 +146,11 @@ public final class ServerRecord {
     }
   }
 
-  /** On the disk when this returns; a lower one changes nothing. */
-  public void storeOrdinal(long heard) throws IOException {
-    if (heard > ordinal) {
-      write(term, clusterId, heard);
-      ordinal = heard;
+  /** Durably stores the ordinal, if it is higher than the stored one. */
+  public void storeOrdinal(long seen) throws IOException {
+    if (seen > ordinal) {
+      write(term, clusterId, seen);
+      ordinal = seen;
     }
   }
 

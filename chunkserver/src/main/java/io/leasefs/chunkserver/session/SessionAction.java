@@ -10,67 +10,69 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 
-/** What a session wants done, in this order. */
+/** An effect requested by a step of {@link SessionCore}. Actions run in list order. */
 public sealed interface SessionAction {
   /**
-   * Raise the incarnation on the disk by so much, fsynced; then tell, with a fresh nonce.
+   * Durably increases the incarnation, then posts {@link SessionEvent.IncarnationRaised} with a new
+   * nonce.
    *
-   * @param restoring the disk is an old image: its open copies are given up first
+   * @param restoring whether the disk is an old image, whose open replicas must first be marked as
+   *     failed
    */
   record RaiseIncarnation(long by, boolean restoring) implements SessionAction {}
 
-  /** Make this the highest term seen on disk, fsynced; then tell. */
+  /** Durably stores the highest term seen, then posts {@link SessionEvent.TermStored}. */
   record StoreTerm(long term) implements SessionAction {}
 
   /**
-   * Make this the highest ordinal heard of on disk, fsynced. Nothing waits for it: what it guards
-   * is a master that was put back to an older log.
+   * Durably stores the highest ordinal seen. Nothing waits for this, because it only serves to
+   * detect a master that was restored from an older log.
    */
   record StoreOrdinal(long ordinal) implements SessionAction {}
 
-  /** Register at this master; tell what came of it, with the attempt's number. */
+  /** Registers with this master, then posts the outcome with the attempt's number. */
   record Register(long attempt, ServerAddress master, Registration.Request request)
       implements SessionAction {}
 
-  /** A session stands: note the cluster's id for ever, and the terms. */
+  /** A session is established. The cluster id is stored permanently and the lease terms apply. */
   record Joined(String clusterId, SessionId session, LeaseTerms terms) implements SessionAction {}
 
-  /** Open a heartbeat stream; its events carry the connection's number. */
+  /** Opens a heartbeat stream, whose events carry the connection's number. */
   record Connect(long connection, ServerAddress master) implements SessionAction {}
 
-  /** Close it. */
+  /** Closes a heartbeat stream. */
   record Disconnect(long connection) implements SessionAction {}
 
-  /** Send on this connection. */
+  /** Sends a heartbeat on this connection. */
   record Send(long connection, Heartbeat.Request request) implements SessionAction {}
 
-  /** A lease has arrived. */
+  /** A lease was granted. */
   record Granted(LeaseGrant grant, LeaseValidity lease, long leftNanos) implements SessionAction {}
 
-  /** A lease is over before its time. */
+  /** A lease ended before it expired. */
   record Over(Heartbeat.LeaseName lease, String why) implements SessionAction {}
 
-  /** All held leases are good for this long from now, if nothing ends them. */
+  /** All held leases are valid for this long from now, unless they are ended early. */
   record Renewed(long leftNanos, int leases) implements SessionAction {}
 
-  /** Sessions of clients below the watermark are dead, but for the exceptions. */
+  /** All client sessions below the watermark are dead, except those in {@code living}. */
   record SessionsDead(long watermark, List<SessionId> living) implements SessionAction {}
 
-  /** An order of the master for one of the replicas. */
+  /** Executes a command from the master for one of the replicas. */
   record Obey(Heartbeat.Command command) implements SessionAction {}
 
-  /** Wake the session no later than this, on its clock; replaces an earlier wish. */
+  /** Sets the wake-up timer to this time on the session's clock, replacing any earlier setting. */
   record WakeAt(long nanos) implements SessionAction {}
 
-  /** The process stood still. */
+  /** The process was paused for this long. */
   record PauseSeen(long forNanos) implements SessionAction {}
 
-  /** Something that an operator should see. */
+  /** Logs a warning for the operator. */
   record Complain(String what) implements SessionAction {}
 
-  /** The masters will never take this server: nothing is tried any more. */
+  /** The masters have refused this server permanently, so it stops retrying. */
   record GiveUp(ErrorCode code, String why, String hint) implements SessionAction {}
 
-  /** All leases are given back, or will run out: the process may end. */
+  /** All leases are released or left to expire, so the process may exit. */
   record Stopped(boolean givenBack) implements SessionAction {}
 }

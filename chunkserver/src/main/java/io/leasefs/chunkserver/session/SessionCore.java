@@ -34,9 +34,9 @@ public final class SessionCore {
   private static final long NEVER = Long.MAX_VALUE;
 
   /**
-   * Who registers.
+   * The identity with which the server registers.
    *
-   * @param acceptsOldImage continue from a restored disk, without its open replicas
+   * @param acceptsOldImage whether to continue from a restored disk, without its open replicas
    */
   public record Identity(
       ServerId server,
@@ -49,14 +49,14 @@ public final class SessionCore {
       disks = List.copyOf(disks);
       masters = List.copyOf(masters);
       if (masters.isEmpty()) {
-        throw new IllegalArgumentException("no master's address");
+        throw new IllegalArgumentException("no master address");
       }
     }
   }
 
   private enum Phase {
     NEW,
-    /** The raised incarnation is on its way to the disk. */
+    /** The new incarnation is being written to disk. */
     STORING,
     REGISTERING,
     /** Backing off until the deadline. */
@@ -72,13 +72,13 @@ public final class SessionCore {
   private final MasterSelector masters;
   private final HeartbeatExchange exchange;
 
-  /** Null until the first registration. Other threads read only its end. */
+  /** Null until the first registration. Other threads read only the expiry time. */
   private volatile @Nullable HeldLeases leases;
 
   private LeaseTerms terms = LeaseTerms.ofTtl(10_000_000_000L);
   private Phase phase = Phase.NEW;
 
-  /** When registering or waiting ends. */
+  /** The end of the REGISTERING or WAITING phase. */
   private long deadline;
 
   private long connection;
@@ -93,9 +93,11 @@ public final class SessionCore {
   private boolean stopAnswered;
 
   /**
-   * @param clusterId empty where the server has never joined one
-   * @param storedTerm the highest term on the disk
-   * @param storedOrdinal the highest ordinal on the disk
+   * Creates a session from the stored state.
+   *
+   * @param clusterId empty if the server has never joined a cluster
+   * @param storedTerm the highest term on disk
+   * @param storedOrdinal the highest ordinal on disk
    */
   public SessionCore(
       Identity identity,
@@ -110,21 +112,21 @@ public final class SessionCore {
   }
 
   /**
-   * Takes in one event.
+   * Processes one event.
    *
-   * @param now never smaller than in the step before
-   * @return what to do, in order
+   * @param now must not decrease between steps
+   * @return the actions to perform, in order
    */
   public List<SessionAction> step(SessionEvent event, long now) {
     actions.clear();
     if (phase != Phase.STOPPED) {
-      take(event, now);
+      dispatch(event, now);
       act(now);
     }
     return List.copyOf(actions);
   }
 
-  private void take(SessionEvent event, long now) {
+  private void dispatch(SessionEvent event, long now) {
     switch (event) {
       case SessionEvent.Start start -> start(start);
       case SessionEvent.IncarnationRaised raised -> incarnationRaised(raised, now);
@@ -178,7 +180,7 @@ public final class SessionCore {
     String clusterId = self.clusterId();
     if (!clusterId.isEmpty() && !clusterId.equals(response.clusterId())) {
       wrongCluster(
-          "the master is of cluster " + response.clusterId() + ", this server of " + clusterId,
+          "the master belongs to cluster " + response.clusterId() + ", this server to " + clusterId,
           now);
       return;
     }
@@ -225,7 +227,7 @@ public final class SessionCore {
           giveUp(
               failed.code(),
               failed.why(),
-              "stop that one, or give this one another --name and an empty data folder");
+              "stop the other server, or give this one another --name and an empty data directory");
       case UNKNOWN_SESSION -> {
         self.incarnationTooLow();
         raiseIncarnation();
@@ -244,7 +246,7 @@ public final class SessionCore {
     }
   }
 
-  /** A process that has never joined is misconfigured and exits. One that has keeps retrying. */
+  /** Exits as misconfigured if this process has never registered; otherwise keeps retrying. */
   private void wrongCluster(String why, long now) {
     if (leases != null) {
       actions.add(new SessionAction.Complain(why));
@@ -254,7 +256,7 @@ public final class SessionCore {
     giveUp(
         ErrorCode.WRONG_CLUSTER,
         why,
-        "start it with another data folder, or with its own cluster's master");
+        "start it with another data directory, or with its own cluster's master");
   }
 
   /** A running process that was displaced by a newer image must not displace that one in turn. */
@@ -266,8 +268,8 @@ public final class SessionCore {
       giveUp(
           ErrorCode.OLD_IMAGE,
           why,
-          "start it with the newest folder; where there is none, with an empty one, or with"
-              + " --accept-old-image, which keeps its sealed chunks and gives up the open ones");
+          "start it with the newest data directory; if there is none, with an empty one, or with"
+              + " --accept-old-image, which keeps its sealed replicas and discards the open ones");
     }
   }
 
@@ -365,7 +367,7 @@ public final class SessionCore {
         follow(response.leaderHint(), now);
       }
       case WRONG_CLUSTER -> {
-        actions.add(new SessionAction.Complain("the master says: wrong cluster"));
+        actions.add(new SessionAction.Complain("the master belongs to another cluster"));
         disconnect();
         nextMaster(now);
       }
@@ -383,7 +385,7 @@ public final class SessionCore {
   }
 
   private void sessionGone(Heartbeat.Status status) {
-    actions.add(new SessionAction.Complain("the session is over: " + status));
+    actions.add(new SessionAction.Complain("the session has ended: " + status));
     disconnect();
     raiseIncarnation();
   }
@@ -474,7 +476,7 @@ public final class SessionCore {
     return Math.min(wake, stopDeadline);
   }
 
-  /** When the held leases end, on the holder's clock. Any thread. */
+  /** When the held leases expire, on the holder's clock. Thread-safe. */
   public long leaseEndNanos() {
     HeldLeases known = leases;
     return known == null ? Long.MIN_VALUE : known.endNanos();

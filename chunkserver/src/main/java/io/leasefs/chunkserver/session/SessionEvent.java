@@ -11,27 +11,27 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
-/** What happens to a server's session. */
+/** An input to {@link SessionCore}. */
 public sealed interface SessionEvent {
-  /** All replicas have been read from the disks, and the server is reached there: register. */
+  /** All replicas are loaded and the server listens on these endpoints, so it can register. */
   record Start(Endpoints endpoints, List<Heartbeat.DiskReport> disks) implements SessionEvent {}
 
-  /** Replicas have changed without news, so the master needs a new full report. */
+  /** Replicas changed without individual updates, so the master needs a new full report. */
   record InventoryChanged() implements SessionEvent {}
 
-  /** The raised incarnation is fsynced; the nonce is fresh. */
+  /** The new incarnation is durable. The nonce is newly generated. */
   record IncarnationRaised(long incarnation, long nonce, Lineage lineage) implements SessionEvent {}
 
-  /** The incarnation, or the term, could not be stored. */
+  /** The incarnation or the term could not be stored. */
   record NotStored(String why) implements SessionEvent {}
 
-  /** A term is fsynced. */
+  /** A term is durable. */
   record TermStored(long term) implements SessionEvent {}
 
-  /** The master took the registration of this attempt. */
+  /** The master accepted this registration attempt. */
   record Registered(long attempt, Registration.Response response) implements SessionEvent {}
 
-  /** It did not, or nobody knows. */
+  /** A registration attempt was refused, or its outcome is unknown. */
   record RegistrationFailed(
       long attempt, ErrorCode code, Optional<ServerAddress> leader, String why)
       implements SessionEvent {
@@ -41,43 +41,43 @@ public sealed interface SessionEvent {
           failure instanceof CompletionException && failure.getCause() != null
               ? failure.getCause()
               : failure;
-      if (!(cause instanceof LeaseFsException told)) {
+      if (!(cause instanceof LeaseFsException error)) {
         return new RegistrationFailed(
             attempt, ErrorCode.INTERNAL, Optional.empty(), String.valueOf(cause));
       }
       return new RegistrationFailed(
-          attempt, told.code(), leaderHint(told), String.valueOf(told.getMessage()));
+          attempt, error.code(), leaderHint(error), String.valueOf(error.getMessage()));
     }
 
-    private static Optional<ServerAddress> leaderHint(LeaseFsException told) {
-      String hint = told.hint();
-      if (told.code() != ErrorCode.NOT_LEADER || hint == null) {
+    private static Optional<ServerAddress> leaderHint(LeaseFsException error) {
+      String hint = error.hint();
+      if (error.code() != ErrorCode.NOT_LEADER || hint == null) {
         return Optional.empty();
       }
       try {
         return Optional.of(ServerAddress.parse(hint));
       } catch (LeaseFsException e) {
-        // A hint for people: it names nobody.
+        // The hint is free text, not an address.
         return Optional.empty();
       }
     }
   }
 
-  /** A heartbeat's response came on this connection. */
+  /** A heartbeat response arrived on this connection. */
   record Answered(long connection, Heartbeat.Response response) implements SessionEvent {}
 
-  /** The connection is over. */
+  /** The connection was closed or failed. */
   record Broken(long connection, String why) implements SessionEvent {}
 
-  /** The time asked for has come, or some other. */
+  /** The timer fired. Spurious wake-ups are allowed. */
   record Woken() implements SessionEvent {}
 
-  /** Something that the master has to learn. */
+  /** An update to send to the master. */
   record Told(News news) implements SessionEvent {}
 
-  /** State of the disks, for the next request. */
+  /** The state of the disks, for the next heartbeat. */
   record Disks(List<Heartbeat.DiskReport> disks) implements SessionEvent {}
 
-  /** Nothing is pending any more: give all leases back and end. */
+  /** Releases all leases and ends the session. Posted once no mutations are pending. */
   record Stop() implements SessionEvent {}
 }

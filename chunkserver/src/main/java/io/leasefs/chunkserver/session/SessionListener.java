@@ -8,9 +8,9 @@ import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 
-/** What a session means to the rest of the server. On the session's executor; must not block. */
+/** Receives the session's events. Called on the session's executor; must not block. */
 public interface SessionListener {
-  /** A session stands; its terms are the cluster's. */
+  /** A session is established, with the cluster's lease terms. */
   void joined(String clusterId, SessionId session, LeaseTerms terms);
 
   void granted(LeaseGrant grant, LeaseValidity lease);
@@ -19,12 +19,12 @@ public interface SessionListener {
 
   void obey(Heartbeat.Command command);
 
-  /** Sessions of clients below the watermark are dead, but for these. */
+  /** All client sessions below the watermark are dead, except those in {@code living}. */
   void sessionsDead(long watermark, List<SessionId> living);
 
-  /** The masters will never take this server: what its operator has to know. */
+  /** The masters have refused this server permanently. The exception is meant for the operator. */
   void refused(LeaseFsException why);
 
-  /** The session has ended for good; {@code givenBack}: the master has answered all releases. */
+  /** The session has stopped. {@code givenBack} is whether the master acknowledged all releases. */
   void stopped(boolean givenBack);
 }

@@ -1,7 +1,7 @@
 /**
- * The server's session with the master: registration, heartbeat, and what each carries. {@code
- * SessionCore} decides, without I/O or clock; {@code MasterSession} carries out, on one serial
- * executor of its own, so that data never delays a heartbeat.
+ * The server's session with the master: registration and heartbeats. {@code SessionCore} is a state
+ * machine without I/O or clock. {@code MasterSession} executes its actions on a dedicated serial
+ * executor, so that data traffic never delays a heartbeat.
  */
 @NullMarked
 package io.leasefs.chunkserver.session;

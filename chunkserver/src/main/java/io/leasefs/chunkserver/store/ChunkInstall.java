@@ -11,8 +11,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A copy on its way in: data front to back, then the state that makes it a chunk. Until {@link
- * #finish} there is no journal, and a restart throws the data away. One thread at a time; blocks on
+ * A replica that is being copied to this disk: first the data, in order, then its snapshot. There
+ * is no journal until {@link #finish}, so a restart discards the data. Not thread-safe; blocks on
  * the disk.
  */
 public final class ChunkInstall {
@@ -20,7 +20,7 @@ public final class ChunkInstall {
   private final JournalHeader header;
   private final DiskFile data;
   private final BlockTable table = new BlockTable();
-  private boolean over;
+  private boolean closed;
 
   ChunkInstall(ChunkStore store, JournalHeader header, DiskFile data) {
     this.store = store;
@@ -28,58 +28,58 @@ public final class ChunkInstall {
     this.data = data;
   }
 
-  /** Bytes that have arrived. */
+  /** The number of bytes received. */
   public long length() {
     return table.length();
   }
 
   /**
-   * Takes the next bytes.
+   * Appends the next part of the content.
    *
-   * @param offset must be {@link #length}
-   * @throws LeaseFsException CORRUPT where the payload does not match its checksums
+   * @param offset must equal {@link #length}
+   * @throws LeaseFsException CORRUPT if the payload does not match its checksums
    */
   public void write(long offset, Checksums checksums, ByteBuffer payload) throws IOException {
-    if (over || offset != table.length()) {
+    if (closed || offset != table.length()) {
       throw new IllegalStateException("a part at " + offset + " after " + table.length());
     }
     if (!checksums.match(payload, BLOCK)) {
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
-          "a part of the copy of chunk " + header.spec().handle() + " at " + offset + " is broken");
+          "copied data of chunk " + header.spec().handle() + " at " + offset + " is corrupt");
     }
     data.write(payload.duplicate(), offset);
     table.append(payload.remaining(), Fragments.of(offset, payload, checksums));
   }
 
-  /** CRC32C of what has arrived. */
+  /** The CRC32C of the bytes received. */
   public int checksum() {
     return table.contentChecksum();
   }
 
   /**
-   * Makes it a chunk; durable when it returns.
+   * Durably turns the received data into a replica.
    *
-   * @param promised the version that the copy was ordered under
-   * @param snapshot the state that belongs to exactly these bytes
-   * @param learner false for a sealed chunk's copy, which needs no version start
+   * @param promised the version named in the copy command
+   * @param snapshot the state that corresponds to exactly the bytes received
+   * @param learner false for a replica of a sealed chunk, which needs no version start
    */
   public StoredChunk finish(long promised, Snapshot snapshot, boolean learner) throws IOException {
-    if (over || snapshot.lengthBytes() != table.length()) {
+    if (closed || snapshot.lengthBytes() != table.length()) {
       throw new IllegalStateException(
           table.length() + " of " + snapshot.lengthBytes() + " bytes have arrived");
     }
     data.force();
     data.close();
     StoredChunk chunk = store.installed(header, promised, snapshot, table, learner);
-    over = true; // not before: what failed half way is still to be thrown away
+    closed = true; // set last, so that abandon() cleans up after a failure above
     return chunk;
   }
 
-  /** Throws away what has arrived; nothing happens after {@link #finish}, unless that failed. */
+  /** Deletes the received data. Does nothing after a successful {@link #finish}. */
   public void abandon() throws IOException {
-    if (!over) {
-      over = true;
+    if (!closed) {
+      closed = true;
       data.close();
       store.dropInstall(header.spec().handle());
     }

@@ -7,22 +7,22 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * Names of a chunk's files on its disk: {@code chunks/5c/51c.data} beside {@code .journal}, fanned
- * out over 256 folders by the handle's last two digits.
+ * The paths of a replica's files, such as {@code chunks/5c/51c.data} and {@code
+ * chunks/5c/51c.journal}. The handle's last two hex digits select one of 256 directories.
  */
 record ChunkNames(ChunkHandle handle) {
   static final String ROOT = "chunks";
   static final String JOURNAL = ".journal";
   static final String DATA = ".data";
 
-  /** What is being written and is not a chunk yet. */
+  /** Suffix of a temporary file that is renamed when complete. */
   static final String NEW = ".new";
 
-  /** Left behind where a write or fsync failed: this copy is not to be trusted. */
+  /** Suffix of the marker that a failed write or fsync leaves. The replica must not be trusted. */
   static final String FAILED = ".failed";
 
-  static String folder(int fan) {
-    return ROOT + "/" + HexFormat.of().toHexDigits((byte) fan);
+  static String folder(int index) {
+    return ROOT + "/" + HexFormat.of().toHexDigits((byte) index);
   }
 
   String folder() {
@@ -41,7 +41,7 @@ record ChunkNames(ChunkHandle handle) {
     return base() + FAILED;
   }
 
-  /** From now on no start trusts this copy; durable when it returns. */
+  /** Durably creates the failure marker, so that the replica is not trusted after a restart. */
   void markFailed(Disk disk) throws IOException {
     disk.open(failed(), true).close();
     disk.forceFolder(folder());
@@ -51,7 +51,7 @@ record ChunkNames(ChunkHandle handle) {
     return folder() + "/" + Long.toHexString(handle.value());
   }
 
-  /** The chunk whose journal has this name. */
+  /** Parses the chunk handle from a journal's file name. */
   static Optional<ChunkHandle> ofJournal(String name) {
     if (!name.endsWith(JOURNAL)) {
       return Optional.empty();

@@ -60,13 +60,13 @@ public final class ChunkStore {
   private static final long IDLE_NANOS = 10_000_000_000L;
 
   /**
-   * What a store works with.
+   * The dependencies and limits of a store.
    *
    * @param executor runs fsyncs and other tasks that wait for the disk
    * @param scan runs all of the tasks, in parallel if it can, and returns when they are done
    * @param bootId the kernel's boot id, which changes with a power cut
-   * @param openFiles the most files kept open
-   * @param parallelForces the most files forced at once
+   * @param openFiles the maximum number of open files
+   * @param parallelForces the maximum number of concurrent fsyncs
    * @param queues runs the action queues, which may block but mostly write to the page cache
    */
   public record Surroundings(
@@ -108,7 +108,7 @@ public final class ChunkStore {
     }
   }
 
-  /** A replica of which nothing can be read. */
+  /** A replica that cannot be read at all. */
   public record Unreadable(ChunkHandle handle, String why) {}
 
   private final Surroundings with;
@@ -175,7 +175,7 @@ public final class ChunkStore {
     return record.incarnation();
   }
 
-  /** Durable when it returns. */
+  /** Durably stores the incarnation. */
   public void storeIncarnation(Incarnation incarnation) throws IOException {
     record.write(incarnation, false);
   }
@@ -187,12 +187,14 @@ public final class ChunkStore {
     record.endLegacyMarks();
     for (StoredChunk chunk : chunks()) {
       if (chunk.queue().isFailed() || !chunk.image().endsInSeal()) {
-        LOG.warn("open replica on an old image of the disk is given up chunk={}", chunk.handle());
+        LOG.warn(
+            "open replica marked as failed because the disk is an old image chunk={}",
+            chunk.handle());
         record.distrust(chunk.handle());
         var _ = reopen(chunk);
       }
     }
-    unreadable().forEach(lost -> record.distrust(lost.handle())); // another start might read them
+    unreadable().forEach(lost -> record.distrust(lost.handle())); // a later start might read them
     record.write(false);
   }
 
@@ -226,7 +228,7 @@ public final class ChunkStore {
     record.write(true);
   }
 
-  /** Examines the disk; it counts as stalled if an operation has waited longer than given. */
+  /** Checks the disk, and reports it as stalled if an operation has waited longer than given. */
   public DiskReport report(long stallNanos) {
     return health.report(stalledNanos() > stallNanos);
   }
@@ -275,7 +277,7 @@ public final class ChunkStore {
         .min(Comparator.naturalOrder());
   }
 
-  /** Wraps content for one reader, who then does not notice when the replica changes its form. */
+  /** Wraps content for one reader, so that reads continue if the replica is packed or unpacked. */
   public ReplicaContent follow(ReplicaContent content) {
     return new MovableContent(this, content);
   }
@@ -285,9 +287,7 @@ public final class ChunkStore {
     return chunk == null || chunk.queue().isFailed() ? sealed(handle) : chunk;
   }
 
-  /**
-   * Opens a descriptor of the caller's own, which may block on a client without holding up others.
-   */
+  /** Opens a separate descriptor, so that a transfer blocked on a client does not delay others. */
   DiskFile openData(ChunkHandle handle) throws IOException {
     return with.disk().open(new ChunkNames(handle).data(), false);
   }
@@ -302,7 +302,7 @@ public final class ChunkStore {
     return unreadable.containsKey(handle);
   }
 
-  /** Whether a replica of the chunk is here in any form, or is being created. */
+  /** Whether a replica of the chunk exists in any form, or is being created. */
   public synchronized boolean contains(ChunkHandle handle) {
     return chunks.containsKey(handle)
         || isUnreadable(handle)
@@ -325,15 +325,15 @@ public final class ChunkStore {
 
   // ---------------------------------------------------------------- new replicas
 
-  /** Creates an empty replica at version 1; throws ALREADY_EXISTS if the chunk is here. */
+  /** Creates an empty replica at version 1; throws ALREADY_EXISTS if the store has the chunk. */
   public StoredChunk create(ChunkSpec spec, ReplicaId replica, Certainty certainty)
       throws IOException {
     return creating(
         spec.handle(),
-        () -> enter(files.create(ReplicaImage.newborn(spec, member(replica), certainty))));
+        () -> register(files.create(ReplicaImage.newborn(spec, member(replica), certainty))));
   }
 
-  /** Begins a copy into the chunk's own files; throws ALREADY_EXISTS if the chunk is here. */
+  /** Begins receiving a copied replica; throws ALREADY_EXISTS if the store has the chunk. */
   public ChunkInstall install(ChunkSpec spec, ReplicaId replica) throws IOException {
     return creating(
         spec.handle(),
@@ -343,7 +343,7 @@ public final class ChunkStore {
   }
 
   /**
-   * Stores sealed chunks with one write; throws ALREADY_EXISTS if any of them is here.
+   * Stores sealed chunks with one write; throws ALREADY_EXISTS if the store has any of them.
    *
    * @param force whether to wait for an fsync, which concurrent calls share
    */
@@ -396,7 +396,7 @@ public final class ChunkStore {
             snapshot,
             snapshot.serial(),
             List.of());
-    return enter(files.attachJournal(image, table));
+    return register(files.attachJournal(image, table));
   }
 
   void dropInstall(ChunkHandle handle) throws IOException {
@@ -422,7 +422,7 @@ public final class ChunkStore {
     handles.forEach(reserved::remove);
   }
 
-  private synchronized StoredChunk enter(StoredChunk chunk) {
+  private synchronized StoredChunk register(StoredChunk chunk) {
     reserved.remove(chunk.handle());
     chunks.put(chunk.handle(), chunk);
     return chunk;
@@ -467,7 +467,7 @@ public final class ChunkStore {
    * Gives a sealed replica a journal again, so that it can change. After a failure it is unchanged.
    */
   public StoredChunk activate(SealedReplica sealed) throws IOException {
-    StoredChunk chunk = enter(files.unpack(sealed));
+    StoredChunk chunk = register(files.unpack(sealed));
     var _ = packs.remove(sealed.handle());
     packs.maintain();
     return chunk;
@@ -519,16 +519,16 @@ public final class ChunkStore {
     }
     old.close();
     chunk.queue().toBeFlushed(); // a flush that began earlier reports failure to the old queue
-    record.settled(enter(chunk).handle());
+    record.settled(register(chunk).handle());
     return chunk;
   }
 
-  private StoredChunk reopenAsFailed(StoredChunk old, String why) throws IOException {
+  private StoredChunk reopenAsFailed(StoredChunk old, String reason) throws IOException {
     ChunkHandle handle = old.handle();
-    LOG.error("chunk cannot be reopened chunk={} error={}", handle, why);
+    LOG.error("chunk cannot be reopened chunk={} error={}", handle, reason);
     record.distrustNow(handle);
     try {
-      return files.recover(handle, record.isUnsettled(handle), why);
+      return files.recover(handle, record.isUnsettled(handle), reason);
     } catch (IOException e) {
       old.close();
       synchronized (this) {

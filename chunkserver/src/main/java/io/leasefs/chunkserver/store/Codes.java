@@ -5,7 +5,7 @@ import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.model.Durability;
 
-/** The numbers of the on-disk formats for closed sets: never changed, never reused. */
+/** The numeric codes of enums in the on-disk formats. Never change or reuse a code. */
 final class Codes {
   private Codes() {}
 
@@ -32,7 +32,7 @@ final class Codes {
       case 5 -> MutationKind.DEAD;
       case 6 -> MutationKind.FORGET;
       case 7 -> MutationKind.VERSION_START;
-      default -> throw new IllegalArgumentException("no kind of mutation: " + code);
+      default -> throw new IllegalArgumentException("unknown mutation kind: " + code);
     };
   }
 
@@ -41,7 +41,7 @@ final class Codes {
       case CERTAIN -> 0;
       case UNCERTAIN -> 1;
       case DAMAGED -> 2;
-      case UNKNOWN_CHUNK -> throw new IllegalArgumentException("a chunk that is here is known");
+      case UNKNOWN_CHUNK -> throw new IllegalArgumentException("UNKNOWN_CHUNK cannot be stored");
     };
   }
 
@@ -50,7 +50,7 @@ final class Codes {
       case 0 -> Certainty.CERTAIN;
       case 1 -> Certainty.UNCERTAIN;
       case 2 -> Certainty.DAMAGED;
-      default -> throw new IllegalArgumentException("no certainty: " + code);
+      default -> throw new IllegalArgumentException("unknown certainty: " + code);
     };
   }
 
@@ -67,7 +67,7 @@ final class Codes {
       case 0 -> Place.DATA_FILE;
       case 1 -> Place.JOURNAL;
       case 2 -> Place.BOTH;
-      default -> throw new IllegalArgumentException("no place of a payload: " + code);
+      default -> throw new IllegalArgumentException("unknown payload location: " + code);
     };
   }
 
@@ -82,7 +82,7 @@ final class Codes {
     return switch (code) {
       case 0 -> Durability.REPLICATED;
       case 1 -> Durability.SYNCED;
-      default -> throw new IllegalArgumentException("no durability: " + code);
+      default -> throw new IllegalArgumentException("unknown durability: " + code);
     };
   }
 }

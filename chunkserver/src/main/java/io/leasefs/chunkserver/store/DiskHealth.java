@@ -18,9 +18,7 @@ import org.slf4j.LoggerFactory;
 public final class DiskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(DiskHealth.class);
 
-  /**
-   * Each failed write is followed by one to a new pack; after so many in a row the disk is broken.
-   */
+  /** A failed write switches to a new pack. This many failures in a row fail the whole disk. */
   private static final int MAX_PACK_FAILURES = 16;
 
   private final Disk disk;
@@ -30,7 +28,10 @@ public final class DiskHealth {
   private volatile long freeBytes;
   private volatile long totalBytes;
 
-  /** Since the last success. Callers that shared a write report the same error. Guarded by this. */
+  /**
+   * The errors since the last successful write. Callers that shared a write report the same error.
+   * Guarded by this.
+   */
   private final Set<Throwable> packErrors = new HashSet<>();
 
   DiskHealth(Disk disk, DiskId id) {
@@ -38,24 +39,24 @@ public final class DiskHealth {
     this.id = id;
   }
 
-  /** Why the directory has failed; empty while it works. */
+  /** The reason why the directory has failed; empty while it is healthy. */
   public Optional<String> failure() {
     return Optional.ofNullable(failure);
   }
 
-  /** As of the last report. */
+  /** Whether the disk was nearly full at the last report. */
   public boolean isNearlyFull() {
     return nearlyFull;
   }
 
   /** Takes the directory out of service. */
-  public synchronized void fail(String why) {
+  public synchronized void fail(String reason) {
     if (failure == null) {
-      failure = why;
+      failure = reason;
     }
   }
 
-  /** Examines the disk, which may block. A size of 0 tells the master that it has failed. */
+  /** Checks the disk, which may block. A size of 0 tells the master that the disk has failed. */
   DiskReport report(boolean stalled) {
     requireDirectory(ChunkNames.folder(255));
     try {
@@ -78,7 +79,9 @@ public final class DiskHealth {
     return report;
   }
 
-  /** Tells a broken disk from a lack of resources after a replica could not be created. */
+  /**
+   * After a failed replica creation, fails the directory unless the cause is a lack of resources.
+   */
   void creationFailed(IOException cause, ChunkHandle handle) {
     if (Errno.EIO.caused(cause) || Errno.EROFS.caused(cause)) {
       fail(String.valueOf(cause.getMessage()));
@@ -86,7 +89,7 @@ public final class DiskHealth {
     requireDirectory(new ChunkNames(handle).folder());
   }
 
-  /** Notes the outcome of a write to the pack store; null stands for success. */
+  /** Records the outcome of a write to the pack store; null means success. */
   synchronized void packWritten(@Nullable Throwable error) {
     if (error == null) {
       packErrors.clear();

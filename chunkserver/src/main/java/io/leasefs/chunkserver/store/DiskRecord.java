@@ -43,7 +43,7 @@ final class DiskRecord {
 
   private boolean outdated;
 
-  /** Reads the file, or draws the identity of a new directory. Writes nothing. */
+  /** Reads the state file, or generates the id of a new directory. Writes nothing. */
   DiskRecord(Disk disk, String bootId, RandomSource random) throws IOException {
     Optional<DiskState> found = DiskState.read(disk);
     if (found.isEmpty() && hasChunks(disk)) {
@@ -55,7 +55,8 @@ final class DiskRecord {
     this.state =
         found.orElseGet(
             () ->
-                new DiskState(drawId(random), 0, Lineage.UNKNOWN, bootId, true, List.of(), false));
+                new DiskState(
+                    randomId(random), 0, Lineage.UNKNOWN, bootId, true, List.of(), false));
     this.powerCut = !state.boot().equals(bootId) && !state.clean();
     unmarked.addAll(state.failed());
   }
@@ -70,7 +71,7 @@ final class DiskRecord {
     return PackStore.existsOn(disk);
   }
 
-  private static DiskId drawId(RandomSource random) {
+  private static DiskId randomId(RandomSource random) {
     return new DiskId(
         String.format(Locale.ROOT, "%016x%016x", random.nextLong(), random.nextLong()));
   }
@@ -154,7 +155,7 @@ final class DiskRecord {
     legacyMarksLeft = state.legacyMarks();
   }
 
-  /** From now on no mark of an open replica is lifted. */
+  /** Ends the readmission of open replicas that an older release marked as failed. */
   synchronized void endLegacyMarks() throws IOException {
     if (state.legacyMarks()) {
       legacyMarksLeft = false;
@@ -172,7 +173,7 @@ final class DiskRecord {
     return unsettled.contains(handle);
   }
 
-  /** The replica has been recovered or deleted. */
+  /** Records that a replica whose recovery was postponed has been recovered or deleted. */
   synchronized void settled(ChunkHandle handle) {
     outdated |= unsettled.remove(handle) && unsettled.isEmpty();
     writeIfOutdated();

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a disk says of itself in its file {@code disk}, replaced as a whole, in lines:
+ * The content of a data directory's {@code disk} file, a text file that is replaced atomically:
  *
  * <pre>
  * format 3
@@ -33,16 +33,16 @@ import java.util.Optional;
  * crc 1e1c5ce2
  * </pre>
  *
- * The line {@code failed}, new in format 2, is there only where it names something. Formats 1 and 2
- * have no lineage: their incarnation counts as confirmed.
+ * The line {@code failed}, new in format 2, is omitted if it would be empty. Formats 1 and 2 have
+ * no lineage: their incarnation counts as confirmed.
  *
- * @param id drawn when the disk was first used
- * @param incarnation raised at each start and before each new registration
+ * @param id generated when the disk was first used
+ * @param incarnation incremented at each start and before each new registration
  * @param lineage which incarnations have registered; never {@code restored}
- * @param boot the kernel's boot id, as of the last start that has settled what a power cut had done
- *     to each copy
- * @param clean true where everything was flushed before the last stop
- * @param failed copies that are not to be trusted, and beside which no mark of that could be left
+ * @param boot the kernel's boot id, as of the last start that recovered every replica from any
+ *     power cut
+ * @param clean true if everything was flushed before the last stop
+ * @param failed replicas that must not be trusted and for which no marker file could be created
  * @param legacyMarks true if failure marks may come from a version that also set them after
  *     transient errors; such a version ignores and drops the line {@code marks checked}
  */
@@ -62,9 +62,9 @@ record DiskState(
   }
 
   /**
-   * Empty where the disk was never used.
+   * Reads the file; returns empty if the directory was never used.
    *
-   * @throws LeaseFsException CORRUPT where it does not read
+   * @throws LeaseFsException CORRUPT if the file cannot be parsed
    */
   static Optional<DiskState> read(Disk disk) throws IOException {
     if (!disk.exists(NAME)) {
@@ -76,7 +76,7 @@ record DiskState(
     }
   }
 
-  /** Durable when it returns. */
+  /** Durably replaces the file. */
   void write(Disk disk) throws IOException {
     WholeFile.replace(disk, NAME, StandardCharsets.UTF_8.encode(text()));
   }
@@ -137,10 +137,11 @@ record DiskState(
       }
     }
     try {
-      // First, and so in any format: a digit that rotted makes no newer one.
+      // Verify the checksum first, in every format, so that a corrupt digit is not mistaken for a
+      // newer format.
       int crcAt = text.indexOf("\ncrc ") + 1;
       if (crcAt == 0 || !checksum(text.substring(0, crcAt)).equals(values.get("crc"))) {
-        throw damaged();
+        throw corrupt();
       }
       int format = Integer.parseInt(values.getOrDefault("format", ""));
       if (format > FORMAT) {
@@ -162,12 +163,12 @@ record DiskState(
           handles(values.getOrDefault("failed", "")),
           !values.containsKey("marks"));
     } catch (IllegalArgumentException e) {
-      throw damaged();
+      throw corrupt();
     }
   }
 
-  private static LeaseFsException damaged() {
+  private static LeaseFsException corrupt() {
     return new LeaseFsException(
-        ErrorCode.CORRUPT, "the file '" + NAME + "' of the data folder is damaged");
+        ErrorCode.CORRUPT, "the file '" + NAME + "' in the data directory is corrupt");
   }
 }

@@ -6,13 +6,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves clients' sync requests for one chunk, forcing only the files that changed since the last
+ * Serves clients' sync requests for one chunk, syncing only the files that changed since the last
  * one.
  *
  * <p>It also recognizes a writer that syncs after every mutation. The {@link ActionQueue} then
  * copies a small payload into the journal, so that one fsync is enough, and starts that fsync
- * before the request arrives. A wrong prediction costs one unneeded sync. Used only by the queue's
- * run.
+ * before the request arrives. A wrong prediction costs one unneeded sync. Used only by the task
+ * that runs the queue.
  */
 final class ExplicitSyncs {
   private final Function<DiskFile, CompletableFuture<Boolean>> force;
@@ -34,7 +34,7 @@ final class ExplicitSyncs {
     this.force = force;
   }
 
-  /** A client asked for a sync when this was the last serial. */
+  /** Records a client's sync request that arrived when this was the last serial. */
   void requested(long serial) {
     everyMutation = serial == requestedAt + 1;
     requestedAt = serial;
@@ -44,7 +44,7 @@ final class ExplicitSyncs {
     return everyMutation && serial == requestedAt + 1;
   }
 
-  /** The data file has a change that the journal may not be able to redo. */
+  /** Records a change to the data file that the journal may not be able to redo. */
   void dataChanged() {
     dataForce = null;
   }

@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Flushes a disk in the background, so that unforced changes are durable within 5 s. Thread-safe.
+ * Flushes a disk in the background, so that unsynced changes are durable within 5 s. Thread-safe.
  */
 final class Flusher {
   private static final Logger LOG = LoggerFactory.getLogger(Flusher.class);
@@ -73,7 +73,9 @@ final class Flusher {
     flushing = false;
   }
 
-  /** Notes how far each chunk is, forces the disk, and then advances their watermarks. */
+  /**
+   * Records the position of each dirty chunk, syncs the disk, and then advances their watermarks.
+   */
   private final class Flush {
     private final IdentityHashMap<StoredChunk, Extent> extents = new IdentityHashMap<>();
     private final List<StoredChunk> dirty;

@@ -7,11 +7,12 @@ import io.leasefs.common.checksum.Crc32c;
 import java.nio.ByteBuffer;
 
 /**
- * A payload's CRC32Cs, cut both at its own 64 KiB pieces (as the client made them) and at the
- * chunk's 64 KiB blocks: from them follow the piece checksums and, by combination, the blocks'.
+ * Computes the CRC32Cs of a payload's fragments. The client checksums a payload in 64 KiB pieces,
+ * and the store checksums a chunk in 64 KiB blocks. Fragments are split at both kinds of boundary,
+ * so piece and block checksums can both be derived by combining fragment checksums.
  *
- * <p>Where the payload begins at a block's start, fragments and pieces are the same, and nothing is
- * computed; nor where it lies within one block and one piece.
+ * <p>If the payload starts at a block boundary, or lies within one block, fragments equal pieces
+ * and nothing needs computing.
  */
 final class Fragments {
   static final int[] NONE = {};
@@ -34,7 +35,7 @@ final class Fragments {
     return Math.min(length - at, Math.min(toPiece, toBlock));
   }
 
-  /** Of a payload whose piece checksums have been checked. */
+  /** Returns the fragment checksums of a payload whose piece checksums have been verified. */
   static int[] of(long offset, ByteBuffer payload, Checksums checksums) {
     int length = payload.remaining();
     int count = count(offset, length);
@@ -49,7 +50,7 @@ final class Fragments {
     return crcs;
   }
 
-  /** True where the payload has these fragments. */
+  /** Whether the payload matches these fragment checksums. */
   static boolean match(long offset, ByteBuffer payload, int[] crcs) {
     int[] found = new int[count(offset, payload.remaining())];
     compute(offset, payload, found);
@@ -69,7 +70,7 @@ final class Fragments {
     }
   }
 
-  /** The checksums of the payload's pieces. */
+  /** Combines fragment checksums into the checksums of the payload's pieces. */
   static Checksums pieces(long offset, int length, int[] crcs) {
     int[] pieces = new int[(length + BLOCK - 1) / BLOCK];
     int at = 0;

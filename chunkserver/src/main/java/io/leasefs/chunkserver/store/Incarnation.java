@@ -5,7 +5,10 @@ import io.leasefs.common.model.Lineage;
 
 /** A server's incarnation number and its lineage, as every data directory stores them. */
 public record Incarnation(long number, Lineage lineage) {
-  /** A later incarnation. The first one after a confirmed incarnation draws a new mark. */
+  /**
+   * Returns a later incarnation. The first one after a confirmed incarnation gets a new random
+   * mark.
+   */
   public Incarnation raised(long by, RandomSource random) {
     if (by < 1) {
       throw new IllegalArgumentException("by: " + by);

@@ -9,22 +9,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A chunk's journal as a file: appends records, keeps the watermark. Written by the chunk's {@link
- * ActionQueue} alone; {@link #read} from any thread.
+ * A replica's journal file. Only the replica's {@link ActionQueue} appends records and writes the
+ * watermark; {@link #read} may be called from any thread.
  */
 final class Journal {
   private final DiskFile file;
   private long end;
   private Watermark written;
 
-  /** Goes on at {@code end}. */
+  /** Wraps an existing journal, to be appended to at {@code end}. */
   Journal(DiskFile file, long end, Watermark written) {
     this.file = file;
     this.end = end;
     this.written = written;
   }
 
-  /** Begins a new, empty file. */
+  /** Writes the header and the initial watermarks to an empty file. */
   static Journal create(DiskFile file, JournalHeader header) throws IOException {
     Watermark none = Watermark.NONE;
     ByteBuffer empty = JournalCodec.watermark(none);
@@ -36,7 +36,7 @@ final class Journal {
     return file;
   }
 
-  /** Bytes of the file. */
+  /** The length of the journal in bytes. */
   long end() {
     return end;
   }
@@ -45,7 +45,9 @@ final class Journal {
     return written;
   }
 
-  /** Writes it in turn to one of the two sectors, so that one of them is always whole. */
+  /**
+   * Writes the watermark to the two sectors alternately, so that a torn write leaves one intact.
+   */
   void writeWatermark(long journalBytes, long dataSerial) throws IOException {
     Watermark mark = new Watermark(written.sequence() + 1, journalBytes, dataSerial);
     long at = JournalCodec.SECTOR * (1 + mark.sequence() % 2);
@@ -53,12 +55,12 @@ final class Journal {
     written = mark;
   }
 
-  /** A batch of records, written at once by {@link Batch#flush}. */
+  /** Starts a batch of records, which {@link Batch#flush} writes together. */
   Batch batch(ByteBuffer scratch) {
     return new Batch(scratch);
   }
 
-  /** One record alone. */
+  /** Appends a single record and returns its position. */
   long append(JournalRecord entry) throws IOException {
     Batch batch = batch(ByteBuffer.allocate(JournalCodec.size(entry)));
     long position = batch.add(entry, EMPTY);
@@ -68,7 +70,7 @@ final class Journal {
 
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
-  /** Reads exactly these bytes. */
+  /** Reads exactly {@code length} bytes. */
   static ByteBuffer read(DiskFile file, long position, int length) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(length);
     readFully(file, position, bytes);
@@ -99,9 +101,9 @@ final class Journal {
     }
 
     /**
-     * Adds a record; its payload, where it is inside, must stay as it is until {@link #flush}.
+     * Adds a record. An inline payload must not be modified until {@link #flush}.
      *
-     * @return where the record begins in the file
+     * @return the record's position in the file
      */
     long add(JournalRecord entry, ByteBuffer payload) throws IOException {
       int size = JournalCodec.size(entry);
@@ -133,7 +135,7 @@ final class Journal {
       }
     }
 
-    /** Writes what has been added; nothing happens where nothing was. */
+    /** Writes the added records, if any. */
     void flush() throws IOException {
       endSegment();
       if (!parts.isEmpty()) {

@@ -49,31 +49,32 @@ import java.nio.charset.StandardCharsets;
  *           | 6 count:u32 crc:u32* snapshot                                       checkpoint
  * </pre>
  *
- * <p>Place: 0 = the payload is in the data file, 1 = inside the journal, 2 = both (small forced
- * appends, so that one fsync is enough). The two watermarks are written in turn; the valid one with
- * the higher sequence counts: all of the journal below {@code journalBytes}, and all payload in
- * place up to {@code dataSerial}, was durable when it was written. What is broken below is damage;
- * the first broken record above ends the journal. The payload of WRITE over existing bytes is
- * inside; that of APPEND lies in the data file at its offset, and its fragments' checksums are
- * here. Example, a promise of version 7:
+ * <p>Place: 0 = the payload is in the data file, 1 = inside the journal, 2 = both (small synced
+ * appends, so that one fsync is enough). The two watermarks are written alternately, and the valid
+ * one with the higher sequence applies. It states that the journal below {@code journalBytes}, and
+ * the payload in the data file up to {@code dataSerial}, were durable when it was written. An
+ * invalid record below the watermark is corruption; the first invalid record above it ends the
+ * journal. A WRITE over existing bytes has its payload in the journal. An APPEND has its payload in
+ * the data file, at its offset, and only the fragment checksums in the journal. Example, a promise
+ * of version 7:
  *
  * <pre>
  * 00 00 00 09  08 8c 8b c5  02  00 00 00 00 00 00 00 07
  * </pre>
  *
- * Pure; any thread.
+ * Stateless and thread-safe.
  */
 final class JournalCodec {
   static final int FORMAT = 1;
   static final int SECTOR = 512;
 
-  /** Where records begin: behind the header and the two watermarks. */
+  /** The offset of the first record, after the header and the two watermarks. */
   static final int RECORDS_AT = 3 * SECTOR;
 
-  /** Bytes of length and crc before a record's fields. */
+  /** The size of the length and crc that precede a record's fields. */
   static final int PREFIX = 8;
 
-  /** No record is longer; what says so is broken. */
+  /** A record that claims to be longer than this is corrupt. */
   static final int MAX_RECORD = 1 << 28;
 
   private static final byte[] MAGIC = "LFSJRNL\n".getBytes(StandardCharsets.US_ASCII);
@@ -82,7 +83,7 @@ final class JournalCodec {
 
   private JournalCodec() {}
 
-  /** What a watermark says. */
+  /** How much of the journal and of the data file is known to be durable. */
   record Watermark(long sequence, long journalBytes, long dataSerial) {
     static final Watermark NONE = new Watermark(0, 0, 0);
   }
@@ -100,28 +101,29 @@ final class JournalCodec {
     sector.putLong(header.self().replica().value());
     putText(sector, header.self().server().name());
     putText(sector, header.self().disk().text());
-    return sealed(sector);
+    return withChecksum(sector);
   }
 
   /**
-   * Reads the first sector.
+   * Parses the header sector.
    *
-   * @param name of the file, for messages
-   * @throws UnreadableJournalException where it is damaged
-   * @throws LeaseFsException where it is of a newer format
+   * @param name the file name, for error messages
+   * @throws UnreadableJournalException if the header is corrupt
+   * @throws LeaseFsException if the journal has a newer format
    */
   static JournalHeader readHeader(ByteBuffer sector, String name) throws IOException {
     byte[] magic = new byte[MAGIC.length];
     if (sector.remaining() < SECTOR) {
-      throw new UnreadableJournalException(name + ": the journal's header is cut off");
+      throw new UnreadableJournalException(name + ": the journal's header is truncated");
     }
     sector.get(magic);
     if (!java.util.Arrays.equals(magic, MAGIC)) {
       throw new UnreadableJournalException(name + ": not a chunk's journal");
     }
-    // Before its format is believed: a rotten bit is no newer version, and stops no server.
-    if (!isSealed(sector, 0)) {
-      throw new UnreadableJournalException(name + ": the journal's header is damaged");
+    // Verify the checksum first. A corrupt format number would otherwise look like a newer format
+    // and stop the server from starting.
+    if (!hasValidChecksum(sector, 0)) {
+      throw new UnreadableJournalException(name + ": the journal's header is corrupt");
     }
     int format = Short.toUnsignedInt(sector.getShort());
     if (format > FORMAT) {
@@ -133,7 +135,7 @@ final class JournalCodec {
     try {
       return readHeaderFields(sector);
     } catch (RuntimeException e) {
-      throw new UnreadableJournalException(name + ": the journal's header is wrong: " + e);
+      throw new UnreadableJournalException(name + ": the journal's header is invalid: " + e);
     }
   }
 
@@ -152,24 +154,24 @@ final class JournalCodec {
   static ByteBuffer watermark(Watermark mark) {
     ByteBuffer sector = ByteBuffer.allocate(SECTOR);
     sector.putLong(mark.sequence()).putLong(mark.journalBytes()).putLong(mark.dataSerial());
-    return sealed(sector);
+    return withChecksum(sector);
   }
 
-  /** The newer valid one of the two sectors; one of them may have been torn. */
+  /** Returns the newer valid watermark of the two sectors, one of which may be torn. */
   static Watermark readWatermarks(ByteBuffer sectors) throws IOException {
     Watermark newest = null;
     for (int at = 0; at + SECTOR <= sectors.limit(); at += SECTOR) {
-      if (isSealed(sectors, at)) {
+      if (hasValidChecksum(sectors, at)) {
         Watermark mark =
             new Watermark(sectors.getLong(at), sectors.getLong(at + 8), sectors.getLong(at + 16));
         newest = newest == null || mark.sequence() > newest.sequence() ? mark : newest;
       }
     }
     if (newest == null && isZero(sectors)) {
-      return Watermark.NONE; // a power cut before the first force took them
+      return Watermark.NONE; // lost in a power cut before the first fsync
     }
     if (newest == null) {
-      throw new IOException("both watermarks are damaged");
+      throw new IOException("both watermarks are corrupt");
     }
     return newest;
   }
@@ -183,7 +185,7 @@ final class JournalCodec {
     return true;
   }
 
-  private static ByteBuffer sealed(ByteBuffer sector) {
+  private static ByteBuffer withChecksum(ByteBuffer sector) {
     sector.position(0).limit(SECTOR - 4);
     int crc = Crc32c.of(sector);
     sector.limit(SECTOR);
@@ -191,7 +193,7 @@ final class JournalCodec {
     return sector;
   }
 
-  private static boolean isSealed(ByteBuffer sectors, int at) {
+  private static boolean hasValidChecksum(ByteBuffer sectors, int at) {
     ByteBuffer content = sectors.duplicate().limit(at + SECTOR - 4).position(at);
     return Crc32c.of(content) == sectors.getInt(at + SECTOR - 4);
   }
@@ -209,7 +211,7 @@ final class JournalCodec {
 
   // ---------------------------------------------------------------- records
 
-  /** Bytes of the record without its payload. */
+  /** The encoded size of the record, without its payload. */
   static int size(JournalRecord entry) {
     return PREFIX
         + switch (entry) {
@@ -223,14 +225,14 @@ final class JournalCodec {
         };
   }
 
-  /** Bytes of payload inside the journal. */
+  /** The number of payload bytes stored in the journal. */
   static int payloadInside(JournalRecord entry) {
     return entry instanceof Mutated mutated && mutated.inside()
         ? mutated.mutation().payloadBytes()
         : 0;
   }
 
-  /** Writes all but the payload. */
+  /** Encodes the record, without its payload. */
   static void write(JournalRecord entry, ByteBuffer to) {
     int start = to.position();
     to.putInt(0).putInt(0);
@@ -280,7 +282,7 @@ final class JournalCodec {
     SnapshotCodec.write(checkpoint.snapshot(), to);
   }
 
-  /** Of the length and the fields. */
+  /** Computes the checksum of a record's length and fields. */
   private static int checksum(ByteBuffer bytes, int start, int fieldsEnd) {
     int length = Crc32c.of(bytes.duplicate().limit(start + 4).position(start));
     int fields = Crc32c.of(bytes.duplicate().limit(fieldsEnd).position(start + PREFIX));
@@ -288,11 +290,11 @@ final class JournalCodec {
   }
 
   /**
-   * Reads one record, which the bytes hold wholly. The mutation's payload is a view of the bytes
-   * where it is inside and wanted.
+   * Decodes one complete record. If the payload is inline and wanted, the mutation gets a view of
+   * it.
    *
-   * @param bytes from the record's length on
-   * @throws IOException where it is broken
+   * @param bytes starts at the record's length field
+   * @throws IOException if the record is invalid
    */
   static JournalRecord read(ByteBuffer bytes, boolean payloadWanted) throws IOException {
     ByteBuffer from = bytes.duplicate();
@@ -314,7 +316,7 @@ final class JournalCodec {
       }
       return entry;
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      throw new IOException("a record is broken: " + e, e);
+      throw new IOException("invalid record: " + e, e);
     }
   }
 
@@ -322,7 +324,8 @@ final class JournalCodec {
    * Whether these bytes, after which the file ends, can be the start of an interrupted write. The
    * length alone cannot show that, because a corrupt length also points past the end of the file.
    *
-   * @param bytes from the record's length on; at least all its fields that the file holds
+   * @param bytes starts at the record's length field, and includes all of its fields that are in
+   *     the file
    */
   static boolean isStartOfRecord(ByteBuffer bytes) {
     ByteBuffer from = bytes.slice();
@@ -394,7 +397,7 @@ final class JournalCodec {
       case 4 -> readApplied(from);
       case 5 -> new Standing(Codes.certainty(from.get()), from.get() != 0);
       case 6 -> readCheckpoint(from);
-      default -> throw new IOException("no kind of record: " + kind);
+      default -> throw new IOException("unknown record type: " + kind);
     };
   }
 

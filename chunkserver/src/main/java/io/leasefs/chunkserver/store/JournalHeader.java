@@ -3,5 +3,5 @@ package io.leasefs.chunkserver.store;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Member;
 
-/** What a journal says of itself in its first sector: which copy of which chunk it is. */
+/** The first sector of a journal, which identifies the chunk and the replica. */
 record JournalHeader(ChunkSpec spec, Member self) {}

@@ -4,7 +4,7 @@ import io.leasefs.common.edge.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Reads a journal from front to back through one window. Not thread-safe. */
+/** Reads a journal sequentially through a buffer. Not thread-safe. */
 final class JournalReader {
   private static final int WINDOW = 64 << 10;
 
@@ -19,19 +19,19 @@ final class JournalReader {
   }
 
   /**
-   * Length of the whole record that begins at the position.
+   * Returns the total size of the record at this position.
    *
-   * @throws CorruptBlockException where there is no such record in the file
+   * @throws CorruptBlockException if its length is invalid or extends past the end of the file
    */
   int size(long position) throws IOException {
     if (fileSize - position < JournalCodec.PREFIX) {
-      throw new CorruptBlockException("the file ends in a record's first bytes");
+      throw new CorruptBlockException("the file ends inside a record header");
     }
     int length = bytes(position, JournalCodec.PREFIX).getInt();
     if (length <= 0
         || length > JournalCodec.MAX_RECORD
         || length > fileSize - position - JournalCodec.PREFIX) {
-      throw new CorruptBlockException("a record of " + length + " bytes");
+      throw new CorruptBlockException("invalid record length " + length);
     }
     return length + JournalCodec.PREFIX;
   }
@@ -48,9 +48,9 @@ final class JournalReader {
   }
 
   /**
-   * The record, without payload but for what is no content.
+   * Reads a record. Its payload is omitted if it is chunk content.
    *
-   * @throws CorruptBlockException where it is broken
+   * @throws CorruptBlockException if the record is invalid
    */
   JournalRecord read(long position, int size) throws IOException {
     ByteBuffer bytes = bytes(position, size);
@@ -61,7 +61,7 @@ final class JournalReader {
     }
   }
 
-  /** A view of these bytes, which the file has. */
+  /** Returns a view of a range, which must lie within the file. */
   private ByteBuffer bytes(long position, int count) throws IOException {
     boolean inside = position >= windowAt && position + count <= windowAt + window.limit();
     if (!inside) {

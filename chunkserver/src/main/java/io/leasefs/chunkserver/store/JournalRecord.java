@@ -10,50 +10,50 @@ sealed interface JournalRecord {
   /**
    * A mutation.
    *
-   * @param mutation its payload is empty where it is not wanted or lies in the data file
-   * @param place where the payload is; of no account where there is none
-   * @param committedSerial highest serial known to be committed when it was written
+   * @param mutation has an empty payload if that was not requested or is in the data file
+   * @param place where the payload is stored; irrelevant if there is none
+   * @param committedSerial the highest serial known to be committed when the record was written
    * @param fragments see {@link Fragments}
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared; an array saves a copy per record
   record Mutated(Mutation mutation, Place place, long committedSerial, int[] fragments)
       implements JournalRecord {
-    /** True where the payload is in the journal, right behind the record's fields. */
+    /** Whether the payload is in the journal, directly after the record's fields. */
     boolean inside() {
       return place != Place.DATA_FILE;
     }
   }
 
-  /** Where a payload is. */
+  /** Where a payload is stored. */
   enum Place {
     /** At its offset in the data file. */
     DATA_FILE,
-    /** In the journal; it goes to its place once it is committed. */
+    /** In the journal; it is written to the data file once it is committed. */
     JOURNAL,
-    /** In both at once: the journal's bytes stand in until the data file's are durable. */
+    /** In both; the journal's copy protects the payload until the data file is synced. */
     BOTH
   }
 
-  /** This copy has promised the version. */
+  /** The replica has promised this version. */
   record Promised(long version) implements JournalRecord {}
 
-  /** All mutations above the serial are gone. */
+  /** A truncation of the log: all mutations above the serial are discarded. */
   record Cut(long serial, long lengthBytes) implements JournalRecord {}
 
   /**
-   * Everything up to the serial is committed; payload inside the journal up to there may be in its
-   * place in the data file from now on. The blocks that it changes have these checksums.
+   * All mutations up to the serial are committed, and their journaled payload may now be written to
+   * the data file. Lists the new checksums of the blocks that this changes.
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Applied(long serial, long lengthBytes, int[] blocks, int[] crcs)
       implements JournalRecord {}
 
-  /** How far this copy can be trusted, and whether it is a learner. */
+  /** The replica's certainty, and whether it is a learner. */
   record Standing(Certainty certainty, boolean learner) implements JournalRecord {}
 
   /**
-   * The state right after a serial: begins a compacted journal. Everything up to it is in place and
-   * durable.
+   * The first record of a compacted journal: the state immediately after a serial. All content up
+   * to that serial is durable in the data file.
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Checkpoint(ReplicaImage.Snapshot snapshot, int[] blockCrcs) implements JournalRecord {}

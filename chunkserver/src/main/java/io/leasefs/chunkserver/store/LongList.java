@@ -2,7 +2,7 @@ package io.leasefs.chunkserver.store;
 
 import java.util.Arrays;
 
-/** Longs in an array that grows. Not thread-safe. */
+/** A growable array of longs. Not thread-safe. */
 final class LongList {
   private long[] values = new long[8];
   private int size;

@@ -34,7 +34,7 @@ final class OpenFiles {
   /** Files with a handle, least recently used first; guarded by itself. */
   private final Map<LazyFile, Boolean> open = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** Numbers completed writes. */
+  /** A counter that numbers completed writes. */
   private final AtomicLong writes = new AtomicLong();
 
   /** Writes up to this number were made durable by {@link #forceAll}. */
@@ -46,7 +46,7 @@ final class OpenFiles {
   /** Whether {@link #forceAll} must fsync each written file to learn of errors. */
   private final boolean syncsEachFile;
 
-  /** If so, the files written since its last call; guarded by itself. */
+  /** If {@link #syncsEachFile}, the files written since the last flush; guarded by itself. */
   private final Set<LazyFile> written = new LinkedHashSet<>();
 
   OpenFiles(Disk disk, int limit) {
@@ -55,19 +55,19 @@ final class OpenFiles {
     this.syncsEachFile = !disk.forceAllReportsErrors();
   }
 
-  /** A file that is there, opened when it is needed. */
+  /** Returns an existing file that is opened on first use. */
   DiskFile lazy(String name) {
     return new LazyFile(name);
   }
 
-  /** Creates the file where it is missing, and opens it. */
+  /** Opens a file, creating it if it is missing. */
   DiskFile create(String name) throws IOException {
     DiskFile file = open(name, name, true);
     renamed(file);
     return file;
   }
 
-  /** Opens at once a file that is about to be renamed; not closed before {@link #renamed}. */
+  /** Opens a file that is about to be renamed. It cannot be evicted until {@link #renamed}. */
   DiskFile open(String name, String laterName, boolean create) throws IOException {
     LazyFile file = new LazyFile(laterName);
     DiskFile handle = disk.open(name, create);
@@ -87,7 +87,7 @@ final class OpenFiles {
     };
   }
 
-  /** The file has its later name now. */
+  /** Records that the file has its final name, so that it can be evicted and reopened. */
   void renamed(DiskFile file) {
     LazyFile lazy = (LazyFile) file;
     lazy.renamed = true;

@@ -4,15 +4,13 @@ import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.MutationKind;
 
 /**
- * A record that is in the journal and not committed yet.
+ * A journaled mutation that is not committed yet.
  *
- * @param serial of the mutation
- * @param kind of the mutation
- * @param offset bytes from the chunk's start
- * @param length bytes of payload
- * @param chunkLength the chunk's length after it
+ * @param offset the byte offset in the chunk
+ * @param length the payload length in bytes
+ * @param chunkLength the chunk's length after the mutation
  * @param fragments see {@link Fragments}
- * @param payloadAt where the payload is in the journal; -1 where it lies in its place
+ * @param payloadAt the payload's position in the journal, or -1 if it is in the data file
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record Pending(
@@ -36,17 +34,17 @@ record Pending(
         payloadAt);
   }
 
-  /** True where it changes the content by bytes that lie in the data file already. */
+  /** Whether the mutation writes bytes that are already in the data file. */
   boolean isInPlace() {
     return writes() && payloadAt == IN_PLACE;
   }
 
-  /** True where it puts bytes into the chunk. */
+  /** Whether the mutation writes bytes to the chunk. */
   boolean writes() {
     return length > 0 && (kind == MutationKind.WRITE || kind == MutationKind.APPEND);
   }
 
-  /** True where the data file has to be changed once it is committed. */
+  /** Whether the data file must be changed when the mutation commits. */
   boolean changesFile() {
     return kind == MutationKind.TRUNCATE || (writes() && payloadAt != IN_PLACE);
   }

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Decides at startup whether a replica that is marked as failed is provably whole.
+ * Decides at startup whether a replica that is marked as failed is provably intact.
  *
  * <p>After a failed fsync the kernel may serve pages that it will never write, so reading proves
  * nothing by itself. Both files are first rewritten in place and synced, and then verified. A crash
@@ -19,7 +19,7 @@ final class Readmission {
   private Readmission() {}
 
   /**
-   * Removes the replica's marker file if the replica is whole.
+   * Removes the replica's marker file if the replica is intact.
    *
    * @param includeOpen whether a replica that does not end in a seal may be readmitted, as
    *     uncertain

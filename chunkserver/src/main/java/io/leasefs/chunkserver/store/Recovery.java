@@ -30,20 +30,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a chunk after a restart: reads the journal, decides where it ends and whether it is
- * damaged, redoes overwrites, cuts what was never acknowledged, and says how certain the rest is.
+ * Recovers one replica after a restart. Reads the journal, checks it for corruption, redoes
+ * overwrites, truncates what was never acknowledged, and decides whether the replica is certain.
  *
- * <p><b>Where it ends.</b> At the first record that is broken, or whose payload is not in its
- * place. Below the watermark that is damage. Above it, after a process kill, it is the first half
- * of what was being written, at the end of the file (anything else is damage again); after a power
- * cut it may have been acknowledged, so the copy is uncertain.
+ * <p>The journal ends at the first record that is invalid or whose payload is missing from the data
+ * file. Below the watermark, that is corruption. Above it, a process crash can only leave a partly
+ * written record at the end of the file, and anything else is corruption. After a power cut the
+ * lost records may have been acknowledged, so the replica becomes uncertain.
  *
- * <p>One instance per chunk and start; blocks on the disk.
+ * <p>An instance is used once, and blocks on the disk.
  */
 final class Recovery {
   private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
 
-  /** What a chunk is after a restart. */
   record Recovered(ChunkFile file, ReplicaImage image, boolean damaged) {}
 
   private record Entry(Mutated record, long position) {
@@ -72,7 +71,7 @@ final class Recovery {
   private final ChunkNames names;
   private final boolean powerCut;
 
-  // What the journal says.
+  // State read from the journal.
   private @Nullable JournalHeader header;
   private Watermark watermark = Watermark.NONE;
   private Snapshot snapshot = ReplicaImage.emptySnapshot();
@@ -85,15 +84,17 @@ final class Recovery {
   private long end;
   private boolean brokenTail;
   private boolean lostTail;
-  private @Nullable String damage;
+  private @Nullable String corruption;
 
   /** Set by {@link #verifyMarked}: no payload is assumed to be intact. */
   private boolean verifying;
 
   /**
-   * @param powerCut true where the kernel was restarted since this disk was last written, and
-   *     nobody has said that all was flushed before
-   * @param failure why it is not to be trusted, whatever is found; null where nothing is known
+   * Prepares the recovery of one replica.
+   *
+   * @param powerCut whether the kernel has restarted since this disk was last written, without a
+   *     clean stop
+   * @param failure a known reason not to trust the replica, whatever its files contain; or null
    */
   Recovery(
       Disk disk,
@@ -105,13 +106,13 @@ final class Recovery {
     this.openFiles = openFiles;
     this.names = new ChunkNames(handle);
     this.powerCut = powerCut;
-    this.damage = failure;
+    this.corruption = failure;
   }
 
   /**
-   * Opens the chunk. A damaged one is opened too: as far as it can be read, never to be written.
+   * Opens the replica. A corrupt one is opened read-only, as far as it can be read.
    *
-   * @throws IOException where not even the header can be read, or the disk fails
+   * @throws IOException if the header cannot be read, or the disk fails
    */
   Recovered open() throws IOException {
     DiskFile journalFile = openFiles.lazy(names.journal());
@@ -133,12 +134,14 @@ final class Recovery {
     long size = journalFile.size();
     readJournal(journalFile, size);
     if (disk.exists(names.failed())) {
-      damage("an earlier write or fsync failed");
+      markCorrupt("an earlier write or fsync failed");
     }
-    if (damage == null) {
+    if (corruption == null) {
       findLostPayload(data);
     }
-    return damage == null ? goOn(data, journalFile) : asDamaged(data, journalFile);
+    return corruption == null
+        ? replayOrMarkCorrupt(data, journalFile)
+        : asDamaged(data, journalFile);
   }
 
   /** Whether the journal is intact and, if required, ends in a seal. Writes nothing. */
@@ -146,7 +149,7 @@ final class Recovery {
     try (DiskFile journalFile = openFiles.lazy(names.journal())) {
       readJournal(journalFile, journalFile.size());
     }
-    return damage == null && (!requireSeal || (endsSealed() && !brokenTail));
+    return corruption == null && (!requireSeal || (endsSealed() && !brokenTail));
   }
 
   /**
@@ -161,16 +164,16 @@ final class Recovery {
     try (DiskFile journalFile = openFiles.lazy(names.journal());
         DiskFile data = openFiles.lazy(names.data())) {
       readJournal(journalFile, journalFile.size());
-      if (damage == null) {
+      if (corruption == null) {
         findLostPayload(data);
       }
-      if (damage != null) {
+      if (corruption != null) {
         return false;
       }
-      BlockTable table = goOn(data, journalFile).file().content().tableCopy();
+      BlockTable table = replayOrMarkCorrupt(data, journalFile).file().content().tableCopy();
       verify(data, table, new TreeSet<>(IntStream.range(0, table.blocks()).boxed().toList()));
       data.force();
-      return damage == null;
+      return corruption == null;
     }
   }
 
@@ -178,7 +181,7 @@ final class Recovery {
 
   private void readJournal(DiskFile file, long size) throws IOException {
     if (size < JournalCodec.RECORDS_AT) {
-      throw new UnreadableJournalException(names.journal() + ": the journal's header is cut off");
+      throw new UnreadableJournalException(names.journal() + ": the journal's header is truncated");
     }
     ByteBuffer head = Journal.read(file, 0, JournalCodec.RECORDS_AT);
     header = JournalCodec.readHeader(head.slice(0, JournalCodec.SECTOR), names.journal());
@@ -190,7 +193,7 @@ final class Recovery {
       watermark =
           JournalCodec.readWatermarks(head.slice(JournalCodec.SECTOR, 2 * JournalCodec.SECTOR));
     } catch (IOException e) {
-      damage(String.valueOf(e.getMessage()));
+      markCorrupt(String.valueOf(e.getMessage()));
     }
     end = JournalCodec.RECORDS_AT;
     JournalReader reader = new JournalReader(file, size);
@@ -204,28 +207,29 @@ final class Recovery {
       } catch (CorruptBlockException e) {
         brokenTail = true;
         LOG.warn(
-            "journal ends in a broken record chunk={} at={} of={} why={}",
+            "journal ends in an invalid record chunk={} at={} of={} why={}",
             names.handle(),
             end,
             size,
             e.getMessage());
         if (!powerCut && !reader.isTorn(end)) {
-          damage("a whole record at " + end + " is broken, and no power was cut");
+          markCorrupt(
+              "the complete record at " + end + " is invalid, although there was no power cut");
         }
         break;
       }
       end += recordSize;
     }
     if (end < watermark.journalBytes()) {
-      damage(
-          "the journal is broken at " + end + ", below its watermark " + watermark.journalBytes());
+      markCorrupt(
+          "the journal is corrupt at " + end + ", below its watermark " + watermark.journalBytes());
     }
   }
 
   private void accept(JournalRecord record) throws CorruptBlockException {
     if (!record.isWithinLimits()) {
       // Its checksum matches, so no power cut explains it.
-      damage("the record at " + end + " has an impossible length or offset");
+      markCorrupt("the record at " + end + " has an impossible length or offset");
       throw new CorruptBlockException("an impossible length or offset");
     }
     switch (record) {
@@ -233,14 +237,15 @@ final class Recovery {
       case Promised promise -> promised = Math.max(promised, promise.version());
       case Cut cut -> {
         cutTo(cut.serial());
-        // Below what was known to be committed only after a power cut that lost it.
+        // The log is truncated below the commit point only after a power cut has lost committed
+        // records.
         committed = Math.min(committed, cut.serial());
       }
       case Applied batch -> {
         applied.add(batch);
         committed = Math.max(committed, batch.serial());
       }
-      case Standing stands -> standing = stands;
+      case Standing newStanding -> standing = newStanding;
       case Checkpoint checkpoint -> {
         snapshot = checkpoint.snapshot();
         blockCrcs = checkpoint.blockCrcs();
@@ -272,14 +277,14 @@ final class Recovery {
     }
   }
 
-  private void damage(String why) {
-    if (damage == null) {
-      damage = why;
-      LOG.error("chunk damaged chunk={} why={}", names.handle(), why);
+  private void markCorrupt(String reason) {
+    if (corruption == null) {
+      corruption = reason;
+      LOG.error("replica is corrupt chunk={} why={}", names.handle(), reason);
     }
   }
 
-  // ---------------------------------------------------------------- payload in its place
+  // ---- payload in the data file ----
 
   private long appliedSerial() {
     long serial = snapshot.serial();
@@ -289,10 +294,10 @@ final class Recovery {
     return serial;
   }
 
-  /** Cuts the history at the first record whose payload has not survived a power cut. */
+  /** Truncates the log at the first record whose payload did not survive a power cut. */
   private void findLostPayload(DiskFile data) throws IOException {
     long size = data.size();
-    // All of it was forced before the checkpoint; only a truncation takes any of it away.
+    // The content was synced before the checkpoint, so only a truncation can have shortened it.
     long checkpointed = snapshot.lengthBytes();
     long through = appliedSerial();
     for (Entry entry : tail) {
@@ -302,7 +307,7 @@ final class Recovery {
       }
     }
     if (size < checkpointed) {
-      damage("the data file has " + size + " of " + checkpointed + " bytes");
+      markCorrupt("the data file has " + size + " of " + checkpointed + " bytes");
       return;
     }
     for (Entry entry : tail) {
@@ -314,8 +319,9 @@ final class Recovery {
   }
 
   /**
-   * True where a part of the payload is missing that no later overwrite has replaced. Only a power
-   * cut loses what was written before its record; else nothing is read.
+   * Whether part of the payload is missing and no later overwrite has replaced it. Payload is
+   * written before its record, so only a power cut can lose it; otherwise only the file size is
+   * checked.
    */
   private boolean isLost(DiskFile data, long size, Entry entry) throws IOException {
     long serial = entry.mutation().serial();
@@ -327,7 +333,7 @@ final class Recovery {
       return false;
     }
     TreeSet<Integer> replaced = new TreeSet<>();
-    long reach = Long.MAX_VALUE;
+    long truncatedAt = Long.MAX_VALUE;
     for (Applied batch : applied) {
       if (batch.serial() > serial) {
         for (int block : batch.blocks()) {
@@ -339,7 +345,7 @@ final class Recovery {
       if (later.mutation().kind() == MutationKind.TRUNCATE
           && later.mutation().serial() > serial
           && later.mutation().serial() <= appliedSerial()) {
-        reach = Math.min(reach, later.mutation().offset());
+        truncatedAt = Math.min(truncatedAt, later.mutation().offset());
       }
     }
     int at = 0;
@@ -347,7 +353,7 @@ final class Recovery {
       int part = Fragments.lengthAt(offset, length, at);
       long from = offset + at;
       at += part;
-      if (from + part > reach || replaced.contains((int) (from / BlockTable.BLOCK))) {
+      if (from + part > truncatedAt || replaced.contains((int) (from / BlockTable.BLOCK))) {
         continue; // verified with its block, once the overwrites have been redone
       }
       if (from + part > size
@@ -361,11 +367,11 @@ final class Recovery {
   private void lose(long serial) {
     boolean mayBeLost = powerCut && serial > watermark.dataSerial() && serial > appliedSerial();
     if (!mayBeLost) {
-      damage("the payload of record " + serial + " is lost");
+      markCorrupt("the payload of record " + serial + " is lost");
       return;
     }
     if (serial <= committed && requireHeader().spec().durability() == Durability.SYNCED) {
-      damage("the payload of record " + serial + " was fsynced and is lost");
+      markCorrupt("the payload of record " + serial + " was fsynced and is lost");
       return;
     }
     LOG.warn(
@@ -386,27 +392,28 @@ final class Recovery {
     return header;
   }
 
-  // ---------------------------------------------------------------- going on
+  // ---- replay ----
 
-  /** Records that contradict each other cost this replica, and do not stop the server's start. */
-  private Recovered goOn(DiskFile data, DiskFile journalFile) throws IOException {
+  /** Replays the journal. Inconsistent records fail this replica, not the server's startup. */
+  private Recovered replayOrMarkCorrupt(DiskFile data, DiskFile journalFile) throws IOException {
     try {
       return replay(data, journalFile);
     } catch (IllegalArgumentException | IllegalStateException | IndexOutOfBoundsException e) {
-      damage("the journal cannot be replayed: " + e);
+      markCorrupt("the journal cannot be replayed: " + e);
       return asDamaged(data, journalFile);
     }
   }
 
   private Recovered replay(DiskFile data, DiskFile journalFile) throws IOException {
     Journal journal = new Journal(journalFile, end, watermark);
-    Standing stands = decideStanding();
+    Standing newStanding = decideStanding();
     boolean changed = brokenTail;
-    if (!stands.equals(standing)) {
-      var _ = journal.append(stands);
+    if (!newStanding.equals(standing)) {
+      var _ = journal.append(newStanding);
       changed = true;
       if (brokenTail || lostTail) {
-        // Before what it is decided by is gone: this start may end here, at a full disk too.
+        // Make the uncertain mark durable before removing the evidence for it. Recovery may be
+        // interrupted here, for example by a full disk.
         journalFile.force();
       }
     }
@@ -417,14 +424,14 @@ final class Recovery {
       var _ = journal.append(new Cut(lastSerial(), tailLength()));
       changed = true;
     }
-    boolean cutOff = isCutOff(data);
-    redo(data, journal.file(), cutOff);
-    changed |= cutOff;
+    boolean dataFileShort = isDataFileShort(data);
+    redo(data, journal.file(), dataFileShort);
+    changed |= dataFileShort;
     ChunkContent content = contentAtApplied(data);
-    if (damage != null) {
+    if (corruption != null) {
       return asDamaged(data, journalFile);
     }
-    ChunkFile file = file(data, journal, content, stands);
+    ChunkFile file = file(data, journal, content, newStanding);
     for (Entry entry : tail) {
       if (entry.mutation().serial() <= content.serial()) {
         file.trackApplied(entry.mutation(), entry.position());
@@ -443,11 +450,11 @@ final class Recovery {
         file.carryOutOverwrites();
       }
     } catch (CorruptBlockException e) {
-      damage(String.valueOf(e.getMessage()));
+      markCorrupt(String.valueOf(e.getMessage()));
       return asDamaged(data, journalFile);
     }
-    // What a killed process had not forced is only in the kernel: from now on it counts as stored,
-    // promises above all, and the next power cut must not take it.
+    // Writes that a killed process had not synced are only in the page cache. From now on they
+    // count as stored, promises in particular, so they must survive the next power cut.
     boolean unforced =
         journal.end() > journal.watermark().journalBytes()
             || file.lastSerial() > journal.watermark().dataSerial();
@@ -456,10 +463,10 @@ final class Recovery {
       journal.file().force();
       file.forceNames();
     }
-    return new Recovered(file, image(stands), false);
+    return new Recovered(file, image(newStanding), false);
   }
 
-  /** Section 6, "Certain". */
+  /** Decides whether the replica is certain (protocol, section 6). */
   private Standing decideStanding() {
     boolean replicated = requireHeader().spec().durability() == Durability.REPLICATED;
     boolean uncertain = powerCut && (brokenTail || lostTail || (replicated && !endsSealed()));
@@ -489,10 +496,10 @@ final class Recovery {
   }
 
   /**
-   * Whether the data file has not all that was written to both files: it has been lost, or a part
-   * of it, and not by us, for payload is written before its record.
+   * Whether the data file is too short for payload that was written to both files. Payload is
+   * written before its record, so a process crash cannot cause this: the file has lost data.
    */
-  private boolean isCutOff(DiskFile data) throws IOException {
+  private boolean isDataFileShort(DiskFile data) throws IOException {
     long size = data.size();
     for (Entry entry : tail) {
       if (entry.isInPlace() && entry.record().place() == Place.BOTH && entry.end() > size) {
@@ -503,21 +510,22 @@ final class Recovery {
   }
 
   /**
-   * Overwrites that may have been under way are carried out again, in order; after a power cut so
-   * is payload that was written to both files, for only the journal's bytes were fsynced, and where
-   * the data file is cut off.
+   * Redoes, in order, the overwrites that may have been interrupted. After a power cut, or if the
+   * data file is too short, also rewrites payload that was written to both files, because only the
+   * journal was fsynced.
    */
-  private void redo(DiskFile data, DiskFile journal, boolean cutOff) throws IOException {
-    boolean twins = powerCut || cutOff || verifying;
+  private void redo(DiskFile data, DiskFile journal, boolean dataFileShort) throws IOException {
+    boolean redoDuplicated = powerCut || dataFileShort || verifying;
     long through = appliedSerial();
     for (Entry entry : tail) {
       boolean overwrite = entry.changesFile() && entry.mutation().serial() <= through;
-      boolean twin = twins && entry.isInPlace() && entry.record().place() == Place.BOTH;
+      boolean duplicated =
+          redoDuplicated && entry.isInPlace() && entry.record().place() == Place.BOTH;
       if (overwrite && entry.mutation().kind() == MutationKind.TRUNCATE) {
         if (data.size() > entry.mutation().offset()) {
           data.truncate(entry.mutation().offset());
         }
-      } else if (overwrite || twin) {
+      } else if (overwrite || duplicated) {
         long at = entry.position() + JournalCodec.size(entry.record());
         data.write(
             Journal.read(journal, at, entry.mutation().payloadBytes()), entry.mutation().offset());
@@ -525,7 +533,7 @@ final class Recovery {
     }
   }
 
-  /** Lengths and checksums up to the last record that says what overwrites have made of them. */
+  /** Rebuilds the length and block checksums as of the last {@link Applied} record. */
   private ChunkContent contentAtApplied(DiskFile data) throws IOException {
     BlockTable table = new BlockTable(snapshot.lengthBytes(), blockCrcs);
     TreeSet<Integer> overwritten = new TreeSet<>();
@@ -541,7 +549,7 @@ final class Recovery {
         }
       }
       if (table.length() != batch.lengthBytes()) {
-        damage("the length at serial " + batch.serial() + " is " + table.length());
+        markCorrupt("the length at serial " + batch.serial() + " is " + table.length());
         break;
       }
       for (int i = 0; i < batch.blocks().length; i++) {
@@ -563,20 +571,29 @@ final class Recovery {
         // a read may be short
       }
       if (bytes.hasRemaining() || Crc32c.of(bytes.flip()) != table.crc(block)) {
-        damage("block " + block + " does not match its checksum");
+        markCorrupt("block " + block + " does not match its checksum");
       }
     }
   }
 
-  private ChunkFile file(DiskFile data, Journal journal, ChunkContent content, Standing stands) {
+  private ChunkFile file(
+      DiskFile data, Journal journal, ChunkContent content, Standing newStanding) {
     ChunkFile file =
         new ChunkFile(
-            disk, openFiles, requireHeader(), data, journal, content, stands, promised, snapshot);
+            disk,
+            openFiles,
+            requireHeader(),
+            data,
+            journal,
+            content,
+            newStanding,
+            promised,
+            snapshot);
     file.namesNotForced();
     return file;
   }
 
-  private ReplicaImage image(Standing stands) {
+  private ReplicaImage image(Standing newStanding) {
     List<Mutation> mutations = new ArrayList<>(tail.size());
     for (Entry entry : tail) {
       mutations.add(entry.mutation());
@@ -585,14 +602,14 @@ final class Recovery {
         requireHeader().spec(),
         requireHeader().self(),
         promised,
-        stands.learner(),
-        stands.certainty(),
+        newStanding.learner(),
+        newStanding.certainty(),
         snapshot,
         Math.min(Math.max(committed, snapshot.serial()), lastSerial()),
         mutations);
   }
 
-  /** As far as it can be read; its files stay as they were found. */
+  /** Opens the replica as damaged, without changing its files. */
   private Recovered asDamaged(DiskFile data, DiskFile journalFile) {
     Standing damaged = new Standing(Certainty.DAMAGED, standing.learner());
     ChunkContent content =

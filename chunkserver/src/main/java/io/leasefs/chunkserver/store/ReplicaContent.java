@@ -30,7 +30,7 @@ public interface ReplicaContent {
   int checksum();
 
   /**
-   * Whether the replica has been moved or deleted, so that a failed read is no sign of corruption.
+   * Whether the replica has been moved or deleted, so that a failed read does not mean corruption.
    */
   boolean isLeft();
 

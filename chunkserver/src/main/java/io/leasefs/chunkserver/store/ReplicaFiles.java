@@ -38,7 +38,9 @@ final class ReplicaFiles {
     return forces.stalledNanos();
   }
 
-  /** Creates an empty replica. Its names are durable with the first forced action or flush. */
+  /**
+   * Creates an empty replica. Its directory entries become durable with the first fsync or flush.
+   */
   StoredChunk create(ReplicaImage image) throws IOException {
     ChunkNames names = new ChunkNames(image.spec().handle());
     DiskFile data = openFiles.create(names.data());
@@ -53,7 +55,8 @@ final class ReplicaFiles {
   }
 
   /**
-   * An empty journal means "certain", so any other gets its name only after its mark is durable.
+   * An empty journal means "certain". The journal of any other replica is therefore written under a
+   * temporary name and renamed once its mark is durable.
    */
   private Journal firstJournal(ChunkNames names, ReplicaImage image) throws IOException {
     if (image.certainty() == Certainty.CERTAIN) {
@@ -76,14 +79,14 @@ final class ReplicaFiles {
     }
   }
 
-  /** Creates an empty data file for a copy. */
+  /** Creates an empty data file for a replica that is being copied. */
   DiskFile createData(ChunkHandle handle) throws IOException {
     String name = new ChunkNames(handle).data();
     disk.delete(name);
     return openFiles.create(name);
   }
 
-  /** Durably adds a journal with this image, which has no tail, to a data file that is forced. */
+  /** Durably adds a journal with this image, which has no tail, to a synced data file. */
   StoredChunk attachJournal(ReplicaImage image, BlockTable table) throws IOException {
     ChunkNames names = new ChunkNames(image.spec().handle());
     DiskFile file = openNewJournal(names);
@@ -134,11 +137,11 @@ final class ReplicaFiles {
    */
   StoredChunk recover(ChunkHandle handle, boolean afterPowerCut, @Nullable String failure)
       throws IOException {
-    String why =
+    String reason =
         failure == null && record.listsAsFailed(handle)
             ? "an earlier write or fsync failed"
             : failure;
-    Recovery.Recovered found = new Recovery(disk, openFiles, handle, afterPowerCut, why).open();
+    Recovery.Recovered found = new Recovery(disk, openFiles, handle, afterPowerCut, reason).open();
     return stored(found.image(), found.file(), found.damaged());
   }
 

@@ -19,7 +19,7 @@ public final class Scrubber {
   private static final int STEP_BLOCKS = 16;
   private static final int STEP_BYTES = STEP_BLOCKS * BlockTable.BLOCK;
 
-  /** A replica counts as at least this many bytes, which limits the seeks for tiny ones. */
+  /** A replica counts as at least this many bytes, which limits the seeks for small ones. */
   private static final int MIN_COST_BYTES = 16 << 10;
 
   private static final long MAX_QUIET_NANOS = 10_000_000_000L;
@@ -52,7 +52,7 @@ public final class Scrubber {
   /**
    * Creates a scrubber.
    *
-   * @param roundNanos the least time between the starts of two rounds; a replica written within
+   * @param roundNanos the minimum time between the starts of two rounds; a replica written within
    *     this time, or ten seconds if that is shorter, waits for the next round
    * @param findings called by {@link #step}, at most once per replica and round
    */

@@ -17,12 +17,13 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends ranges of sealed replicas. Whole blocks of a data file go out unread, with their stored
- * checksums. Those are first checked against the seal, so bytes that are corrupt, or that change
- * during the transfer, fail the client's verification. Thread-safe; blocks on the disk.
+ * Sends ranges of sealed replicas. Whole blocks of a data file are sent without verification, with
+ * their stored checksums. The checksums are first checked against the seal, so bytes that are
+ * corrupt, or that change during the transfer, fail the client's verification. Thread-safe; blocks
+ * on the disk.
  */
 public final class SealedFiles {
-  /** Each takes 4 KiB for a chunk of 64 MiB. */
+  /** Each table of block checksums takes 4 KiB for a chunk of 64 MiB. */
   private static final int MAX_CACHED_TABLES = 256;
 
   private record Key(ChunkHandle chunk, ChunkSeal seal) {}

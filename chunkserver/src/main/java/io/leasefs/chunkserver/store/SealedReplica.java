@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A short-lived view of a replica in the pack store; its checksums are read when first needed. The
  * state in its pack record is a journal checkpoint record: the block checksums and the snapshot,
- * which includes the exactly-once table. Thread-safe.
+ * which includes the dedup table. Thread-safe.
  */
 public final class SealedReplica implements ReplicaContent {
   private interface PackRead<T> {
@@ -98,7 +98,7 @@ public final class SealedReplica implements ReplicaContent {
         List.of());
   }
 
-  /** What the index alone says about the replica, for when its state cannot be read. */
+  /** An image built from the index entry alone, for a replica whose state cannot be read. */
   public ReplicaImage damagedImage() {
     return image(
         Certainty.DAMAGED,
@@ -129,7 +129,10 @@ public final class SealedReplica implements ReplicaContent {
         throw e;
       }
       throw new LeaseFsException(
-          ErrorCode.CORRUPT, "chunk " + handle() + " is damaged here: " + e.getMessage(), null, e);
+          ErrorCode.CORRUPT,
+          "chunk " + handle() + " is corrupt on this server: " + e.getMessage(),
+          null,
+          e);
     }
   }
 

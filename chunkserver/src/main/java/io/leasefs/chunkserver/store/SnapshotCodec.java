@@ -15,13 +15,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A chunk's {@link Snapshot} as bytes, big-endian, in journals and in copies for learners.
+ * Encodes a {@link Snapshot} for journals and for copies to learners. All numbers are big-endian.
  *
  * <pre>
  * snapshot = serial:i64 length:i64 fenceFloor:i64 forgottenBelow:i64
  *            count:i32 (version:i64 firstSerial:i64)*          history
  *            count:i32 session:i64*                            dead sessions
- *            count:i32 session:i64*                            living exceptions
+ *            count:i32 session:i64*                            live exceptions
  *            sealed:u8 (serial:i64 length:i64 known:u8 crc:i32)?
  *            count:i32 row*
  * row      = session:i64 floor:i64 count:i32 result*
@@ -29,14 +29,14 @@ import java.util.Optional;
  *            flags: 1 = applied, 2 = seals
  * </pre>
  *
- * <p>It has no checksum of its own: whatever carries it has. Pure; any thread.
+ * <p>The enclosing record or message provides the checksum. Stateless and thread-safe.
  */
 public final class SnapshotCodec {
   private static final int RESULT_BYTES = 8 + 1 + 1 + 8 + 8 + 8 + 4 + 4;
 
   private SnapshotCodec() {}
 
-  /** Bytes that {@link #write} will take. */
+  /** The number of bytes that {@link #write} produces. */
   static int size(Snapshot snapshot) {
     int size = 4 * 8 + 5 * 4;
     size += 16 * snapshot.history().size();
@@ -49,7 +49,7 @@ public final class SnapshotCodec {
     return size;
   }
 
-  /** As bytes, ready to be read. */
+  /** Encodes the snapshot into a buffer that is ready to be read. */
   public static ByteBuffer encode(Snapshot snapshot) {
     ByteBuffer bytes = ByteBuffer.allocate(size(snapshot));
     write(snapshot, bytes);
@@ -57,9 +57,9 @@ public final class SnapshotCodec {
   }
 
   /**
-   * From bytes.
+   * Decodes a snapshot.
    *
-   * @throws IOException where they are no snapshot
+   * @throws IOException if the bytes are not a valid snapshot
    */
   public static Snapshot decode(ByteBuffer bytes) throws IOException {
     try {
@@ -182,11 +182,13 @@ public final class SnapshotCodec {
     return new Row(session, floor, results);
   }
 
-  /** A count that the remaining bytes can hold, so that rotten ones allocate nothing. */
+  /**
+   * Reads a count and checks it against the remaining bytes, so corruption cannot exhaust memory.
+   */
   static int count(ByteBuffer from, int bytesEach) {
     int count = from.getInt();
     if (count < 0 || (long) count * bytesEach > from.remaining()) {
-      throw new IllegalArgumentException("a count of " + count);
+      throw new IllegalArgumentException("invalid count " + count);
     }
     return count;
   }

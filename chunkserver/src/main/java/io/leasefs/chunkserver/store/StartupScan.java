@@ -58,8 +58,8 @@ final class StartupScan {
     createDirectories();
     List<Exception> failures = Collections.synchronizedList(new ArrayList<>());
     List<Runnable> tasks = new ArrayList<>();
-    for (int fan = 0; fan < DIRECTORIES; fan++) {
-      String directory = ChunkNames.folder(fan);
+    for (int index = 0; index < DIRECTORIES; index++) {
+      String directory = ChunkNames.folder(index);
       tasks.add(
           () -> {
             try {
@@ -84,8 +84,8 @@ final class StartupScan {
     if (disk.exists(ChunkNames.folder(DIRECTORIES - 1))) {
       return;
     }
-    for (int fan = 0; fan < DIRECTORIES; fan++) {
-      disk.createFolder(ChunkNames.folder(fan));
+    for (int index = 0; index < DIRECTORIES; index++) {
+      disk.createFolder(ChunkNames.folder(index));
     }
     disk.forceFolder(ChunkNames.ROOT);
     disk.forceFolder("");
@@ -166,7 +166,7 @@ final class StartupScan {
     try {
       disk.delete(directory + "/" + name);
     } catch (IOException e) {
-      LOG.warn("cannot be removed file={}/{} error={}", directory, name, e.getMessage());
+      LOG.warn("file cannot be removed file={}/{} error={}", directory, name, e.getMessage());
     }
   }
 
@@ -228,10 +228,10 @@ final class StartupScan {
     }
   }
 
-  private StoredChunk openAsDamaged(ChunkHandle handle, IOException why)
+  private StoredChunk openAsDamaged(ChunkHandle handle, IOException cause)
       throws UnreadableJournalException, TransientDiskException {
     try {
-      return files.recover(handle, record.powerCut(), String.valueOf(why.getMessage()));
+      return files.recover(handle, record.powerCut(), String.valueOf(cause.getMessage()));
     } catch (IOException e) {
       if (e instanceof TransientDiskException refused && !(e instanceof DiskFullException)) {
         // Stops the start: an intact replica that is reported as unreadable would be deleted.

@@ -17,8 +17,8 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
 /**
- * One chunk on this disk, opened: what its core goes on from, the queue of its disk actions, and
- * its committed bytes. Any thread; reads block on the disk.
+ * An open replica with a journal: its initial image, its queue of disk actions and its committed
+ * content. Thread-safe; reads block on the disk.
  */
 public final class StoredChunk implements ReplicaContent {
   private final ReplicaImage image;
@@ -36,7 +36,7 @@ public final class StoredChunk implements ReplicaContent {
     return image.spec().handle();
   }
 
-  /** As it was when it was opened: what a new core goes on from. */
+  /** The state at the time the replica was opened, from which a new core is created. */
   public ReplicaImage image() {
     return image;
   }
@@ -67,34 +67,38 @@ public final class StoredChunk implements ReplicaContent {
       return file.content().read(offset, maxBytes, limit, buffers);
     } catch (CorruptBlockException e) {
       throw new LeaseFsException(
-          ErrorCode.CORRUPT, "chunk " + handle() + " is damaged here: " + e.getMessage(), null, e);
+          ErrorCode.CORRUPT,
+          "chunk " + handle() + " is corrupt on this server: " + e.getMessage(),
+          null,
+          e);
     }
   }
 
   /**
-   * Writes the bytes of a committed block that does not match into its place.
+   * Repairs a corrupt committed block by overwriting it with these bytes.
    *
-   * @param block number of a 64 KiB block
-   * @return false where these are not the bytes that match; fails where the disk does not take them
+   * @param block the index of a 64 KiB block
+   * @return false if the bytes do not match the block's checksum; fails if the write fails
    */
   public CompletableFuture<Boolean> putBack(long block, ByteBuffer bytes) {
     return queue.putBack(Math.toIntExact(block), bytes);
   }
 
-  /** Bytes of a committed 64 KiB block: less than that in the last one, 0 past it. */
+  /** The committed length of a block: 64 KiB, less for the last block, and 0 beyond it. */
   public int blockLength(long block) {
     return Math.clamp(committedLength() - block * BLOCK, 0, BLOCK);
   }
 
   /**
-   * Makes durable what was put back, writes the journal anew, which may have rotten, too, and does
-   * nothing more: the chunk is to be {@linkplain ChunkStore#reopen reopened}.
+   * Syncs the repaired blocks, rewrites the journal, which may be corrupt too, and stops the queue.
+   * The caller must then {@linkplain ChunkStore#reopen reopen} the replica.
    *
    * @param snapshot the state as of the committed content
-   * @param told whether it can be; on the queue's turn, and so quick
+   * @param callback receives whether the replica can be reopened; runs on the queue and must not
+   *     block
    */
-  public void renew(Snapshot snapshot, Consumer<Boolean> told) {
-    queue.renew(snapshot, told);
+  public void renew(Snapshot snapshot, Consumer<Boolean> callback) {
+    queue.renew(snapshot, callback);
   }
 
   @Override

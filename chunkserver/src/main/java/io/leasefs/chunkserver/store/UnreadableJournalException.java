@@ -2,7 +2,7 @@ package io.leasefs.chunkserver.store;
 
 import java.io.IOException;
 
-/** Not even the header of a journal can be read: which copy of what it is stays unknown. */
+/** A journal's header cannot be read, so the identity of its replica is unknown. */
 final class UnreadableJournalException extends IOException {
   UnreadableJournalException(String message) {
     super(message);

@@ -28,7 +28,7 @@ public record WholeChunk(
         spec, new ReplicaId(spec.handle().value()), 1, snapshot(seal.serial(), 1, seal), content);
   }
 
-  /** A sealed state with a single version and an empty exactly-once table. */
+  /** A sealed state with a single version and an empty dedup table. */
   static Snapshot snapshot(long serial, long version, ChunkSeal seal) {
     SealPoint point =
         new SealPoint(seal.serial(), seal.lengthBytes(), Optional.of(seal.checksum()));

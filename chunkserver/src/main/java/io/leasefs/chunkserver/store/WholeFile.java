@@ -7,14 +7,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Small files in a data folder that are replaced as a whole: either the old one is there, or the
- * new one. A server cannot do without them, least of all on a full disk, so room for them is kept
- * in a file that is there only to be removed.
+ * Atomically replaces small files in a data directory. The server must be able to update them even
+ * on a full disk, so a spare file reserves space and is deleted when that space is needed.
  *
  * <p>Blocks on the disk; one writer per file.
  */
 public final class WholeFile {
-  /** Nothing but zeros. */
+  /** The file that reserves space. It contains only zeros. */
   static final String SPARE = "spare";
 
   private static final int SPARE_BYTES = 64 << 10;
@@ -22,9 +21,9 @@ public final class WholeFile {
   private WholeFile() {}
 
   /**
-   * Durable when it returns.
+   * Durably replaces a file.
    *
-   * @throws DiskFullException where there is no room, not even when the spare is given up
+   * @throws DiskFullException if there is no space even after the spare file is deleted
    */
   public static void replace(Disk disk, String name, ByteBuffer content) throws IOException {
     try {
@@ -39,17 +38,17 @@ public final class WholeFile {
   }
 
   private static void write(Disk disk, String name, ByteBuffer content) throws IOException {
-    String fresh = name + ChunkNames.NEW;
-    disk.delete(fresh);
-    try (DiskFile file = disk.open(fresh, true)) {
+    String temporary = name + ChunkNames.NEW;
+    disk.delete(temporary);
+    try (DiskFile file = disk.open(temporary, true)) {
       file.write(content, 0);
       file.force();
     }
-    disk.rename(fresh, name);
+    disk.rename(temporary, name);
     disk.forceFolder("");
   }
 
-  /** Makes the spare where it is missing and there is plenty of room. */
+  /** Creates the spare file if it is missing and the disk is not nearly full. */
   public static void keepSpare(Disk disk) throws IOException {
     if (disk.exists(SPARE) || disk.freeBytes() < ChunkStore.RESERVE_BYTES) {
       return;

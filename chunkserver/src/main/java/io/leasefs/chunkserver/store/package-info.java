@@ -1,20 +1,21 @@
 /**
- * Chunks on disk (protocol, section 6): a flat data file that is the content, byte for byte, and
- * beside it a journal. {@link io.leasefs.chunkserver.store.ActionQueue} (one per chunk, on an
- * injected executor, one run at a time) is the only writer of a chunk's files and of its {@link
+ * Stores replicas on disk (protocol, section 6), each as a data file with the raw content and a
+ * journal. {@link io.leasefs.chunkserver.store.ActionQueue} (one per chunk, on an injected
+ * executor, one run at a time) is the only writer of a chunk's files and of its {@link
  * io.leasefs.chunkserver.store.ChunkFile}; reads run on any thread and may block on the disk. The
  * same classes run in the server and in the simulator.
  *
- * <p>The rules that everything here follows:
+ * <p>Invariants:
  *
  * <ul>
- *   <li>Data first, then its record: after a process kill every whole record has its payload.
- *   <li>Payload goes straight to its place only where no byte has been since the last checkpoint;
- *       all other payload is inside the journal. So the journal can redo every overwrite in order
- *       without harm to what came later.
- *   <li>The file is changed in place only after the record that says so (with the new checksums of
- *       the blocks) is fsynced; until that is done a read lays the journal's bytes over the file's.
- *   <li>What is broken below the durable watermark is damage; above it, the end.
+ *   <li>Payload is written before its record, so after a process crash every complete record has
+ *       its payload.
+ *   <li>Payload goes directly into the data file only at offsets unused since the last checkpoint.
+ *       All other payload is stored in the journal, so recovery can redo every overwrite in order
+ *       without destroying later data.
+ *   <li>The data file is overwritten only after the record with the new block checksums is fsynced.
+ *       Until then, reads overlay the journal's bytes on the data file's.
+ *   <li>An invalid record below the durable watermark is corruption. Above it, it ends the journal.
  * </ul>
  */
 @NullMarked

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a server's data directories. A broken one is left out as long as another works. Mistakes in
- * the settings and a lack of resources stop the start, because leaving a directory out costs its
- * open replicas.
+ * Opens a server's data directories. A failed one is skipped as long as another works.
+ * Configuration errors and a lack of resources abort the startup instead, because skipping a
+ * directory loses its open replicas.
  */
 public final class DataDirectories {
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectories.class);
@@ -28,7 +28,7 @@ public final class DataDirectories {
 
   private DataDirectories() {}
 
-  /** Applies a step to each directory; the result leaves out the broken ones and is never empty. */
+  /** Applies a step to each directory; the result omits the failed ones and is never empty. */
   public static <D, T> Map<D, T> openEach(Collection<D> directories, Step<D, T> step) {
     Map<D, T> opened = new LinkedHashMap<>();
     List<LeaseFsException> failures = new ArrayList<>();
@@ -71,14 +71,14 @@ public final class DataDirectories {
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
           directory + ": " + e.getMessage(),
-          "nothing was changed; restore the folder from a copy. Or move it away and start with an"
-              + " empty one: its chunks are copied from other servers, where 'leasefs fsck' says"
+          "nothing was changed; restore the directory from a backup. Or move it away and start with an"
+              + " empty one: its chunks are copied from other servers, if 'leasefs fsck' shows"
               + " that they have them",
           e);
     } catch (DiskFullException e) {
       throw new LeaseFsException(
           ErrorCode.NO_SPACE,
-          directory + ": no room to note that this server starts: " + e.getMessage(),
+          directory + ": no space to record the server's startup: " + e.getMessage(),
           "nothing was lost; free some space and start it again",
           e);
     } catch (TransientDiskException e) {
@@ -90,8 +90,8 @@ public final class DataDirectories {
     } catch (IOException e) {
       throw new LeaseFsException(
           ErrorCode.INTERNAL,
-          directory + ": the disk fails: " + e.getMessage(),
-          "repair or replace it; its chunks are copied from other servers, where 'leasefs fsck' says"
+          directory + ": disk error: " + e.getMessage(),
+          "repair or replace it; its chunks are copied from other servers, if 'leasefs fsck' shows"
               + " that they have them",
           e);
     }

@@ -49,7 +49,9 @@ public final class KnownDisks {
     disks.keySet().retainAll(directories);
   }
 
-  /** The directories to open: all but the empty ones that held a disk which was not replaced. */
+  /**
+   * Omits the directories that are empty but held a disk, unless that disk is listed as replaced.
+   */
   public <D> List<D> withoutMissing(
       List<D> directories, Function<D, String> names, Predicate<D> isEmpty, List<DiskId> replaced) {
     List<D> present = new ArrayList<>();

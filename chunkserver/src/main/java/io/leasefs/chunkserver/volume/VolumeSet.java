@@ -38,8 +38,8 @@ public final class VolumeSet implements IncarnationStore {
   private volatile Incarnation incarnation;
 
   /**
-   * Joins volumes that have just been opened. A volume that missed a registration was either absent
-   * or restored from an older image, so its open replicas are given up.
+   * Combines volumes that have just been opened. A volume that missed a registration was either
+   * absent or restored from an older image, so its open replicas are marked as failed.
    */
   public VolumeSet(List<ChunkStore> volumes, RandomSource random) throws IOException {
     this.volumes = List.copyOf(volumes);
@@ -125,14 +125,15 @@ public final class VolumeSet implements IncarnationStore {
         return volume;
       }
     }
-    throw new LeaseFsException(ErrorCode.NOT_FOUND, "disk " + disk + " is not here any more");
+    throw new LeaseFsException(
+        ErrorCode.NOT_FOUND, "disk " + disk + " is no longer on this server");
   }
 
   /** Throws ALREADY_EXISTS if any volume holds the chunk. */
   public void requireAbsent(ChunkHandle chunk) {
     if (holding(chunk) != null) {
       throw new LeaseFsException(
-          ErrorCode.ALREADY_EXISTS, "a replica of chunk " + chunk + " is here already");
+          ErrorCode.ALREADY_EXISTS, "a replica of chunk " + chunk + " already exists");
     }
   }
 

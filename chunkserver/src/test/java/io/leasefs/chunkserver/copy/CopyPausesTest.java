@@ -10,7 +10,7 @@ class CopyPausesTest {
   private static final ChunkHandle CHUNK = new ChunkHandle(7);
   private static final ReplicaId LEARNER = new ReplicaId(70);
 
-  private final CopyPauses pauses = new CopyPauses(CopyPauses.LONGEST_NANOS);
+  private final CopyPauses pauses = new CopyPauses(CopyPauses.MAX_NANOS);
 
   @Test
   void copyThatFailsAllTheTimeIsTriedEveryTenSecondsInTheEnd() {
@@ -47,7 +47,7 @@ class CopyPausesTest {
 
   @Test
   void onlySoManyFailuresAreRemembered() {
-    for (int i = 0; i <= CopyPauses.MOST; i++) {
+    for (int i = 0; i <= CopyPauses.MAX_ENTRIES; i++) {
       pauses.failed(new ChunkHandle(100 + i), LEARNER, 0);
     }
     assertThat(pauses.mayBegin(new ChunkHandle(100), LEARNER, 0)).isTrue();

@@ -51,7 +51,7 @@ class ServerRecordTest {
     open().storeOrdinal(4711);
     Path file = folder.resolve("server");
     Files.writeString(file, Files.readString(file).replace("4711", "4710"));
-    assertThatThrownBy(this::open).hasMessageContaining("damaged");
+    assertThatThrownBy(this::open).hasMessageContaining("corrupt");
   }
 
   @Test

@@ -712,7 +712,7 @@ class ChunkStoreTest {
     }
     assertThatThrownBy(fixture::open)
         .isInstanceOf(LeaseFsException.class)
-        .hasMessage("the file 'disk' of the data folder is damaged");
+        .hasMessage("the file 'disk' in the data directory is corrupt");
   }
 
   @Test

@@ -191,7 +191,7 @@ class JournalCodecTest {
     sector.put(20, (byte) 9);
     assertThatThrownBy(() -> JournalCodec.readHeader(sector, "x"))
         .isInstanceOf(UnreadableJournalException.class)
-        .hasMessageContaining("damaged");
+        .hasMessageContaining("corrupt");
   }
 
   @Test
@@ -201,7 +201,7 @@ class JournalCodecTest {
       sector.put(8 + bit / 8, (byte) (sector.get(8 + bit / 8) ^ 1 << (bit % 8)));
       assertThatThrownBy(() -> JournalCodec.readHeader(sector, "x"))
           .isInstanceOf(UnreadableJournalException.class)
-          .hasMessageContaining("damaged");
+          .hasMessageContaining("corrupt");
     }
   }
 

@@ -7,12 +7,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * One direction of a stream, on which messages may take longer. None overtakes another, also where
- * the delay has become shorter meanwhile.
+ * Delays the messages in one direction of a stream. They stay in order even if the delay shrinks.
  */
-final class Way {
-  private static final int MOST_MESSAGES = 1_024;
-  private static final long MOST_BYTES = 4 << 20;
+final class DelayedMessages {
+  private static final int MAX_MESSAGES = 1_024;
+  private static final long MAX_BYTES = 4 << 20;
 
   private record Held(long untilNanos, long bytes, Runnable message) {}
 
@@ -24,24 +23,23 @@ final class Way {
   /** Guarded by this. */
   private final ArrayDeque<Held> held = new ArrayDeque<>();
 
-  /** Guarded by this: of what is held. */
+  /** The total size of the held messages. Guarded by this. */
   private long bytes;
 
-  /** Guarded by this: somebody delivers what is held, or will when it is time. */
+  /** Whether a delivery task is running or scheduled. Guarded by this. */
   private boolean delivering;
 
-  Way(Clock clock, Scheduler scheduler, LongSupplier delayNanos) {
+  DelayedMessages(Clock clock, Scheduler scheduler, LongSupplier delayNanos) {
     this.clock = clock;
     this.scheduler = scheduler;
     this.delayNanos = delayNanos;
   }
 
   /**
-   * Keeps a message back where it has to wait, and has it run in time, on a thread of the
-   * scheduler.
+   * Holds a message back if it must be delayed, and later delivers it on a scheduler thread.
    *
-   * @param message asked only where it is kept
-   * @return false where it goes at once: the caller runs it
+   * @param message called only if the message is held
+   * @return false if there is no delay, in which case the caller delivers the message
    */
   synchronized boolean holds(long messageBytes, Supplier<Runnable> message) {
     long delay = delayNanos.getAsLong();
@@ -84,12 +82,12 @@ final class Way {
     }
   }
 
-  /** True where so much is held that nobody should send more. */
+  /** Whether so much is held that senders should wait. */
   synchronized boolean isFull() {
-    return held.size() >= MOST_MESSAGES || bytes >= MOST_BYTES;
+    return held.size() >= MAX_MESSAGES || bytes >= MAX_BYTES;
   }
 
-  /** Has the task run each time that the way is full no more. */
+  /** Sets the task that runs whenever the queue stops being full. */
   void onDrained(Runnable task) {
     drained = task;
   }
