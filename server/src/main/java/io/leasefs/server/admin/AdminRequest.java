@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * @param method such as GET or POST
  * @param path the whole path, such as {@code /leases/0x51c}
- * @param query parameters in their order; of one given twice, the last
+ * @param query the parameters in order; the last value wins if one is repeated
  * @param body at most 1 MiB
  * @param caller empty without TLS, and for an anonymous request
  */
@@ -37,7 +37,7 @@ public record AdminRequest(
     return Integer.parseInt(text);
   }
 
-  /** A parameter of the query. */
+  /** Returns a query parameter. */
   public Optional<String> parameter(String name) {
     return Optional.ofNullable(query.get(name));
   }

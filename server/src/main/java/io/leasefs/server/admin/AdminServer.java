@@ -38,10 +38,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves {@code /health} (200 or 503 with one line of JSON), {@code /metrics} (Prometheus text) and
- * pages that others plug in. With TLS, each route admits only its {@link Audience}. Without, there
- * is no authentication. A web page must not reach it through a browser on this host, so requests
- * that carry a foreign Origin, or a Host name with a dot that is neither an address nor {@linkplain
- * #allowHosts allowed}, are refused.
+ * pages that other components add. With TLS, each route admits only its {@link Audience}. Without,
+ * there is no authentication. A web page must not reach it through a browser on this host, so
+ * requests that carry a foreign Origin, or a Host name with a dot that is neither an address nor
+ * {@linkplain #allowHosts allowed}, are refused.
  */
 public final class AdminServer implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(AdminServer.class);
@@ -53,7 +53,7 @@ public final class AdminServer implements AutoCloseable {
       Pattern.compile("([A-Za-z0-9_-]+|[0-9.]+|\\[[0-9a-fA-F:.]+])(:\\d+)?");
 
   static {
-    // Bounds of the JDK's server; they can only be set as properties, before its first use.
+    // The JDK server's limits can only be set as system properties, before its first use.
     setUnlessSet("jdk.httpserver.maxConnections", MAX_CONNECTIONS);
     setUnlessSet("sun.net.httpserver.maxReqTime", 10);
     setUnlessSet("sun.net.httpserver.maxRspTime", 60);
@@ -89,11 +89,11 @@ public final class AdminServer implements AutoCloseable {
   }
 
   /**
-   * Listens at once, and answers.
+   * Starts the server.
    *
    * @param listen port 0 lets the kernel choose
-   * @param health called for each request of /health, on any thread
-   * @throws LeaseFsException if the port is in use or the host is none of this machine's
+   * @param health called for each request to /health, on any thread
+   * @throws LeaseFsException if the port is in use or the host is not an address of this machine
    */
   public static AdminServer start(
       ServerAddress listen, Supplier<Health> health, PrometheusMeterRegistry metrics) {
@@ -114,12 +114,12 @@ public final class AdminServer implements AutoCloseable {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           listen + ": the admin port cannot be opened: " + e.getMessage(),
-          "choose a free address of this host by --admin, or port 0 for any",
+          "choose a free address of this host with --admin, or port 0 for any",
           e);
     }
-    // Not virtual ones: on those, JDK 25's BufferedWriter begins small and grows by a copy for each
-    // write, which makes 20 MB of garbage of one answer of 8 KB. Connections are bounded, so
-    // threads are.
+    // Use platform threads. On virtual threads, JDK 25's BufferedWriter starts small and copies its
+    // buffer on each write, which turns an 8 KB response into 20 MB of garbage. The connection
+    // limit also bounds the number of threads.
     ExecutorService requests =
         Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().daemon().name("admin-", 0).factory());
@@ -182,7 +182,7 @@ public final class AdminServer implements AutoCloseable {
     return names;
   }
 
-  /** Where it listens, with the port that the kernel chose. */
+  /** The bound address, including a port chosen by the kernel. */
   public ServerAddress address() {
     return address;
   }
@@ -190,13 +190,13 @@ public final class AdminServer implements AutoCloseable {
   /**
    * Adds a page, for this path and everything below it that has no page of its own.
    *
-   * @throws IllegalArgumentException if the path has a page
+   * @throws IllegalArgumentException if the path already has a page
    */
   public void add(String path, Audience audience, AdminPage page) {
     route(path, audience, _ -> page);
   }
 
-  /** Adds a page that nobody may call in secure mode. */
+  /** Adds a page that is refused to all callers in secure mode. */
   public void add(String path, AdminPage page) {
     add(path, Audience.NOBODY, page);
   }
@@ -247,7 +247,7 @@ public final class AdminServer implements AutoCloseable {
     return new AdminAnswer(200, "text/plain; version=0.0.4; charset=utf-8", metrics.scrape());
   }
 
-  /** Stops listening and waits at most a second for requests under way. */
+  /** Stops listening and waits at most a second for requests in progress. */
   @Override
   public void close() {
     server.stop(1);

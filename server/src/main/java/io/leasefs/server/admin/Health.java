@@ -5,11 +5,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Whether a server can do its work now.
+ * Whether a server can currently do its work.
  *
- * @param serving answers 200 if true, 503 if not
+ * @param serving selects HTTP status 200 if true and 503 otherwise
  * @param state one word, such as {@code serving}, {@code starting} or {@code unregistered}
- * @param facts more to show, printed after them in this order
+ * @param facts additional fields, printed in iteration order after the other two
  */
 public record Health(boolean serving, String state, Map<String, ?> facts) {
   public Health {

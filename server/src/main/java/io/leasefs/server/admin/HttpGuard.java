@@ -22,7 +22,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
  * Identifies the callers of an HTTPS admin port, by client certificate or login cookie, and admits
- * those in a route's audience. A login stands for the certificate that asked for it, so it ends
+ * those in a route's audience. A login represents the certificate that requested it, so it ends
  * when that expires or its identity is revoked. Thread-safe.
  */
 final class HttpGuard {
@@ -35,7 +35,7 @@ final class HttpGuard {
     this.access = access;
   }
 
-  /** Runs the page if the caller may, and audits refusals and POST requests. */
+  /** Runs the page if the caller is authorized, and audits refusals and POST requests. */
   AdminAnswer serve(
       HttpExchange exchange, Audience audience, Function<Optional<Identity>, AdminAnswer> page) {
     Optional<X509Certificate> certificate =
@@ -94,10 +94,10 @@ final class HttpGuard {
   }
 
   private AdminAnswer refuse(
-      HttpExchange exchange, Optional<Identity> caller, LeaseFsException why) {
-    return why.code() == ErrorCode.STARTING
-        ? AdminAnswer.text(503, why.getMessage() + "\n")
-        : audit(exchange, caller, AdminAnswer.text(403, why.getMessage() + "\n"));
+      HttpExchange exchange, Optional<Identity> caller, LeaseFsException cause) {
+    return cause.code() == ErrorCode.STARTING
+        ? AdminAnswer.text(503, cause.getMessage() + "\n")
+        : audit(exchange, caller, AdminAnswer.text(403, cause.getMessage() + "\n"));
   }
 
   private AdminAnswer audit(HttpExchange exchange, Optional<Identity> caller, AdminAnswer answer) {

@@ -32,7 +32,7 @@ final class Logins<T> {
     return add(codes, holder);
   }
 
-  /** Uses up a code; empty if it is unknown, used or expired. */
+  /** Consumes a code; empty if it is unknown, used or expired. */
   Optional<T> redeem(String code) {
     return Optional.ofNullable(codes.getIfPresent(code))
         .filter(holder -> codes.asMap().remove(code, holder));

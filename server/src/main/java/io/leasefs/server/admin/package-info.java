@@ -1,6 +1,6 @@
 /**
- * The admin port of a server: health, metrics and pages that others plug in, over plain HTTP on
- * loopback. Each request runs on a thread of its own.
+ * The HTTP admin port of a server: health, metrics and pages that other components add. Each
+ * request runs on its own thread.
  */
 @NullMarked
 package io.leasefs.server.admin;

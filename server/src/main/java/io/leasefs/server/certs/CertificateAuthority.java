@@ -50,7 +50,7 @@ public final class CertificateAuthority {
   public static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
   public static final Duration VALIDITY = Duration.ofDays(365);
 
-  /** Certificates start this much in the past, for hosts whose clocks are behind. */
+  /** Certificates are valid from this long ago, for hosts whose clocks are behind. */
   public static final Duration BACKDATING = Duration.ofHours(1);
 
   private static final String NAME = "ca";
@@ -100,7 +100,7 @@ public final class CertificateAuthority {
           directory + " already contains a CA",
           "use it with 'leasefs certs issue', or pass another --dir");
     }
-    // A unique name tells the old and the new CA apart during a rotation.
+    // A unique name distinguishes the old and the new CA during a rotation.
     X500Principal subject = new X500Principal("CN=LeaseFS CA %08x".formatted(RANDOM.nextInt()));
     Instant now = Instant.now();
     try {
@@ -251,21 +251,21 @@ public final class CertificateAuthority {
     return "-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n";
   }
 
-  /** The file has its mode before it has any content. */
+  /** Atomically replaces a file, setting its permissions before any content is written. */
   private static void replace(Path file, String text, String mode) throws IOException {
     Path parent =
         Files.createDirectories(Objects.requireNonNull(file.toAbsolutePath().getParent()));
-    Path fresh =
+    Path temporary =
         Files.createTempFile(
             parent,
             ".",
             ".new",
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode)));
     try {
-      Files.writeString(fresh, text, StandardOpenOption.SYNC);
-      Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+      Files.writeString(temporary, text, StandardOpenOption.SYNC);
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      Files.deleteIfExists(fresh);
+      Files.deleteIfExists(temporary);
     }
   }
 }

@@ -3,8 +3,8 @@ package io.leasefs.server.clock;
 import io.leasefs.common.edge.Clock;
 
 /**
- * A clock that is wrong on purpose, to try leases on real processes: it runs too fast or too slow
- * by a constant rate, and its wall clock is off. Any thread; allocates nothing.
+ * A deliberately skewed clock, for testing leases on real processes. It drifts at a constant rate,
+ * and its wall clock has a fixed offset. Thread-safe; allocates nothing.
  */
 public final class BentClock implements Clock {
   private static final long MILLION = 1_000_000;
@@ -15,10 +15,10 @@ public final class BentClock implements Clock {
   private final long origin;
 
   /**
-   * Right at this instant, wrong from here on.
+   * Creates a clock whose monotonic time starts equal to the real clock's.
    *
-   * @param driftPpm nanoseconds gained each millisecond, above -1,000,000; negative: it is slow
-   * @param wallMillis what the wall clock shows too much
+   * @param driftPpm the drift in parts per million, above -1,000,000; negative for a slow clock
+   * @param wallMillis the offset added to the wall clock
    */
   public BentClock(Clock real, long driftPpm, long wallMillis) {
     this.real = real;
@@ -30,7 +30,7 @@ public final class BentClock implements Clock {
   @Override
   public long nanos() {
     long elapsed = real.nanos() - origin;
-    // in two parts, so that years do not overflow
+    // Split the multiplication so that years of uptime do not overflow.
     return origin + elapsed + elapsed / MILLION * driftPpm + elapsed % MILLION * driftPpm / MILLION;
   }
 

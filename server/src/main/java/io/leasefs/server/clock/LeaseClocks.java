@@ -3,21 +3,21 @@ package io.leasefs.server.clock;
 import java.util.function.LongSupplier;
 
 /**
- * How holders and grantors of leases make one clock out of two (protocol, section 1): a holder
- * takes the larger, a grantor the smaller of elapsed CLOCK_MONOTONIC, which stands still while the
- * machine is suspended, and CLOCK_BOOTTIME, which does not. So a server that was suspended finds
- * its leases over, and a master that was suspended does not think that others' are.
+ * Combines two kernel clocks into a lease clock (protocol, section 1). CLOCK_MONOTONIC stops while
+ * the machine is suspended, and CLOCK_BOOTTIME does not. A holder uses the larger elapsed time and
+ * a grantor the smaller. After a suspend, a chunkserver therefore finds its leases expired, and a
+ * master does not expire other servers' leases early.
  *
- * <p>Both count from when they were made. Any thread; allocates nothing once made.
+ * <p>Both clocks count from their creation. They are thread-safe, and reading allocates nothing.
  */
 public final class LeaseClocks {
   private LeaseClocks() {}
 
   /**
-   * The clock of a lease's holder, never behind true elapsed time but for its drift.
+   * The holder's clock, which never lags real elapsed time except by drift.
    *
-   * @param monotonic CLOCK_MONOTONIC, nanoseconds from an origin of its own
-   * @param boot CLOCK_BOOTTIME, likewise
+   * @param monotonic CLOCK_MONOTONIC, in nanoseconds from any origin
+   * @param boot CLOCK_BOOTTIME, in nanoseconds from any origin
    */
   public static LongSupplier holder(LongSupplier monotonic, LongSupplier boot) {
     return new Elapsed(monotonic, boot) {
@@ -28,7 +28,7 @@ public final class LeaseClocks {
     };
   }
 
-  /** The clock of a lease's grantor, never ahead of true elapsed time but for its drift. */
+  /** The grantor's clock, which never leads real elapsed time except by drift. */
   public static LongSupplier grantor(LongSupplier monotonic, LongSupplier boot) {
     return new Elapsed(monotonic, boot) {
       @Override

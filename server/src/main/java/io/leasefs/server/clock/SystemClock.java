@@ -6,24 +6,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The clocks of a server process: {@link LeaseClocks} of the kernel's CLOCK_MONOTONIC and
- * CLOCK_BOOTTIME. Any thread; allocates nothing.
+ * The clocks of a server process: {@link LeaseClocks} over the kernel's CLOCK_MONOTONIC and
+ * CLOCK_BOOTTIME. Thread-safe; allocates nothing.
  *
- * <p>Both count from the start of the process: readings of the two may not be compared with each
- * other, nor with those of another process.
+ * <p>Both count from the start of the process. Their readings must not be compared with each other
+ * or with those of another process.
  */
 public final class SystemClock {
   private static final Logger logger = LoggerFactory.getLogger(SystemClock.class);
 
-  /** Reads one clock of the kernel, in nanoseconds from an origin of its own. */
+  /** Reads one kernel clock, in nanoseconds from any origin. */
   interface Reading {
     long nanos();
   }
 
-  /** For whoever holds a lease: a chunkserver. */
+  /** For lease holders, which are chunkservers. */
   private static final Clock HOLDER;
 
-  /** For whoever grants leases: a master. */
+  /** For lease grantors, which are masters. */
   private static final Clock GRANTOR;
 
   static {
@@ -35,17 +35,17 @@ public final class SystemClock {
 
   private SystemClock() {}
 
-  /** The clock of a lease's holder, never behind true elapsed time but for its drift. */
+  /** The holder's clock, which never lags real elapsed time except by drift. */
   public static Clock holder() {
     return HOLDER;
   }
 
-  /** The clock of a lease's grantor, never ahead of true elapsed time but for its drift. */
+  /** The grantor's clock, which never leads real elapsed time except by drift. */
   public static Clock grantor() {
     return GRANTOR;
   }
 
-  /** The boot clock where it can be had; else the other one, said once in the log. */
+  /** Returns the boot clock if it is available; otherwise warns and returns the monotonic clock. */
   static Reading bootOr(Reading monotonic, Reading boot) {
     try {
       boot.nanos();
@@ -60,14 +60,14 @@ public final class SystemClock {
   }
 
   static Clock holder(Reading monotonic, Reading boot) {
-    return new OfLeases(LeaseClocks.holder(monotonic::nanos, boot::nanos));
+    return new LeaseClock(LeaseClocks.holder(monotonic::nanos, boot::nanos));
   }
 
   static Clock grantor(Reading monotonic, Reading boot) {
-    return new OfLeases(LeaseClocks.grantor(monotonic::nanos, boot::nanos));
+    return new LeaseClock(LeaseClocks.grantor(monotonic::nanos, boot::nanos));
   }
 
-  private record OfLeases(LongSupplier elapsed) implements Clock {
+  private record LeaseClock(LongSupplier elapsed) implements Clock {
     @Override
     public long nanos() {
       return elapsed.getAsLong();

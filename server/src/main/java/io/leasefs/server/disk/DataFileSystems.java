@@ -21,10 +21,10 @@ final class DataFileSystems {
 
   private final Map<Object, FileSystem> byDevice = new LinkedHashMap<>();
 
-  /** Those that fill up. The directory itself holds only small files. */
+  /** The file systems of the subdirectories, which hold the data. The root has only small files. */
   private final List<FileStore> dataStores = new ArrayList<>();
 
-  /** Throws if a link has no target, because a missing subdirectory would pass for an empty one. */
+  /** Throws if a link has no target, because a missing subdirectory would be mistaken for empty. */
   DataFileSystems(Path root) throws IOException {
     FileStore own = open(root);
     try (Stream<Path> entries = Files.list(root)) {
@@ -70,7 +70,7 @@ final class DataFileSystems {
         .allMatch(fileSystem -> FileSystemSync.reportsErrors(kernel, fileSystem.store.type()));
   }
 
-  /** The one with the least room for data. */
+  /** The data file system with the least free space. */
   FileStore fullest() throws IOException {
     FileStore fullest = dataStores.getFirst();
     for (FileStore store : dataStores.subList(1, dataStores.size())) {

@@ -11,20 +11,20 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Group commit of one disk: one fsync answers everybody who asked for that file before it began.
+ * Group commit for one disk: one fsync completes all requests for that file made before it began.
  *
- * <p>Who asks while a file's fsync runs is answered by the next one, for that fsync may have begun
- * before the write. At most {@code parallel} files are forced at once; the file system's own
- * journal merges those into few commits. The queue is as long as its callers' (each chunk has at
- * most a few requests outstanding), so it needs no bound of its own.
+ * <p>A request that arrives during a file's fsync waits for the next one, because the running fsync
+ * may have begun before its write. At most {@code parallel} files are synced at once, and the file
+ * system's journal merges those into few commits. Each chunk has only a few requests outstanding,
+ * so the queue needs no bound of its own.
  *
- * <p>Any thread asks; {@link Done} runs on the executor's thread, and must not block.
+ * <p>Thread-safe. {@link Done} runs on the executor's thread and must not block.
  */
 public final class ForceQueue {
-  /** Told once per request. */
+  /** A callback that is called once per request. */
   @FunctionalInterface
   public interface Done {
-    /** Null: all that was written before the request is durable. */
+    /** A null failure means that everything written before the request is durable. */
     void forced(@Nullable IOException failure);
   }
 
@@ -44,7 +44,7 @@ public final class ForceQueue {
   private final Clock clock;
   private final int parallel;
 
-  /** Guarded by this, like the three below: files that wait or run. */
+  /** The files whose fsync is waiting or running. Guarded by this, like the fields below. */
   private final IdentityHashMap<DiskFile, Batch> batches = new IdentityHashMap<>();
 
   private final ArrayDeque<Batch> ready = new ArrayDeque<>();
@@ -52,8 +52,10 @@ public final class ForceQueue {
   private long forces;
 
   /**
+   * Creates a queue.
+   *
    * @param executor runs the blocking fsyncs
-   * @param parallel most files forced at once
+   * @param parallel the maximum number of concurrent fsyncs
    */
   public ForceQueue(Executor executor, Clock clock, int parallel) {
     if (parallel < 1) {
@@ -64,7 +66,7 @@ public final class ForceQueue {
     this.parallel = parallel;
   }
 
-  /** Makes all that has been written to the file durable, then tells {@code done}. */
+  /** Makes everything written to the file so far durable, then calls {@code done}. */
   public void force(DiskFile file, Done done) {
     boolean start;
     synchronized (this) {
@@ -83,8 +85,8 @@ public final class ForceQueue {
   }
 
   /**
-   * How long the oldest force has been running, nanoseconds; 0 where none is. A disk that stands
-   * above W is stalled.
+   * How long the oldest fsync has been running or queued, in nanoseconds; 0 if there is none. A
+   * disk is stalled when this exceeds the stall limit W (protocol, section 1).
    */
   public synchronized long stalledNanos() {
     long now = clock.nanos();
@@ -98,15 +100,15 @@ public final class ForceQueue {
     return longest;
   }
 
-  /** How many fsyncs were made: the requests per fsync are the gain of the group commit. */
+  /** The number of fsyncs started. Requests per fsync measure the benefit of group commit. */
   public synchronized long forces() {
     return forces;
   }
 
-  /** Runs handed to the executor that have not begun. */
+  /** The number of tasks submitted to the executor that have not started. */
   private int starting;
 
-  /** Under the lock: true where the caller must hand one run to the executor. */
+  /** Returns true if the caller must submit one task to the executor. Requires the lock. */
   private boolean startOne() {
     if (ready.size() > starting && begun.size() + starting < parallel) {
       starting++;

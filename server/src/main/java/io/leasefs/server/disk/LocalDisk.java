@@ -26,14 +26,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A folder of the machine's file system as a {@link Disk}.
+ * A {@link Disk} backed by a directory of the local file system.
  *
- * <p>Any thread, but never interrupt one that is inside a call: an interrupt closes the channel
- * (java.nio's contract), and the file with it for everybody. Every error names file and operation;
- * a lack of resources is a {@link TransientDiskException}, except in a force: pages for which no
- * room was found then are lost like any others. Once a force of a file has failed, each later one
- * on the same open file fails too: the kernel reports a lost page only once (PostgreSQL's
- * "fsyncgate").
+ * <p>Thread-safe, but a thread must not be interrupted during a call: java.nio then closes the
+ * channel for all its users. Every error names the file and the operation. A lack of resources is a
+ * {@link TransientDiskException}, except during an fsync, where pages that could not be written are
+ * lost. After a failed fsync, all later ones on the same open file fail too, because the kernel
+ * reports a lost page only once (PostgreSQL's "fsyncgate").
  */
 public final class LocalDisk implements Disk {
   private static final Set<StandardOpenOption> OPEN =
@@ -45,7 +44,7 @@ public final class LocalDisk implements Disk {
   private final boolean directWrites;
   private final DataFileSystems fileSystems;
 
-  /** Creates the root folder where it is missing. */
+  /** Creates the root directory if it is missing. */
   public LocalDisk(Path root) throws IOException {
     this(root, false);
   }
@@ -57,7 +56,7 @@ public final class LocalDisk implements Disk {
     this.fileSystems = new DataFileSystems(this.root);
   }
 
-  /** Where the names start. */
+  /** The directory against which names are resolved. */
   public Path root() {
     return root;
   }
@@ -115,13 +114,13 @@ public final class LocalDisk implements Disk {
     try {
       Files.createDirectories(path);
     } catch (IOException e) {
-      throw named("create folder", path, e);
+      throw named("create directory", path, e);
     }
   }
 
   @Override
-  public List<String> list(String folder) throws IOException {
-    Path path = path(folder);
+  public List<String> list(String directory) throws IOException {
+    Path path = path(directory);
     List<String> names = new ArrayList<>();
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
       for (Path entry : entries) {
@@ -139,9 +138,9 @@ public final class LocalDisk implements Disk {
   }
 
   @Override
-  public void forceFolder(String folder) throws IOException {
-    Path path = path(folder);
-    // Linux takes fsync of a folder through a channel opened for reading; java.nio allows that.
+  public void forceFolder(String directory) throws IOException {
+    Path path = path(directory);
+    // On Linux, a directory is fsynced through a channel that is opened for reading.
     FileChannel channel;
     try {
       channel = FileChannel.open(path, StandardOpenOption.READ);
@@ -151,7 +150,7 @@ public final class LocalDisk implements Disk {
     try (channel) {
       channel.force(true);
     } catch (IOException e) {
-      throw notForced("force folder", path, e);
+      throw notForced("fsync directory", path, e);
     }
   }
 
@@ -182,12 +181,14 @@ public final class LocalDisk implements Disk {
   private Path path(String name) {
     Path path = root.resolve(name).normalize();
     if (!path.startsWith(root)) {
-      throw new IllegalArgumentException("outside the disk's folder: " + name);
+      throw new IllegalArgumentException("outside the disk's directory: " + name);
     }
     return path;
   }
 
-  /** Never a full disk, whatever the cause: after a write without room nothing is lost. */
+  /**
+   * Wraps an fsync failure. It is never reported as a full disk, which would imply no data loss.
+   */
   static IOException notForced(String operation, Path path, IOException cause) {
     return new IOException(operation + " " + path + ": " + cause.getMessage(), cause);
   }

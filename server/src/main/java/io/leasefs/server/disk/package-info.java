@@ -1,6 +1,6 @@
 /**
- * The real disk behind {@code common.edge.Disk}, and the queue that lets one fsync answer many. Any
- * thread; calls block for as long as the disk does.
+ * The local file system implementation of {@code common.edge.Disk}, and group commit for fsyncs.
+ * Thread-safe; calls block on the disk.
  */
 @NullMarked
 package io.leasefs.server.disk;

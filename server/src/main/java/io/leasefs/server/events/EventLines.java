@@ -20,22 +20,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Events as JSON lines, appended to {@code events.jsonl} of a server's data folder so that they
- * outlive the process (not a power cut: nothing is fsynced). One line:
+ * Appends events as JSON lines to {@code events.jsonl} in a server's data directory. They survive a
+ * restart, but may be lost in a power cut, because nothing is fsynced. For example, on one line:
  *
  * <pre>
  * {"number":7,"recorder":"cs1","wallMillis":1764446400123,"monotonicNanos":81230000000,
  *  "kind":"HOLDER_GRANTED","subject":"cs1","chunk":"0x51c","version":8,"fields":{"leftNanos":"9800000000"}}
  * </pre>
  *
- * without the line break inside; {@code subject}, {@code chunk}, {@code version} and {@code fields}
- * are left out where there is nothing to say. The file begins anew, once, when it passes its bound:
- * the old one is not kept. Called under the lock of its {@link EventLog}.
+ * Empty {@code subject}, {@code chunk}, {@code version} and {@code fields} are omitted. When the
+ * file reaches its size limit it is truncated, and the old events are discarded. Called under the
+ * lock of its {@link EventLog}.
  */
 public final class EventLines implements Consumer<ClusterEvent> {
   private static final Logger logger = LoggerFactory.getLogger(EventLines.class);
 
-  /** The most bytes the file grows to. */
+  /** The size limit of the file. */
   public static final long MAX_BYTES = 64L << 20;
 
   /** Enough for {@link EventLog#DEFAULT_CAPACITY} typical events. */
@@ -45,10 +45,10 @@ public final class EventLines implements Consumer<ClusterEvent> {
   private long length;
   private boolean failed;
 
-  /** A crash cut the last line short. */
+  /** Whether a crash left the last line incomplete. */
   private boolean torn;
 
-  /** Goes on at the end of the file. */
+  /** Appends to the end of the file. */
   public EventLines(DiskFile file) throws IOException {
     this.file = file;
     this.length = file.size();
@@ -84,7 +84,7 @@ public final class EventLines implements Consumer<ClusterEvent> {
       torn = false;
     } catch (IOException e) {
       if (!failed) {
-        logger.warn("events are not written reason=\"{}\"", e.toString());
+        logger.warn("events cannot be written reason=\"{}\"", e.toString());
       }
       failed = true;
     }

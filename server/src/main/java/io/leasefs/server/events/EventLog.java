@@ -14,11 +14,11 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * The events that one server recorded, numbered from 1: the newest are kept in memory, and each is
- * handed on once, in order (to a file as {@link EventLines}, to whoever waits for one). Any thread.
+ * The events that one server recorded, numbered from 1. The newest are kept in memory, and each is
+ * passed once, in order, to a listener such as {@link EventLines}. Thread-safe.
  */
 public final class EventLog implements EventSink {
-  /** How many events a server keeps in memory unless told otherwise. */
+  /** The default number of events kept in memory. */
   public static final int DEFAULT_CAPACITY = 20_000;
 
   private final ServerId recorder;
@@ -34,11 +34,13 @@ public final class EventLog implements EventSink {
   private long lastNumber;
 
   /**
+   * Creates an empty log.
+   *
    * @param monotonicNanos CLOCK_MONOTONIC ({@code System::nanoTime} on Linux), so that events of
-   *     several processes of one machine can be compared
-   * @param wallMillis for people
-   * @param capacity most events kept in memory
-   * @param listener told of each, in order, under this log's lock: it must be quick, must not
+   *     several processes on one machine can be compared
+   * @param wallMillis the wall clock, used for display
+   * @param capacity the maximum number of events kept in memory
+   * @param listener receives each event in order, under this log's lock; it must be quick, must not
    *     throw, and must not call back
    */
   public EventLog(
@@ -59,7 +61,7 @@ public final class EventLog implements EventSink {
 
   /**
    * Loads the events of earlier runs, before any is recorded, without passing them to the listener.
-   * Numbers continue from theirs, and are raised where an earlier run began again at 1.
+   * Numbers continue from theirs, and are adjusted if an earlier run restarted at 1.
    */
   public synchronized void restore(List<ClusterEvent> earlier) {
     for (ClusterEvent event :
@@ -119,7 +121,7 @@ public final class EventLog implements EventSink {
     return List.copyOf(oldestFirst.subList(0, Math.min(Math.max(0, limit), oldestFirst.size())));
   }
 
-  /** Number of the newest event; 0 where there is none. */
+  /** The number of the newest event, or 0 if there is none. */
   public synchronized long lastNumber() {
     return lastNumber;
   }

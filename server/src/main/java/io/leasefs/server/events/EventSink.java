@@ -6,16 +6,16 @@ import io.leasefs.common.model.ServerId;
 import java.util.Map;
 import java.util.Optional;
 
-/** Where a server's rules say what happened. Any thread; never blocks. */
+/** Receives the events of a server's protocol code. Thread-safe; never blocks. */
 @FunctionalInterface
 public interface EventSink {
   /**
-   * Something happened, now.
+   * Records an event at the current time.
    *
-   * @param subject the server it happened to, where there is one
-   * @param chunk the chunk concerned, where there is one
-   * @param version of the chunk; 0 where it does not apply
-   * @param fields more, by name; durations end in Nanos or Millis
+   * @param subject the server concerned, if any
+   * @param chunk the chunk concerned, if any
+   * @param version the chunk's version, or 0 if it does not apply
+   * @param fields additional values by name; names of durations end in Nanos or Millis
    */
   void record(
       EventKind kind,

@@ -16,7 +16,7 @@ public final class ReassignmentLog implements Consumer<ClusterEvent> {
 
   private final LeaseHistory history = new LeaseHistory();
 
-  /** The events of earlier runs tell who holds the current leases; they are not logged again. */
+  /** Earlier runs' events identify the current lease holders; they are not logged again. */
   public ReassignmentLog(List<ClusterEvent> earlier) {
     earlier.forEach(history::add);
   }

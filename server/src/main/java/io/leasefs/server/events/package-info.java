@@ -1,6 +1,6 @@
 /**
- * What a server remembers of leases and replicas, for people and for outside verdicts. Any thread;
- * short critical sections, no I/O of its own: the sink decides where lines go.
+ * A server's history of lease and replica events, for operators and external checkers. Thread-safe,
+ * with short critical sections. The listener of the log decides where events are written.
  */
 @NullMarked
 package io.leasefs.server.events;

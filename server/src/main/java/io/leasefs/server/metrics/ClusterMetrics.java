@@ -76,7 +76,7 @@ public final class ClusterMetrics {
                             now.nodes.stream().filter(node -> node.state() == state).count())));
   }
 
-  /** Asks the master for current values; removes the series if it does not give them. */
+  /** Fetches current values from the master, and removes the series if it does not answer. */
   public synchronized void refresh() {
     Optional<Snapshot> now = snapshot();
     for (Family family : families) {

@@ -10,22 +10,22 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Works out which addresses a server tells others for its one or two listeners. */
+/** Determines the addresses that a server advertises for its one or two listeners. */
 public final class Advertised {
   private static final List<String> WILDCARDS = List.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
 
   private Advertised() {}
 
   /**
-   * The addresses to advertise. Internal is {@code --advertise}, else where the first listener
-   * listens. External is {@code --advertise-external}, else where the second one listens, else the
-   * internal address. Port 0 stands for the port that the kernel chose.
+   * Returns the addresses to advertise. The internal one is {@code --advertise}, or else the first
+   * listener's address. The external one is {@code --advertise-external}, or else the second
+   * listener's address, or else the internal one. Port 0 is replaced by the bound port.
    *
    * @param listenKey the server's own {@link ServerKeys#listen}
-   * @param port of the first listener, as bound
-   * @param externalPort of the second listener, as bound, if there is one
-   * @throws LeaseFsException (INVALID_ARGUMENT) if a listener takes all addresses of the host and
-   *     nothing says which to tell, or if an external address is set without a second listener
+   * @param port the bound port of the first listener
+   * @param externalPort the bound port of the second listener, if there is one
+   * @throws LeaseFsException (INVALID_ARGUMENT) if a listener has a wildcard address and no
+   *     advertised one, or if an external address is set without a second listener
    */
   public static Endpoints endpoints(
       Config config, ConfigKey<ServerAddress> listenKey, int port, Optional<Integer> externalPort) {

@@ -122,7 +122,7 @@ final class AuditFile implements Consumer<AuditEvent>, AutoCloseable {
     return JsonLine.print(line);
   }
 
-  /** Writes what is queued first. */
+  /** Writes the queued events and closes the file. */
   @Override
   public void close() {
     synchronized (this) {

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server's data folder: locked while the process lives, and marked with whose data it is. The
- * files {@code VERSION} and {@code lock} are this class's; everything else belongs to the server.
- * Used by the main thread, but for {@link #joinCluster}, which one other thread may call.
+ * A server's data directory, locked for the life of the process and marked with its owner's
+ * identity. This class manages the files {@code VERSION} and {@code lock}; all others belong to the
+ * server. Used by the main thread, except that one other thread may call {@link #joinCluster}.
  */
 public final class DataFolder implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(DataFolder.class);
@@ -33,7 +33,7 @@ public final class DataFolder implements AutoCloseable {
   private static final String VERSION = "VERSION";
   private static final String LOCK = "lock";
 
-  /** What an empty folder may hold: our own beginnings, and the root of a fresh ext4 volume. */
+  /** Entries that an unused directory may have: from an interrupted first start, or from ext4. */
   private static final Set<String> NOT_DATA = Set.of(LOCK, VERSION + ".new", "lost+found");
 
   private final Path path;
@@ -47,14 +47,13 @@ public final class DataFolder implements AutoCloseable {
   }
 
   /**
-   * Makes the folder where there is none, locks it, and checks that it is this server's.
+   * Creates the directory if necessary, locks it, and checks that it belongs to this server.
    *
-   * @param path the folder
    * @param role {@code master} or {@code chunkserver}
-   * @param server name of the server within its role
-   * @param cluster the cluster that the operator named, if any
-   * @throws LeaseFsException when the folder is in use, another server's or cluster's, of a newer
-   *     format, damaged, not a LeaseFS folder, or cannot be written
+   * @param server the server's name within its role
+   * @param cluster the cluster id that the operator configured, if any
+   * @throws LeaseFsException if the directory is in use, belongs to another server or cluster, has
+   *     a newer format, is corrupt, is not a LeaseFS directory, or cannot be written
    */
   public static DataFolder open(Path path, String role, String server, Optional<String> cluster) {
     checkName("server", server);
@@ -63,7 +62,7 @@ public final class DataFolder implements AutoCloseable {
       if (isUnused(path)) {
         requireMounted(path);
       }
-      createFolder(path);
+      createDirectory(path);
       FileChannel lockFile = lock(path);
       try {
         return new DataFolder(path, lockFile, identify(path, role, server, cluster));
@@ -74,7 +73,7 @@ public final class DataFolder implements AutoCloseable {
     } catch (IOException e) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          path + ": the data folder cannot be used: " + e,
+          path + ": the data directory cannot be used: " + e,
           "check that it can be written by user " + System.getProperty("user.name"),
           LocalDisk.named("open", path, e));
     }
@@ -85,7 +84,7 @@ public final class DataFolder implements AutoCloseable {
     return Files.notExists(path.resolve(VERSION));
   }
 
-  /** A fresh id for a cluster: 32 hexadecimal digits, random. */
+  /** Generates a cluster id of 32 random hexadecimal digits. */
   public static String newClusterId() {
     return UUID.randomUUID().toString().replace("-", "");
   }
@@ -94,19 +93,19 @@ public final class DataFolder implements AutoCloseable {
     return path;
   }
 
-  /** Whose data this is, as it stands on the disk. */
+  /** The identity stored in the directory. */
   public synchronized FolderIdentity identity() {
     return identity;
   }
 
-  /** The cluster that this folder belongs to, once it has joined one. */
+  /** The cluster that this directory belongs to, once it has joined one. */
   public synchronized Optional<String> cluster() {
     return identity.cluster();
   }
 
   /**
-   * Marks the folder as part of a cluster, for ever; on the disk when this returns. Does nothing if
-   * it is marked so already.
+   * Durably and permanently marks the directory as belonging to a cluster. Does nothing if it is
+   * already marked with this cluster.
    *
    * @throws LeaseFsException if it belongs to another cluster
    */
@@ -117,14 +116,14 @@ public final class DataFolder implements AutoCloseable {
       checkSameCluster(path, joined.get(), cluster);
       return;
     }
-    FolderIdentity whole =
+    FolderIdentity updated =
         new FolderIdentity(
             identity.format(), identity.role(), identity.server(), Optional.of(cluster));
-    DurableFile.replace(path.resolve(VERSION), whole.toBytes());
-    identity = whole;
+    DurableFile.replace(path.resolve(VERSION), updated.toBytes());
+    identity = updated;
   }
 
-  /** Unlocks the folder. */
+  /** Unlocks the directory. */
   @Override
   public void close() throws IOException {
     lockFile.close();
@@ -141,7 +140,7 @@ public final class DataFolder implements AutoCloseable {
     }
   }
 
-  private static void createFolder(Path path) throws IOException {
+  private static void createDirectory(Path path) throws IOException {
     try {
       Files.createDirectories(path);
     } catch (FileAlreadyExistsException e) {
@@ -154,8 +153,8 @@ public final class DataFolder implements AutoCloseable {
       }
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          path + ": the data folder is a file",
-          "give the path of a folder by --data",
+          path + ": the data directory is a file",
+          "set --data to the path of a directory",
           e);
     }
   }
@@ -168,14 +167,14 @@ public final class DataFolder implements AutoCloseable {
             StandardOpenOption.READ,
             StandardOpenOption.WRITE);
     try {
-      // Kept by the open channel; the kernel gives it back when the process ends, however it ends.
+      // The open channel holds the lock. The kernel releases it however the process ends.
       FileLock lock = channel.tryLock();
       if (lock != null) {
-        tellOwner(channel);
+        writePid(channel);
         return channel;
       }
     } catch (OverlappingFileLockException e) {
-      // another server in this very process: the same answer
+      // held by another server in this process; reported in the same way
     }
     ByteBuffer owner = ByteBuffer.allocate(20);
     channel.read(owner, 0);
@@ -183,18 +182,18 @@ public final class DataFolder implements AutoCloseable {
     String pid = new String(owner.array(), 0, owner.position(), StandardCharsets.UTF_8).strip();
     throw new LeaseFsException(
         ErrorCode.INVALID_ARGUMENT,
-        path + ": the data folder is in use" + (pid.isEmpty() ? "" : " by process " + pid),
-        "stop that server, or give this one a folder of its own by --data");
+        path + ": the data directory is in use" + (pid.isEmpty() ? "" : " by process " + pid),
+        "stop that server, or give this one its own directory with --data");
   }
 
-  /** For the message of who comes second only: a full disk must not stop a start by it. */
-  private static void tellOwner(FileChannel lockFile) {
+  /** Writes the pid for another server's "in use" error. A failure must not prevent the startup. */
+  private static void writePid(FileChannel lockFile) {
     String owner = ProcessHandle.current().pid() + "\n";
     try {
       lockFile.truncate(0);
       lockFile.write(ByteBuffer.wrap(owner.getBytes(StandardCharsets.UTF_8)));
     } catch (IOException e) {
-      logger.warn("the lock cannot tell its owner reason=\"{}\"", e.toString());
+      logger.warn("pid cannot be written to the lock file reason=\"{}\"", e.toString());
     }
   }
 
@@ -203,13 +202,15 @@ public final class DataFolder implements AutoCloseable {
     Path file = path.resolve(VERSION);
     if (!Files.exists(file)) {
       try (Stream<Path> entries = Files.list(path)) {
-        Optional<Path> stranger =
+        Optional<Path> foreign =
             entries.filter(entry -> !NOT_DATA.contains(entry.getFileName().toString())).findFirst();
-        if (stranger.isPresent()) {
+        if (foreign.isPresent()) {
           throw new LeaseFsException(
               ErrorCode.INVALID_ARGUMENT,
-              path + ": the folder has no file VERSION, but holds " + stranger.get().getFileName(),
-              "give an empty folder or a new one by --data");
+              path
+                  + ": the directory has no file VERSION, but holds "
+                  + foreign.get().getFileName(),
+              "set --data to an empty or new directory");
         }
       }
       FolderIdentity fresh =
@@ -222,7 +223,7 @@ public final class DataFolder implements AutoCloseable {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           path
-              + ": the folder belongs to "
+              + ": the directory belongs to "
               + found.role()
               + " "
               + found.server()
@@ -230,7 +231,7 @@ public final class DataFolder implements AutoCloseable {
               + role
               + " "
               + server,
-          "give this server its own folder by --data, or start it under its old name");
+          "give this server its own directory with --data, or start it under its old name");
     }
     if (cluster.isPresent() && found.cluster().isPresent()) {
       checkSameCluster(path, found.cluster().get(), cluster.get());
@@ -248,8 +249,8 @@ public final class DataFolder implements AutoCloseable {
     if (!found.equals(wanted)) {
       throw new LeaseFsException(
           ErrorCode.WRONG_CLUSTER,
-          path + ": the folder belongs to cluster " + found + ", not to " + wanted,
-          "connect it to its own cluster, or give another folder by --data");
+          path + ": the directory belongs to cluster " + found + ", not to " + wanted,
+          "connect it to its own cluster, or set --data to another directory");
     }
   }
 

@@ -9,22 +9,19 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Replaces small files as a whole: after a crash there is the old content or the new one, never a
- * mixture. Blocks on the disk; one writer per file.
+ * Atomically replaces small files: after a crash, a file has either its old or its new content.
+ * Blocks on the disk; one writer per file.
  */
 public final class DurableFile {
   private DurableFile() {}
 
-  /**
-   * Writes a sibling, fsyncs it, renames it over the target and fsyncs the folder; all of it is on
-   * the disk when this returns.
-   */
+  /** Writes a temporary file, fsyncs it, renames it over the target and fsyncs the directory. */
   public static void replace(Path target, byte[] content) throws IOException {
-    Path folder = target.toAbsolutePath().getParent();
-    if (folder == null) {
-      throw new IOException(target + " names no file in a folder");
+    Path directory = target.toAbsolutePath().getParent();
+    if (directory == null) {
+      throw new IOException(target + " has no parent directory");
     }
-    Path sibling = folder.resolve(target.getFileName() + ".new");
+    Path sibling = directory.resolve(target.getFileName() + ".new");
     try (FileChannel file =
         FileChannel.open(
             sibling,
@@ -39,12 +36,12 @@ public final class DurableFile {
     }
     Files.move(
         sibling, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    forceFolder(folder);
+    forceFolder(directory);
   }
 
-  /** Puts the names in a folder on the disk. */
-  static void forceFolder(Path folder) throws IOException {
-    try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+  /** Makes a directory's entries durable. */
+  static void forceFolder(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }
   }

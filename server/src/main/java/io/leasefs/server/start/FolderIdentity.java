@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * Whose data a folder holds: content of its file {@code VERSION}.
+ * The identity of a data directory, which is the content of its file {@code VERSION}.
  *
  * <pre>
  * format: 1
@@ -23,12 +23,11 @@ import java.util.zip.CRC32C;
  * crc32c: 3f720915
  * </pre>
  *
- * Lines in this order, each ended by one line feed; {@code cluster} is left out until the server
- * has joined one; the CRC-32C (Castagnoli) is over all bytes before its own line. The first and the
- * last line are the same in every format to come, so that an old program can say what it does not
- * know, and tells it from a digit that rotted.
+ * The lines are in this order, each ending in a line feed. {@code cluster} is omitted until the
+ * server has joined one. The CRC32C covers all preceding lines. Future formats must keep the first
+ * and the last line, so that an old release can distinguish a newer format from a corrupt digit.
  *
- * @param format version of the formats of all files in the folder
+ * @param format the format version of all files in the directory
  * @param role {@code master} or {@code chunkserver}
  * @param server name of the server within its role
  * @param cluster id of the cluster, once it is known
@@ -40,12 +39,15 @@ public record FolderIdentity(int format, String role, String server, Optional<St
   private static final Pattern FIRST_LINE = Pattern.compile("format: (\\d{1,9})");
 
   /**
-   * The newest format that this program reads, and the one that it writes. Of a master's folder: 2,
-   * in which a close names the chunk that it seals; 3, in which to raise the generation ends
-   * sessions and leads versions; 4, in which registrations have a lineage; 5, with batched log
-   * entries and checkpoint format 3; 6, with callers in the log and checkpoint format 5; 7, with
-   * checkpoint format 6. Of a chunkserver's: 2, in which the file {@code server} has an ordinal; 3,
-   * with sealed replicas in packs.
+   * The newest format that this release reads, which is also the one it writes.
+   *
+   * <p>Master formats: in 2, a close names the chunk that it seals; in 3, raising the generation
+   * ends sessions and advances versions; in 4, registrations have a lineage; 5 has batched log
+   * entries and checkpoint format 3; 6 has callers in the log and checkpoint format 5; 7 has
+   * checkpoint format 6.
+   *
+   * <p>Chunkserver formats: in 2, the file {@code server} has an ordinal; 3 stores sealed replicas
+   * in packs.
    */
   public static int newestFormat(String role) {
     return role.equals(MASTER) ? 7 : 3;
@@ -59,7 +61,8 @@ public record FolderIdentity(int format, String role, String server, Optional<St
   }
 
   /**
-   * Whether it can name a server or a cluster: 1 to 63 letters, digits, dots, dashes, underscores.
+   * Whether it is a valid server or cluster name: 1 to 63 letters, digits, dots, dashes or
+   * underscores.
    */
   public static boolean isName(String text) {
     return WORD.matcher(text).matches();
@@ -76,14 +79,16 @@ public record FolderIdentity(int format, String role, String server, Optional<St
     return lines.toString().getBytes(StandardCharsets.UTF_8);
   }
 
-  /** The same in the newest format, which programs that do not know it refuse. */
+  /** This identity with the newest format number, which older releases refuse. */
   FolderIdentity inNewestFormat() {
     return new FolderIdentity(newestFormat(role), role, server, cluster);
   }
 
   /**
-   * @param file for messages only
-   * @throws LeaseFsException for a newer format or a damaged file
+   * Parses the content of a {@code VERSION} file.
+   *
+   * @param file used only in error messages
+   * @throws LeaseFsException if the format is newer or the file is corrupt
    */
   static FolderIdentity fromBytes(byte[] bytes, Path file) {
     String content = new String(bytes, StandardCharsets.UTF_8);
@@ -92,7 +97,7 @@ public record FolderIdentity(int format, String role, String server, Optional<St
         || !content
             .substring(crcLine)
             .equals("crc32c: " + crc(content.substring(0, crcLine)) + "\n")) {
-      throw damaged(file);
+      throw corrupt(file);
     }
     String first = content.substring(0, content.indexOf('\n'));
     var format = FIRST_LINE.matcher(first);
@@ -103,7 +108,7 @@ public record FolderIdentity(int format, String role, String server, Optional<St
     for (String line : content.substring(0, crcLine).split("\n", 0)) {
       int colon = line.indexOf(": ");
       if (colon < 0 || lines.put(line.substring(0, colon), line.substring(colon + 2)) != null) {
-        throw damaged(file);
+        throw corrupt(file);
       }
     }
     FolderIdentity found;
@@ -115,7 +120,7 @@ public record FolderIdentity(int format, String role, String server, Optional<St
               lines.getOrDefault("server", ""),
               Optional.ofNullable(lines.get("cluster")));
     } catch (IllegalArgumentException e) {
-      throw damaged(file);
+      throw corrupt(file);
     }
     if (found.format() > newestFormat(found.role())) {
       throw newer(lines.getOrDefault("format", ""), newestFormat(found.role()), file);
@@ -126,15 +131,19 @@ public record FolderIdentity(int format, String role, String server, Optional<St
   private static LeaseFsException newer(String format, int newest, Path file) {
     return new LeaseFsException(
         ErrorCode.INVALID_ARGUMENT,
-        file + ": the folder has format " + format + ", this program knows formats up to " + newest,
+        file
+            + ": the directory has format "
+            + format
+            + ", this program knows formats up to "
+            + newest,
         "start the version of LeaseFS that wrote it, or a newer one");
   }
 
-  private static LeaseFsException damaged(Path file) {
+  private static LeaseFsException corrupt(Path file) {
     return new LeaseFsException(
         ErrorCode.CORRUPT,
-        file + ": is damaged",
-        "restore the folder from a copy; if it holds nothing needed, start with an empty one");
+        file + ": is corrupt",
+        "restore the directory from a backup; if it holds nothing needed, start with an empty one");
   }
 
   private static String crc(String lines) {

@@ -27,17 +27,17 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
- * Logging without a configuration file. Found by logback as its configurator when there is none: a
- * command then logs warnings to stderr; a server calls {@link #forServer}. A file given by {@code
- * -Dlogback.configurationFile}, or logback-test.xml, wins over both.
+ * Configures logging without a configuration file. Logback discovers this configurator, which logs
+ * warnings to stderr for commands; a server then calls {@link #forServer}. A file given by {@code
+ * -Dlogback.configurationFile}, or logback-test.xml, takes precedence over both.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_LOW_PRIORITY)
 public final class LogSetup extends ContextAwareBase implements Configurator {
   private static final String PATTERN =
       "%d{\"yyyy-MM-dd'T'HH:mm:ss.SSS'Z'\",UTC} %-5level %logger{0} [%thread] %msg%n%ex";
 
-  /** Libraries that log at INFO what is of no use to an operator. */
-  private static final List<String> TALKATIVE =
+  /** Libraries whose INFO messages are of no use to an operator. */
+  private static final List<String> VERBOSE_LOGGERS =
       List.of("org.apache.ratis", "io.netty", "io.grpc", "com.sun.net.httpserver");
 
   /** For logback's ServiceLoader. */
@@ -53,8 +53,8 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
   }
 
   /**
-   * Logs one line an event to stderr or into a file (10 files of 10 MiB), and takes in what gRPC
-   * logs by java.util.logging.
+   * Logs one line per event to stderr or to a rotated file (10 files of 10 MiB), including gRPC's
+   * java.util.logging output.
    *
    * @param level error, warn, info, debug or trace
    */
@@ -77,11 +77,11 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
           "give --log-file a writable file, or omit it to log to standard error");
     }
     if (wanted == Level.INFO) {
-      TALKATIVE.forEach(name -> context.getLogger(name).setLevel(Level.WARN));
+      VERBOSE_LOGGERS.forEach(name -> context.getLogger(name).setLevel(Level.WARN));
     }
   }
 
-  /** By a file of the user's. */
+  /** Whether the user has supplied a logback configuration file. */
   private static boolean isConfigured() {
     return System.getProperty("logback.configurationFile") != null
         || LogSetup.class.getResource("/logback-test.xml") != null
@@ -93,7 +93,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     PatternLayout layout = new PatternLayout();
     layout.setContext(context);
     if (level.isGreaterOrEqual(Level.INFO)) {
-      layout.getInstanceConverterMap().put("ex", OwnTraces::new);
+      layout.getInstanceConverterMap().put("ex", ShortRatisTraces::new);
     }
     layout.setPattern(PATTERN);
     layout.start();
@@ -108,8 +108,11 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     root.addAppender(appender);
   }
 
-  /** Ratis logs a failure at each level that it throws it through: its reason is enough. */
-  private static final class OwnTraces extends ThrowableProxyConverter {
+  /**
+   * Prints only the root cause for Ratis, which logs a failure at every level it propagates
+   * through.
+   */
+  private static final class ShortRatisTraces extends ThrowableProxyConverter {
     @Override
     public String convert(ILoggingEvent event) {
       IThrowableProxy root = event.getThrowableProxy();

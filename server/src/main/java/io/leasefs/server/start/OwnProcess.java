@@ -9,19 +9,19 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a server can do to its own process when it is told to fail on purpose. Both happen a moment
- * after the call, so that whoever ordered it is answered. Any thread.
+ * Kills or freezes the server's own process for fault injection. Both take effect shortly after the
+ * call, so that the request can be answered first. Thread-safe.
  */
 public final class OwnProcess {
-  /** Time for the answer to leave. */
+  /** Time for the response to be sent. */
   private static final long ANSWER_MILLIS = 50;
 
-  /** As after SIGKILL. */
+  /** The exit code after SIGKILL. */
   private static final int KILLED = 137;
 
   OwnProcess() {}
 
-  /** Ends it with nothing stopped, flushed or said: as SIGKILL does. */
+  /** Ends the process with SIGKILL, without stopping, flushing or logging anything. */
   public void kill() {
     Thread end =
         new Thread(
@@ -51,14 +51,14 @@ public final class OwnProcess {
     try {
       TimeUnit.MILLISECONDS.sleep(ANSWER_MILLIS);
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // so it ends at once
+      Thread.currentThread().interrupt(); // the process is then killed without the delay
     }
   }
 
   /**
-   * All of its threads stand still for this long: SIGSTOP, and SIGCONT from a shell that lives on.
+   * Pauses all threads for this long. A separate shell process sends SIGSTOP and then SIGCONT.
    *
-   * @throws LeaseFsException INVALID_ARGUMENT where the kernel would not do it
+   * @throws LeaseFsException INVALID_ARGUMENT for process 1, which cannot be stopped from within
    */
   public void freeze(long nanos) {
     long pid = ProcessHandle.current().pid();

@@ -14,35 +14,34 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** The settings that both servers have. */
+/** The settings that the master and the chunkserver share. */
 public final class ServerKeys {
-  private static final long MOST_DRIFT_PPM = 500_000;
-  private static final long MOST_WALL_SECONDS = 1_000_000_000;
+  private static final long MAX_DRIFT_PPM = 500_000;
+  private static final long MAX_WALL_SECONDS = 1_000_000_000;
   private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
 
-  /** The data folder. */
   public static final ConfigKey<Path> DATA = ConfigKey.path("data", "data directory");
 
-  /** Second listener, for clients that reach this host by another address. */
+  /** The second listener, for clients that reach this host at another address. */
   public static final ConfigKey<ServerAddress> LISTEN_EXTERNAL =
       ConfigKey.address(
               "listen.external",
               "second gRPC address; its clients are given the servers' external addresses")
           .optional();
 
-  /** What other hosts use to reach the first listener. */
+  /** The address at which other hosts reach the first listener. */
   public static final ConfigKey<ServerAddress> ADVERTISE =
       ConfigKey.address("advertise", "address at which others reach --listen, if different")
           .optional();
 
-  /** What other hosts use to reach the second listener. */
+  /** The address at which other hosts reach the second listener. */
   public static final ConfigKey<ServerAddress> ADVERTISE_EXTERNAL =
       ConfigKey.address(
               "advertise.external",
               "address at which clients reach --listen-external, if different")
           .optional();
 
-  /** Health and metrics. */
+  /** The address of the HTTP admin port. */
   public static final ConfigKey<ServerAddress> ADMIN =
       ConfigKey.address("admin", "HTTP address of /health, /metrics and a master's web console")
           .withDefault("127.0.0.1:0");
@@ -54,30 +53,30 @@ public final class ServerKeys {
               AdminServer::parseHosts)
           .optional();
 
-  /** T. */
+  /** The session TTL, called T in the protocol. */
   public static final ConfigKey<Duration> LEASE_TTL =
       ConfigKey.duration("lease.ttl", "time to live of a lease, 1s to 60s").withDefault("10s");
 
-  /** Whether the fault verbs work here. */
+  /** Whether fault injection is enabled. */
   public static final ConfigKey<Boolean> ALLOW_FAULTS =
       ConfigKey.onOff("allow-faults", "allow fault injection; never in production");
 
-  /** How wrong the clock of leases is, on purpose. */
+  /** The injected drift of the lease clock. */
   public static final ConfigKey<Long> FAULT_DRIFT =
       ConfigKey.number(
               "fault.drift",
               "injected clock drift in parts per million; needs --allow-faults",
-              -MOST_DRIFT_PPM,
-              MOST_DRIFT_PPM)
+              -MAX_DRIFT_PPM,
+              MAX_DRIFT_PPM)
           .withDefault("0");
 
-  /** How wrong the wall clock is, on purpose. */
+  /** The injected offset of the wall clock. */
   public static final ConfigKey<Long> FAULT_WALL =
       ConfigKey.number(
               "fault.wall",
               "injected wall clock offset in seconds; needs --allow-faults",
-              -MOST_WALL_SECONDS,
-              MOST_WALL_SECONDS)
+              -MAX_WALL_SECONDS,
+              MAX_WALL_SECONDS)
           .withDefault("0");
 
   /** The cluster that this server must be part of. */
@@ -112,9 +111,9 @@ public final class ServerKeys {
   private ServerKeys() {}
 
   /**
-   * The clock that this server is to go by: the real one, unless it is bent for a test.
+   * Returns the server's clock: the real one, unless a drift or offset is injected.
    *
-   * @throws LeaseFsException where it is to be bent, and no faults are allowed
+   * @throws LeaseFsException if one is configured but fault injection is disabled
    */
   public static Clock clock(Config config, Clock real) {
     long driftPpm = config.get(FAULT_DRIFT);
@@ -126,12 +125,12 @@ public final class ServerKeys {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           "fault.drift, fault.wall: this server does not allow faults",
-          "add --allow-faults, or leave them away");
+          "add --allow-faults, or remove these settings");
     }
     return new BentClock(real, driftPpm, wallSeconds * 1_000);
   }
 
-  /** The first listener, on loopback unless told otherwise. */
+  /** The first listener, which defaults to loopback. */
   public static ConfigKey<ServerAddress> listen(int defaultPort) {
     return ConfigKey.address("listen", "gRPC address for servers and clients")
         .withDefault("127.0.0.1:" + defaultPort);

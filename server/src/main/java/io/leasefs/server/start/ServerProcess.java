@@ -46,12 +46,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The life of a server process, the common part of every main: reads the settings, sets up the log,
- * lets the server start, and stops its parts in reverse order at SIGTERM or SIGINT.
+ * The lifecycle that all server processes share. Reads the settings, sets up logging, starts the
+ * server, and stops its parts in reverse order on SIGTERM or SIGINT.
  *
- * <p>Exit codes: 2 when a setting, folder or port cannot be used (one line and a hint on stderr;
- * any other error code of a {@link LeaseFsException} gives its own), 1 when anything else fails,
- * 143 or 130 after SIGTERM or SIGINT (the JVM's own), 0 after {@code --help}.
+ * <p>Exit codes: 2 if a setting, directory or port cannot be used, with one line and a hint on
+ * stderr. Any other {@link LeaseFsException} has the exit code of its error code, and other
+ * failures have 1. The JVM exits with 143 after SIGTERM and 130 after SIGINT; {@code --help} gives
+ * 0.
  */
 public final class ServerProcess implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(ServerProcess.class);
@@ -62,12 +63,12 @@ public final class ServerProcess implements AutoCloseable {
   /** Builds and starts all parts of a server; returns once it serves. Runs on the main thread. */
   public interface Start {
     /**
-     * Starts the server. Each part that must be stopped is told to {@link #onStop} as soon as it
-     * runs.
+     * Starts the server. Each part that needs stopping must be registered with {@link #onStop} as
+     * soon as it runs.
      *
-     * @throws LeaseFsException for what its operator can remove: ends the process with the exit
-     *     code of its error code
-     * @throws Exception for anything else
+     * @throws LeaseFsException for a problem that the operator can fix; the process exits with the
+     *     exit code of its error code
+     * @throws Exception for any other failure
      */
     void start(ServerProcess process) throws Exception;
   }
@@ -82,7 +83,7 @@ public final class ServerProcess implements AutoCloseable {
   private final StandardServices standardServices = new StandardServices();
   private final TimerThread monitor = new TimerThread("monitor");
 
-  /** True where other servers share this JVM: then it is not this one's to print into or to end. */
+  /** Whether the JVM is shared with other servers, so this one must not print to stdout or exit. */
   private final boolean within;
 
   /** Guarded by this. */
@@ -107,12 +108,12 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Runs a server. Returns when it serves, having started threads that keep the JVM alive, or ends
-   * the JVM with an exit code.
+   * Runs a server. Returns once it is serving, with threads that keep the JVM alive, or exits the
+   * JVM on failure.
    *
-   * @param role {@code master} or {@code chunkserver}: the verb, and the name in every message
-   * @param arguments what follows the verb
-   * @param keys all settings of this server; those of the log are added
+   * @param role {@code master} or {@code chunkserver}: the command name, also used in messages
+   * @param arguments the arguments after the command name
+   * @param keys the server's settings; the common ones, such as logging, are added
    */
   public static void run(
       String role, List<String> arguments, List<ConfigKey<?>> keys, Start server) {
@@ -148,7 +149,9 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** An Error leaves queues and locks in an unknown state: the server would hang, not serve. */
+  /**
+   * Halts after an Error, which leaves queues and locks in an unknown state and would cause a hang.
+   */
   private void threadDied(Thread thread, Throwable cause) {
     if (cause instanceof Error) {
       halt("thread " + thread.getName() + " died", cause);
@@ -170,21 +173,21 @@ public final class ServerProcess implements AutoCloseable {
   private static void endWithInput() {
     try {
       while (System.in.read() >= 0) {
-        // nothing is said there
+        // discard the input
       }
     } catch (IOException e) {
-      // as good as its end
+      // treated as end of input
     }
-    logger.info("standard input has ended: so does this server");
+    logger.info("standard input closed; stopping");
     System.exit(0);
   }
 
   /**
-   * Runs a server inside this JVM, beside others; {@link #close} stops it. It leaves the log, the
-   * streams and the life of the JVM alone.
+   * Runs a server that shares this JVM with others; {@link #close} stops it. It does not configure
+   * logging, use the standard streams or exit the JVM.
    *
-   * @throws LeaseFsException for what its operator can remove; what had started is stopped
-   * @throws Exception for anything else
+   * @throws LeaseFsException for a problem that the operator can fix; started parts are stopped
+   * @throws Exception for any other failure
    */
   public static ServerProcess within(
       String role, List<String> arguments, List<ConfigKey<?>> keys, Start server) throws Exception {
@@ -253,10 +256,10 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Checks that the certificate is valid for this server and its hosts, and has renewals checked
-   * likewise. In plaintext, warns if the server can be reached from other hosts.
+   * Checks that the certificate is valid for this server and its hosts, and arranges the same check
+   * for renewed certificates. In plaintext, warns if the server can be reached from other hosts.
    *
-   * @param listeners its addresses besides the external and the admin one
+   * @param listeners its addresses other than the external and admin ones
    * @param hosts every host that it advertises to clients and other servers
    */
   public void checkTls(ServerId name, List<ServerAddress> listeners, List<String> hosts) {
@@ -297,22 +300,21 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** The settings. */
   public Config config() {
     return config;
   }
 
-  /** Where all metrics of this process go. */
+  /** The registry for all metrics of this process. */
   public PrometheusMeterRegistry metrics() {
     return metrics;
   }
 
   /**
-   * Has a part stopped at the end of the process; the one told last is stopped first. If the
-   * process is stopping already, the part is stopped at once.
+   * Registers a part to stop at shutdown, in reverse order of registration. If the process is
+   * already stopping, the part is stopped immediately.
    *
-   * @param what for the log
-   * @param stop must return in bounded time: the process waits for it
+   * @param what the part's name in the log
+   * @param stop must return in bounded time, because the process waits for it
    */
   public void onStop(String what, AutoCloseable stop) {
     synchronized (this) {
@@ -325,8 +327,8 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Says on stdout, in one line of {@code key=value}, that the server serves, and where: what a
-   * parent process waits for when it let the kernel choose the ports.
+   * Prints one line of {@code key=value} pairs to stdout, announcing that the server is ready and
+   * at which addresses. A parent process waits for this line to learn ports chosen by the kernel.
    */
   public void ready(Map<String, ?> facts) {
     synchronized (this) {
@@ -341,14 +343,14 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** What the server said when it was ready. */
+  /** The values passed to {@link #ready}. */
   public synchronized Map<String, Object> facts() {
     return facts;
   }
 
   /**
-   * Ends the process at once, without stopping its parts: for a broken invariant, where going on
-   * could harm what is on the disk. Exit code 1.
+   * Ends the process immediately with exit code 1, without stopping its parts. Used when an
+   * invariant is violated and continuing could corrupt data on disk.
    */
   public void halt(String why, Throwable cause) {
     try {
@@ -369,8 +371,8 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Ends the process as a server that cannot start: with what its operator can remove, and the exit
-   * code of that. Returns at once; the parts are stopped.
+   * Ends the process as for a startup failure: prints an error that the operator can fix, stops the
+   * parts, and exits with the error's exit code. Returns immediately.
    */
   public void refuse(LeaseFsException why) {
     logger.error("refused role={} reason=\"{}\"", role, why.getMessage());
@@ -380,16 +382,16 @@ public final class ServerProcess implements AutoCloseable {
       }
       return;
     }
-    // Not on a thread that a part waits for when it is stopped.
+    // Exit from a new thread, because stopping a part may wait for the calling thread.
     new Thread(() -> refuse(role, why), "refuse").start();
   }
 
-  /** Why it would have ended its process at once, if it would. */
+  /** For an in-process server, the failure that would have ended its own process, if any. */
   public synchronized Optional<Throwable> halted() {
     return Optional.ofNullable(halted);
   }
 
-  /** The process, for faults on demand; empty where other servers share it. */
+  /** The process, for fault injection; empty if other servers share it. */
   public Optional<OwnProcess> own() {
     return within ? Optional.empty() : Optional.of(new OwnProcess());
   }
@@ -425,7 +427,7 @@ public final class ServerProcess implements AutoCloseable {
       part.stop.close();
       logger.info("stopped part={} millis={}", part.what, (System.nanoTime() - begun) / 1_000_000);
     } catch (Exception e) {
-      // the other parts must be stopped all the same
+      // The remaining parts must still be stopped.
       logger.error("stop failed part={}", part.what, e);
     }
   }

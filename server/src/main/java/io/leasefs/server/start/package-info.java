@@ -1,7 +1,7 @@
 /**
- * What the mains of both servers share: settings, logging, the lock and identity of a data folder,
- * and the order in which a process stops. Runs on the main thread; stopping runs on the JVM's
- * shutdown thread.
+ * Startup code that both servers share: settings, logging, the lock and identity of a data
+ * directory, and the shutdown order. Runs on the main thread; shutdown runs on the JVM's shutdown
+ * thread.
  */
 @NullMarked
 package io.leasefs.server.start;

@@ -3,7 +3,7 @@ package io.leasefs.server.threads;
 import io.leasefs.common.edge.RandomSource;
 import java.security.SecureRandom;
 
-/** Chance from the kernel. Any thread. */
+/** A {@link RandomSource} backed by {@link SecureRandom}. Thread-safe. */
 public final class SecureChance implements RandomSource {
   private final SecureRandom random = new SecureRandom();
 

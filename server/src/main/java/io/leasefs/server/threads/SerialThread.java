@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One thread that runs tasks one at a time, in the order in which they were given. Unbounded by
- * itself: whoever gives it work from outside bounds that.
+ * A thread that runs tasks one at a time, in submission order. The queue is unbounded, so callers
+ * must limit what they submit.
  */
 public final class SerialThread implements Executor, AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(SerialThread.class);
@@ -28,7 +28,7 @@ public final class SerialThread implements Executor, AutoCloseable {
     tasks.add(task);
   }
 
-  /** Tasks that wait. */
+  /** The number of queued tasks. */
   public int waiting() {
     return tasks.size();
   }
@@ -40,13 +40,13 @@ public final class SerialThread implements Executor, AutoCloseable {
       } catch (InterruptedException e) {
         return;
       } catch (RuntimeException e) {
-        // the next task must run all the same
+        // Later tasks must still run.
         logger.error("task failed thread={}", thread.getName(), e);
       }
     }
   }
 
-  /** Drops what waits, lets a running task end; waits for it for a moment. */
+  /** Drops the queued tasks and waits briefly for a running one to finish. */
   @Override
   public void close() {
     stopping = true;

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A fixed number of platform threads, started when they are needed and ended when they idle. Its
- * queue has no bound of its own: callers bound what they hand over. A task that fails is logged and
- * takes no thread with it.
+ * A bounded pool of platform threads that start on demand and exit when idle. The queue is
+ * unbounded, so callers must limit what they submit. A task's exception is logged and does not end
+ * its thread.
  */
 public final class ThreadPool implements Executor, AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(ThreadPool.class);
@@ -37,7 +37,7 @@ public final class ThreadPool implements Executor, AutoCloseable {
     try {
       executor.execute(() -> run(task));
     } catch (RejectedExecutionException closed) {
-      // The process is stopping: who waits for this is stopped, too.
+      // The process is stopping, and so is anything that waits for this task.
       logger.debug("task dropped pool={}", name);
     }
   }
@@ -50,13 +50,14 @@ public final class ThreadPool implements Executor, AutoCloseable {
     }
   }
 
-  /** Waits at most two seconds for what has been handed over. */
+  /** Waits up to two seconds for the submitted tasks. */
   @Override
   public void close() {
     executor.shutdown();
     try {
       if (!executor.awaitTermination(2, TimeUnit.SECONDS)) {
-        logger.warn("tasks left behind pool={} tasks={}", name, executor.getQueue().size());
+        logger.warn(
+            "tasks unfinished at shutdown pool={} tasks={}", name, executor.getQueue().size());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One thread that wakes others: its tasks hand on at once. A cancelled task is forgotten. */
+/** A timer thread. Its tasks must not block. Cancelled tasks are removed from the queue at once. */
 public final class TimerThread implements Scheduler, AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(TimerThread.class);
 
@@ -28,7 +28,7 @@ public final class TimerThread implements Scheduler, AutoCloseable {
           executor.schedule(() -> run(task), Math.max(0, delayNanos), TimeUnit.NANOSECONDS);
       return () -> future.cancel(false);
     } catch (RejectedExecutionException closed) {
-      // The process is stopping: nothing is woken any more.
+      // The process is stopping, so the task never runs.
       return () -> {};
     }
   }

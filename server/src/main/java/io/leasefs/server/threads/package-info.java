@@ -1,4 +1,4 @@
-/** The threads of a server process, its timer and its source of chance: what mains put together. */
+/** The threads, timer and random source from which a server's main class builds the process. */
 @NullMarked
 package io.leasefs.server.threads;
 

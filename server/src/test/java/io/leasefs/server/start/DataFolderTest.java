@@ -70,7 +70,9 @@ class DataFolderTest {
     DataFolder folder = open(temporary, "cs1", Optional.empty());
     assertThat(refusal(() -> open(temporary, "cs1", Optional.empty())))
         .isEqualTo(
-            temporary + ": the data folder is in use by process " + ProcessHandle.current().pid());
+            temporary
+                + ": the data directory is in use by process "
+                + ProcessHandle.current().pid());
     folder.close();
     open(temporary, "cs1", Optional.empty()).close();
   }
@@ -113,7 +115,7 @@ class DataFolderTest {
     assertThatThrownBy(() -> open(temporary, "cs1", Optional.empty()))
         .isInstanceOfSatisfying(
             LeaseFsException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.CORRUPT))
-        .hasMessageContaining("is damaged");
+        .hasMessageContaining("is corrupt");
     Files.writeString(version, good, UTF_8);
     open(temporary, "cs1", Optional.empty()).close();
   }

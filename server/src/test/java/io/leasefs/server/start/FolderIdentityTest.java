@@ -42,7 +42,7 @@ class FolderIdentityTest {
       bad[bit / 8] ^= (byte) (1 << (bit % 8));
       assertThatThrownBy(() -> FolderIdentity.fromBytes(bad, FILE))
           .isInstanceOf(LeaseFsException.class)
-          .hasMessage("/data/VERSION: is damaged");
+          .hasMessage("/data/VERSION: is corrupt");
     }
   }
 
@@ -50,7 +50,7 @@ class FolderIdentityTest {
   @ValueSource(ints = {0, 1, 9, 40})
   void cutFileIsDamaged(int length) {
     byte[] cut = Arrays.copyOf(CS1.toBytes(), length);
-    assertThatThrownBy(() -> FolderIdentity.fromBytes(cut, FILE)).hasMessageContaining("damaged");
+    assertThatThrownBy(() -> FolderIdentity.fromBytes(cut, FILE)).hasMessageContaining("corrupt");
   }
 
   @Test
@@ -62,7 +62,8 @@ class FolderIdentityTest {
     LeaseFsException e =
         catchThrowableOfType(LeaseFsException.class, () -> FolderIdentity.fromBytes(newer, FILE));
     assertThat(e)
-        .hasMessage("/data/VERSION: the folder has format 8, this program knows formats up to 7");
+        .hasMessage(
+            "/data/VERSION: the directory has format 8, this program knows formats up to 7");
     assertThat(e.hint()).contains("newer");
   }
 

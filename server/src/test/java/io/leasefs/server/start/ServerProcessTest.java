@@ -66,8 +66,11 @@ class ServerProcessTest {
     assertThat(readLine(first)).startsWith("ready");
     assertThat(refusal("--data", data()))
         .containsExactly(
-            "leasefs: sample: " + data() + ": the data folder is in use by process " + first.pid(),
-            "hint: stop that server, or give this one a folder of its own by --data");
+            "leasefs: sample: "
+                + data()
+                + ": the data directory is in use by process "
+                + first.pid(),
+            "hint: stop that server, or give this one its own directory with --data");
     first.destroyForcibly().waitFor();
     // SIGKILL gives the folder free, too
     assertThat(readLine(start("--data", data()))).startsWith("ready");
