@@ -127,12 +127,12 @@ final class ReplicaTable {
     return Collections.unmodifiableCollection(loops.values());
   }
 
-  /** The replica if it is in memory. Any thread. */
+  /** The replica if it is in memory. Thread-safe. */
   @Nullable ReplicaLoop loaded(ChunkHandle chunk) {
     return loops.get(chunk);
   }
 
-  /** The replica if it is only in the pack store. Any thread. */
+  /** The replica if it is only in the pack store. Thread-safe. */
   @Nullable SealedReplica unloaded(ChunkHandle chunk) {
     if (isServing() && !loops.containsKey(chunk)) {
       for (ChunkStore volume : volumes.all()) {
@@ -203,8 +203,8 @@ final class ReplicaTable {
   }
 
   /**
-   * Lists up to {@code limit} replicas of all kinds above a handle, in order, from memory. Any
-   * thread.
+   * Lists up to {@code limit} replicas of all kinds above a handle, in order, from memory.
+   * Thread-safe.
    */
   synchronized List<ReplicaReport> reports(long afterHandle, int limit) {
     ChunkHandle after = new ChunkHandle(afterHandle);
@@ -240,7 +240,7 @@ final class ReplicaTable {
   }
 
   /**
-   * Marks the replica as corrupt, unless it has been repaired or replaced meanwhile. Any thread.
+   * Marks the replica as corrupt, unless it has been repaired or replaced meanwhile. Thread-safe.
    */
   void corruptionFound(ReplicaContent content, String reason) {
     logger.error("corruption found chunk={} reason=\"{}\"", content.handle(), reason);
@@ -264,7 +264,7 @@ final class ReplicaTable {
     return chunk.value() > firstSession;
   }
 
-  /** Whether a first write may create this chunk. Any thread. */
+  /** Whether a first write may create this chunk. Thread-safe. */
   boolean mayCreate(ChunkHandle chunk) {
     return allocatedSinceStartup(chunk) && !tombstones.contains(chunk);
   }

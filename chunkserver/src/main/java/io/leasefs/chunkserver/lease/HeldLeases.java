@@ -246,7 +246,7 @@ public final class HeldLeases {
     return LeaseDigest.of(grant.handle(), grant.version(), grant.token());
   }
 
-  // ---- changes by the holder ----
+  // ---- changes by the holder ---------------------------------------------------------------
 
   /** Releases a lease. It is invalid from now on and is never accepted again. */
   public void release(LeaseName name) {
@@ -268,7 +268,7 @@ public final class HeldLeases {
     answeredNumber = -1;
   }
 
-  // ---- queries ----
+  // ---- queries -----------------------------------------------------------------------------
 
   public SessionId session() {
     return session;

@@ -223,7 +223,8 @@ final class ChunkLog {
   /** Discards all mutations above this serial, which must not be below the commit point. */
   void cut(long serial) {
     if (serial < committedSerial) {
-      throw new IllegalStateException("cut to " + serial + " below committed " + committedSerial);
+      throw new IllegalStateException(
+          "truncation to " + serial + " below committed " + committedSerial);
     }
     SealPoint before = heldSeal;
     while (lastSerial() > serial) {

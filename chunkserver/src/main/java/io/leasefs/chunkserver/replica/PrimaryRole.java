@@ -341,7 +341,7 @@ final class PrimaryRole {
     }
   }
 
-  // ---- commands from the master ----
+  // ---- commands from the master ------------------------------------------------------------
 
   /** Appends a seal, or reports the replica again if it is already sealed. */
   void close() {

@@ -98,7 +98,7 @@ final class Replica {
     actions.add(new ReplicaAction.Note(kind, version, atNanos));
   }
 
-  // ---- status ----
+  // ---- status ------------------------------------------------------------------------------
 
   ChunkHandle handle() {
     return spec.handle();
@@ -163,7 +163,7 @@ final class Replica {
   }
 
   /** Marks the replica as having corrupt blocks, reports it, and stops it from accepting writes. */
-  void damageBlocks(String reason) {
+  void markBlocksCorrupt(String reason) {
     if (certainty != Certainty.DAMAGED) {
       certainty = Certainty.DAMAGED;
       failure = reason;
@@ -173,10 +173,10 @@ final class Replica {
   }
 
   /** Marks the whole replica as unreadable and reports it. */
-  private void damage(String reason) {
+  private void markUnreadable(String reason) {
     boolean wasRepairable = isMendable();
     unreadable = true;
-    damageBlocks(reason);
+    markBlocksCorrupt(reason);
     if (wasRepairable) {
       emit(new ReplicaAction.ReportReplica(report()));
     }
@@ -193,7 +193,7 @@ final class Replica {
   /** Fails the replica after a disk error. No disk action is retried. */
   void fail(String reason) {
     disk.fail();
-    damage(reason);
+    markUnreadable(reason);
   }
 
   void nearlyFull(boolean is) {
@@ -227,7 +227,7 @@ final class Replica {
     return nearlyFull ? Health.NEARLY_FULL : Health.GOOD;
   }
 
-  // ---- log ----
+  // ---- log ---------------------------------------------------------------------------------
 
   /**
    * Appends the mutation to the log and submits it to the disk.

@@ -101,7 +101,7 @@ public sealed interface ReplicaAction {
   /** Releases the lease. The core does not use it after this step. */
   record ReleaseLease(Heartbeat.LeaseName lease) implements ReplicaAction {}
 
-  // ---- event log ----
+  // ---- event log ---------------------------------------------------------------------------
 
   /**
    * Records an event for this chunk.

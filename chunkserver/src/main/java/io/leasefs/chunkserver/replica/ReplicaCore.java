@@ -613,7 +613,7 @@ public final class ReplicaCore {
   }
 
   private void blocksDamaged(String reason) {
-    replica.damageBlocks(reason);
+    replica.markBlocksCorrupt(reason);
     damaged();
   }
 
@@ -698,7 +698,7 @@ public final class ReplicaCore {
     return at;
   }
 
-  // ---- queries ----
+  // ---- queries -----------------------------------------------------------------------------
 
   /** The replica's state, as reported to the master. */
   public Heartbeat.ReplicaReport report() {

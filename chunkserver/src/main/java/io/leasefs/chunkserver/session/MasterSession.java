@@ -344,7 +344,7 @@ public final class MasterSession {
     listener.over(lease);
   }
 
-  // ---- timers and warnings ----
+  // ---- timers and warnings -------------------------------------------------------------------
 
   private void wakeAt(long nanos) {
     Scheduler.Cancellable pending = timer;

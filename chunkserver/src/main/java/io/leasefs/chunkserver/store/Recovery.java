@@ -228,7 +228,7 @@ final class Recovery {
 
   private void accept(JournalRecord record) throws CorruptBlockException {
     if (!record.isWithinLimits()) {
-      // Its checksum matches, so no power cut explains it.
+      // The checksum matches, so a power cut cannot be the cause.
       markCorrupt("the record at " + end + " has an impossible length or offset");
       throw new CorruptBlockException("an impossible length or offset");
     }
@@ -284,7 +284,7 @@ final class Recovery {
     }
   }
 
-  // ---- payload in the data file ----
+  // ---------------------------------------------------------------- payload in the data file
 
   private long appliedSerial() {
     long serial = snapshot.serial();
@@ -392,7 +392,7 @@ final class Recovery {
     return header;
   }
 
-  // ---- replay ----
+  // ---------------------------------------------------------------- replay
 
   /** Replays the journal. Inconsistent records fail this replica, not the server's startup. */
   private Recovered replayOrMarkCorrupt(DiskFile data, DiskFile journalFile) throws IOException {

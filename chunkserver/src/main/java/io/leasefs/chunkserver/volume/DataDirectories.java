@@ -71,9 +71,9 @@ public final class DataDirectories {
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
           directory + ": " + e.getMessage(),
-          "nothing was changed; restore the directory from a backup. Or move it away and start with an"
-              + " empty one: its chunks are copied from other servers, if 'leasefs fsck' shows"
-              + " that they have them",
+          "nothing was changed; restore the directory from a backup, or move it away and start"
+              + " with an empty one: its chunks are copied from other servers, if 'leasefs fsck'"
+              + " shows that they have them",
           e);
     } catch (DiskFullException e) {
       throw new LeaseFsException(

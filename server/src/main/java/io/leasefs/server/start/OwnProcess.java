@@ -43,7 +43,7 @@ public final class OwnProcess {
           .onExit()
           .join();
     } catch (IOException e) {
-      // no shell: the caller halts
+      // Without /bin/sh, the caller falls back to halting.
     }
   }
 

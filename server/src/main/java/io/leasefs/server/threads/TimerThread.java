@@ -39,7 +39,7 @@ public final class TimerThread implements Scheduler, AutoCloseable {
     } catch (RuntimeException bug) {
       logger.error("timer task failed", bug);
     } catch (Error fatal) {
-      // The executor would hide it in a future that nobody reads.
+      // Otherwise the executor would store the error in a future that is never read.
       Thread thread = Thread.currentThread();
       thread.getUncaughtExceptionHandler().uncaughtException(thread, fatal);
     }
