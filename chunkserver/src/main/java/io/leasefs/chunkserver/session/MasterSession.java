@@ -359,7 +359,7 @@ public final class MasterSession {
   }
 
   private void pauseSeen(long forNanos) {
-    logger.warn("process pause detected millis={}", forNanos / 1_000_000);
+    logger.warn("pause seen millis={}", forNanos / 1_000_000);
     events.record(
         EventKind.PAUSE_SEEN,
         Optional.of(self),
