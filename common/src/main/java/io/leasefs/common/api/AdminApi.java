@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What an operator asks the master about the cluster, and the few orders that there are. */
+/** The master's interface for operators: cluster status and administrative commands. */
 public interface AdminApi {
   CompletableFuture<ClusterStatus> status();
 
@@ -32,11 +32,11 @@ public interface AdminApi {
   }
 
   /**
-   * The whole cluster in one look.
+   * A summary of the cluster.
    *
-   * @param nodesLive those that are silent left out
-   * @param underReplicated chunks that lack a replica which the cluster has a server for
-   * @param limitedByServers chunks whose replication goal is above the number of servers
+   * @param nodesLive excludes silent servers
+   * @param underReplicated chunks that lack a replica although a server is available for it
+   * @param limitedByServers chunks whose replication factor exceeds the number of servers
    */
   record ClusterStatus(
       String clusterId,
@@ -141,7 +141,7 @@ public interface AdminApi {
       long totalBytes,
       List<DiskId> disks) {}
 
-  /** What the master thinks of a chunkserver. */
+  /** The state of a chunkserver as the master sees it. */
   enum NodeState {
     LIVE,
     SILENT,
@@ -150,13 +150,16 @@ public interface AdminApi {
     DEAD
   }
 
-  /** Leases, replicas and new copies move elsewhere; {@code undo} takes the server back. */
+  /**
+   * Moves a server's leases and replicas elsewhere and places no new ones on it. {@code undo}
+   * returns it to service.
+   */
   CompletableFuture<Void> drain(ServerId server, boolean undo);
 
-  /** Forgets a dead or drained server. */
+  /** Removes a dead or drained server from the cluster. */
   CompletableFuture<Void> removeNode(ServerId server);
 
-  /** Chunk leases, of one server where given. */
+  /** Lists chunk leases, optionally only those of one server. */
   CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server);
 
   /**
@@ -193,7 +196,7 @@ public interface AdminApi {
 
   CompletableFuture<ChunkStatus> chunk(ChunkHandle chunk);
 
-  /** A chunk with all that the master knows of it. */
+  /** The master's information about a chunk. */
   record ChunkStatus(
       ChunkLayout layout,
       FileId file,
@@ -204,11 +207,11 @@ public interface AdminApi {
       Optional<LeaseStatus> lease,
       List<KnownReplica> replicas) {}
 
-  /** A configuration change under way. */
+  /** A reconfiguration in progress. */
   record PendingChange(
       long version, String step, String reason, Optional<ServerId> seed, long forNanos) {}
 
-  /** A replica by the last report of its server. */
+  /** A replica as last reported by its server. */
   record KnownReplica(
       ServerId server,
       ReplicaId replica,
@@ -217,59 +220,63 @@ public interface AdminApi {
       long version,
       long lengthBytes) {}
 
-  /** What keeps a chunk or the end of a file from being written or read; empty: nothing. */
+  /**
+   * Explains what blocks reads or writes of a chunk or the end of its file; empty if nothing does.
+   */
   CompletableFuture<List<Wait>> why(ChunkHandle chunk);
 
   /**
-   * One promise or lack that blocks.
+   * One reason why a chunk is blocked.
    *
-   * @param what one clear sentence
-   * @param holder whose promise it is
-   * @param untilNanos how long at the most from now, -1 where nobody can tell
+   * @param what a one-sentence description
+   * @param holder the server being waited for
+   * @param untilNanos the maximum remaining wait, or -1 if unknown
    */
   record Wait(ChunkHandle chunk, String what, Optional<ServerId> holder, long untilNanos) {}
 
-  /** The master's recorded events above {@code after}, oldest first; waits for one if asked to. */
+  /**
+   * The master's events numbered above {@code after}, oldest first. Waits up to {@code waitNanos}
+   * if there are none.
+   */
   CompletableFuture<List<ClusterEvent>> events(long after, int limit, long waitNanos);
 
-  /** Findings of a check of everything below the path; nothing is changed. */
+  /** Checks the files below a path without changing anything. */
   CompletableFuture<List<Finding>> check(FilePath path, String after, int limit);
 
-  /** A file or chunk that is not as it should be. */
+  /** A problem with a file or chunk. */
   record Finding(FilePath path, Optional<ChunkHandle> chunk, Severity severity, String what) {}
 
-  /** How bad a finding is. */
   enum Severity {
-    /** Will mend itself: under-replicated, a change under way. */
+    /** Resolves automatically, such as under-replication or a reconfiguration in progress. */
     PENDING,
     DAMAGED,
-    /** No good copy can be reached now. */
+    /** No valid replica is reachable. */
     UNAVAILABLE
   }
 
   /**
-   * Goes on with a log that is short of what its servers have heard of: from the answer, the new
-   * generation, on, nothing is named as it may have been in the part that is missing, and copies
-   * that only that part knew are kept. Refused where nothing is missing, and BUSY while leases that
-   * it may have given can still be held.
+   * Resumes service with a log that lacks entries the chunkservers have seen, and returns the new
+   * cluster generation. Identifiers from the missing entries are never reused, and replicas known
+   * only to those entries are kept. Fails if no entries are missing, and with BUSY while leases
+   * granted by them may still be valid.
    */
   CompletableFuture<Integer> raiseGeneration();
 
   /**
-   * Copies that the log does not count and that are not deleted, by server and chunk: a page, above
-   * the given one.
+   * One page of the replicas that the log does not account for but that have not been deleted,
+   * ordered by server and chunk.
    */
   CompletableFuture<List<QuarantinedCopy>> quarantined(Optional<CopyName> after, int limit);
 
-  /** A copy on a server. */
+  /** Identifies a replica by server and chunk. */
   record CopyName(ServerId server, ChunkHandle chunk) {}
 
   /**
-   * A copy in quarantine.
+   * A quarantined replica.
    *
-   * @param file that it was of
-   * @param version the highest that it has started or promised
-   * @param leftNanos until it is deleted; -1: not without an order
+   * @param file the file it belonged to
+   * @param version the highest version that it has started or promised
+   * @param leftNanos the time until it is deleted; -1 if only an operator can delete it
    */
   record QuarantinedCopy(
       CopyName name,
@@ -281,20 +288,20 @@ public interface AdminApi {
       QuarantineReason reason,
       long leftNanos) {}
 
-  /** Why a copy is in quarantine. */
+  /** Why a replica is quarantined. */
   enum QuarantineReason {
-    /** The log does not know the chunk, which is of an earlier generation: kept. */
+    /** The chunk is from an earlier generation and is not in the log. The replica is kept. */
     LOST,
     /**
-     * It has started or promised a version above those that the log had when its generation was
-     * raised: kept.
+     * The replica has started or promised a higher version than the log had when the generation was
+     * raised. It is kept.
      */
     AHEAD,
-    /** The log does not know the chunk: deleted after a time. */
+    /** The chunk is not in the log. The replica is deleted after a delay. */
     UNKNOWN
   }
 
-  /** Orders a copy in quarantine to be deleted. */
+  /** Schedules the deletion of a quarantined replica. */
   CompletableFuture<Void> deleteQuarantined(CopyName copy, ReplicaId replica);
 
   /** The clients whose cache leases a change of this path may have to wait for. */

@@ -17,13 +17,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** What clients and peers ask a chunkserver. */
+/** A chunkserver's interface for clients and other chunkservers. */
 public interface ChunkApi {
   /**
-   * Opens a stream of frames to a primary. Answers come in any order, each naming its frame.
+   * Opens a stream of frames to a primary. Answers arrive in any order, and each identifies its
+   * frame.
    *
-   * @param answers one at a time
-   * @param broken told once when the stream ends; frames without an answer have an unknown outcome
+   * @param answers called for one answer at a time
+   * @param broken called once when the stream ends; unanswered frames have an unknown outcome
    */
   FrameStream mutate(Consumer<NamedAnswer> answers, Consumer<String> broken);
 
@@ -32,7 +33,7 @@ public interface ChunkApi {
 
   /** The client's side of an open stream. */
   interface FrameStream {
-    /** Sends; never blocks; dropped where the stream is broken. */
+    /** Sends without blocking. The frame is dropped if the stream is broken. */
     void send(Frame frame);
 
     /** Sends with an access token; see {@link ChunkTokens}. */
@@ -44,8 +45,8 @@ public interface ChunkApi {
     boolean isReady();
 
     /**
-     * Has the task run whenever the stream may have turned ready again after {@link #isReady} said
-     * no. One listener; set it before the first send. The task must be quick; any thread.
+     * Sets the one listener that runs whenever {@link #isReady} may have become true again. Set it
+     * before the first send. It may run on any thread and must not block.
      */
     void onReady(Runnable task);
 
@@ -53,13 +54,13 @@ public interface ChunkApi {
   }
 
   /**
-   * Where a read or a copy puts its parts, one at a time. A lambda is a sink that is always ready.
-   * The producer asks {@link #isReady} before each part and, where it says no, stops until the
-   * {@link #onReady} task runs: a slow reader then costs no memory. A producer that goes on all the
-   * same sees its read cut.
+   * Receives the parts of a read or a copy, one at a time. A lambda is a sink that is always ready.
+   * The producer checks {@link #isReady} before each part and, if it is false, pauses until the
+   * {@link #onReady} task runs, so a slow reader costs no memory. The read is aborted if the
+   * producer ignores this.
    */
   interface Sink<T> extends Consumer<T> {
-    /** The part is used or copied before this returns: its payload may be reused after. */
+    /** Consumes or copies the part before returning, because its payload may be reused. */
     @Override
     void accept(T part);
 
@@ -67,14 +68,14 @@ public interface ChunkApi {
       return true;
     }
 
-    /** False once nobody listens any more: the producer stops, and fails its future. */
+    /** False once the receiver has gone. The producer must then stop and fail its future. */
     default boolean isOpen() {
       return true;
     }
 
     /**
-     * Has the task run whenever the sink may have turned ready again, and when it is closed. One
-     * listener; set it before the first part. The task must be quick; any thread.
+     * Sets the one listener that runs whenever the sink may have become ready again, and when it is
+     * closed. Set it before the first part. It may run on any thread and must not block.
      */
     default void onReady(Runnable task) {}
   }
@@ -89,10 +90,10 @@ public interface ChunkApi {
    * A read of one chunk.
    *
    * @param version the configuration the reader knows
-   * @param seal set where the layout says that the chunk is sealed
+   * @param seal present if the layout says that the chunk is sealed
    * @param offset bytes from the chunk's start
-   * @param lengthBytes most bytes wanted; fewer come where the chunk ends
-   * @param mode how fresh
+   * @param lengthBytes the maximum length; fewer bytes are returned at the end of the chunk
+   * @param mode the required consistency
    */
   record ReadRequest(
       ChunkHandle chunk,
@@ -102,20 +103,20 @@ public interface ChunkApi {
       long lengthBytes,
       ReadMode mode) {}
 
-  /** How fresh a read must be. */
+  /** The consistency of a read. */
   enum ReadMode {
-    /** Linearizable per chunk, by the primary's lease. */
+    /** Linearizable per chunk, relying on the primary's lease. */
     DEFAULT,
-    /** Linearizable with no clock: the chain is asked. */
+    /** Linearizable without relying on clocks: the chain confirms that its version is current. */
     STRICT,
-    /** Any committed bytes. */
+    /** Committed bytes that may be stale. */
     STALE_OK
   }
 
   /** Bytes from {@code offset}; one CRC32C per 64 KiB piece counted from the part's start. */
   record ReadPart(long offset, Checksums checksums, ByteBuffer payload) {}
 
-  /** What the chunk was when the read was served. */
+  /** The state of the chunk when the read was served. */
   record ReadEnd(long committedLength, long version, boolean sealed) {}
 
   /**
@@ -135,12 +136,12 @@ public interface ChunkApi {
   /** One side of an open stream between peers. */
   interface PeerStream {
     /**
-     * Tells who sends on this stream, and where the servers that its messages name listen. Keeps
-     * its order with messages; comes first, and again when there is more to tell.
+     * Identifies the sender and gives the addresses of the servers that its messages mention. It is
+     * ordered with the messages, must come first, and is repeated when there are new addresses.
      */
     void introduce(ServerId from, Map<ServerId, ServerAddress> listening);
 
-    /** Sends; never blocks; dropped where the stream is broken. */
+    /** Sends without blocking. The message is dropped if the stream is broken. */
     void send(PeerMessage message);
 
     boolean isReady();
@@ -151,26 +152,32 @@ public interface ChunkApi {
     void close();
   }
 
-  /** Fetches a copy: state first, then bytes, then the journal's newer records. For learners. */
+  /** Copies a replica to a learner: first its state, then its data, then newer journal records. */
   CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts);
 
-  /** From which serial on; 0 for everything. */
+  /** Requests a copy starting at {@code fromSerial}, or the whole replica if that is 0. */
   record CopyRequest(ChunkHandle chunk, long version, ReplicaId learner, long fromSerial) {}
 
-  /** Part of a copy: {@code image} bytes of the chunk's state, or data at an offset. */
+  /**
+   * Part of a copy: the replica's serialized state if {@code image} is set, or else data at an
+   * offset.
+   */
   record CopyPart(boolean image, long offset, Checksums checksums, ByteBuffer payload) {}
 
-  /** How far the copy goes. */
+  /** The position that a completed copy has reached. */
   record CopyEnd(long committedSerial, long lengthBytes, Optional<ChunkSeal> seal) {}
 
-  /** What this server has of a chunk, read and checked from disk where {@code verify} is set. */
+  /**
+   * Describes this server's replica of a chunk. With {@code verify}, it is read from disk and its
+   * checksums are verified.
+   */
   CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify);
 
   /**
-   * A replica, as found.
+   * The result of inspecting a replica.
    *
-   * @param checksum CRC32C of the committed content; 0 where it was not asked for
-   * @param badBlocks numbers of 64 KiB blocks that do not match
+   * @param checksum CRC32C of the committed content; 0 if it was not requested
+   * @param badBlocks the indexes of the 64 KiB blocks that fail their checksums
    */
   record ReplicaStatus(
       Heartbeat.ReplicaReport report,
@@ -183,8 +190,8 @@ public interface ChunkApi {
   CompletableFuture<List<ClusterEvent>> events(long after, int limit);
 
   /**
-   * Injects or heals a fault, and tells which are on after that; {@code ls} only tells. Refused
-   * with PERMISSION unless the server was started to allow it.
+   * Injects or clears a fault and returns the active faults; {@code ls} only lists them. Fails with
+   * PERMISSION unless fault injection is enabled.
    */
   CompletableFuture<List<String>> fault(String command, List<String> arguments);
 

@@ -13,20 +13,21 @@ import java.util.Optional;
  *
  * <p>Sequence, floor and after count per (session, file).
  *
- * @param file the file, by identity
+ * @param file the file's id
  * @param chunk the chunk
  * @param version the configuration the client believes active
  * @param token the client's fencing token; 0 = none
  * @param session the client's session
- * @param sequence names the mutation for ever
+ * @param sequence uniquely identifies the mutation
  * @param floor lowest sequence whose answer the client still awaits
  * @param after the sequence it must follow in this chunk; 0 = none
  * @param kind WRITE, APPEND, TRUNCATE, SEAL or ABORT
- * @param offset of WRITE and TRUNCATE: bytes from the chunk's start; of ABORT: the sequence; else 0
- * @param seals true where a SEAL rides on this frame: the chunk ends right after it
+ * @param offset for WRITE and TRUNCATE, the offset in the chunk; for ABORT, the sequence to abort;
+ *     otherwise 0
+ * @param seals whether this frame also seals the chunk
  * @param checksums CRC32C of each 64 KiB piece, counted from the payload's start
- * @param payload 0 to 1 MiB; read-only use: readers duplicate it
- * @param birth on the first frame of a new chunk: what the primary's grant says too
+ * @param payload 0 to 1 MiB; shared, so readers must duplicate the buffer
+ * @param birth a copy of the primary's lease grant, on the first frame of a new chunk
  */
 public record Frame(
     FileId file,
@@ -43,7 +44,7 @@ public record Frame(
     Checksums checksums,
     ByteBuffer payload,
     Optional<LeaseGrant> birth) {
-  /** The most bytes of payload in a frame, and so in a record. */
+  /** The maximum payload of a frame, and therefore the maximum size of a record. */
   public static final int MAX_PAYLOAD = 1 << 20;
 
   /** The payload bytes that one checksum covers. */

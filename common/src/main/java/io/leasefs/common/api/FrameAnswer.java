@@ -5,30 +5,33 @@ import io.leasefs.common.model.ChunkSeal;
 import java.util.Optional;
 
 /**
- * The answer to a frame. Definite, for ever: {@link Applied}, {@link NotApplied}, {@link
- * ChunkFull}. Everything else says only that nothing is known yet or that the frame must be sent
- * again, the same.
+ * The answer to a frame. {@link Applied}, {@link NotApplied} and {@link ChunkFull} are final. Any
+ * other answer means that the outcome is still unknown or that the same frame must be resent.
  */
 public sealed interface FrameAnswer {
-  /** It is in the chunk at every member; seal is set where a SEAL rode on it or it was a SEAL. */
+  /** Every member has applied the frame. {@code seal} is present if the frame sealed the chunk. */
   record Applied(long offset, long version, long serial, Optional<ChunkSeal> seal)
       implements FrameAnswer {}
 
-  /** It is not in the chunk and never will be. */
+  /** The frame was not applied and never will be. */
   record NotApplied() implements FrameAnswer {}
 
-  /** Not applied: the chunk is sealed, committed. The file goes on in the next chunk. */
+  /**
+   * The frame was not applied because the chunk's seal is committed. The file continues in the next
+   * chunk.
+   */
   record ChunkFull(long version, ChunkSeal seal) implements FrameAnswer {}
 
-  /** Nothing done: the sequence named by {@code after} is not here. */
+  /** The frame was ignored because the sequence named by {@code after} has not arrived. */
   record OutOfOrder() implements FrameAnswer {}
 
-  /** Nothing done: the sequence lies below the floor; not a definite answer. */
+  /** The frame was ignored because its sequence is below the floor. Its outcome is unknown. */
   record Expired() implements FrameAnswer {}
 
   /**
-   * Nothing known: NOT_PRIMARY or STALE_VERSION (fetch the layout), FENCED, INVALID_ARGUMENT,
-   * CORRUPT (payload does not match its checksum), NO_SPACE, BUSY, UNKNOWN_SESSION.
+   * The outcome is unknown. The code is NOT_PRIMARY or STALE_VERSION (fetch the layout), FENCED,
+   * INVALID_ARGUMENT, CORRUPT (payload does not match its checksum), NO_SPACE, BUSY,
+   * UNKNOWN_SESSION.
    */
   record Refused(ErrorCode code, String message) implements FrameAnswer {}
 }

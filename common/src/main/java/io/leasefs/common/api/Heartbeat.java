@@ -19,9 +19,9 @@ public final class Heartbeat {
   private Heartbeat() {}
 
   /**
-   * From a chunkserver, every h and whenever it has something urgent.
+   * Sent by a chunkserver at every heartbeat interval, and immediately for urgent reports.
    *
-   * @param highestOrdinal of the masters' log that it has heard of
+   * @param highestOrdinal the highest position in the masters' log that the server has seen
    * @param inventoryEpoch raised when the server needs to send a new full report; 0 from a server
    *     that sends its full report in one request ({@code fullReport})
    * @param knownDeadWatermark the newest {@link Response#deadWatermark} that it has received
@@ -115,23 +115,23 @@ public final class Heartbeat {
     }
   }
 
-  /** A chunk lease by name. */
+  /** Identifies a chunk lease. */
   public record LeaseName(ChunkHandle chunk, long version) {}
 
   /** A lease that the server holds. */
   public record HeldLease(ChunkHandle chunk, long version, long token) {}
 
-  /** How sure a replica is of its last serial. */
+  /** How reliable a replica's last serial is. */
   public enum Certainty {
     CERTAIN,
-    /** Its last serial is a lower bound (power cut). */
+    /** The last serial is only a lower bound, because of a power failure. */
     UNCERTAIN,
     DAMAGED,
-    /** It does not know the chunk; never counts as empty. */
+    /** The server does not have the chunk. This never counts as an empty replica. */
     UNKNOWN_CHUNK
   }
 
-  /** A replica's answer to a seal: what it has, and that it has promised. */
+  /** A replica's reply to a {@link SealCommand}: its promise and the state of its history. */
   public record SealAnswer(
       ChunkHandle chunk,
       ReplicaId replica,
@@ -155,17 +155,17 @@ public final class Heartbeat {
       long lengthBytes,
       Optional<ChunkSeal> seal) {}
 
-  /** What is the matter with a failed member. */
+  /** Why a member is reported as failed. */
   public enum MemberFailure {
-    /** Silent, or without progress, or it refuses. */
+    /** It is silent, makes no progress or rejects requests. */
     UNREACHABLE,
-    /** It is well, but the seed's journal does not reach back to where it stands. */
+    /** It is healthy, but too far behind to catch up from the seed's journal. */
     NEEDS_COPY
   }
 
   /**
-   * The primary of an active version blames a member of its chain, or the seed of a pending version
-   * one of its targets.
+   * Reports a failed chain member (from the primary of an active version) or a failed recovery
+   * target (from the seed of a pending version).
    */
   public record FailedMember(
       ChunkHandle chunk, long version, ServerId member, MemberFailure failure, String why) {}
@@ -174,18 +174,19 @@ public final class Heartbeat {
   public enum ReplicaState {
     OPEN,
     SEALED,
-    /** A copy that is catching up; lastSerial says how far. */
+    /** A new replica that is catching up; {@code lastSerial} is its progress. */
     LEARNER,
     DAMAGED
   }
 
   /**
-   * One replica, as its server has it. Of one that cannot even be read its name, damaged as it is,
-   * nothing is true but the chunk's handle.
+   * A replica as its server reports it. If the replica is too corrupt to be identified, only the
+   * chunk handle is valid.
    *
-   * @param mendable damaged, but only in blocks of its content: the others are served, and those
-   *     can be fetched from other replicas
-   * @param condemned damaged for good: neither blocks of others nor room on its disk bring it back
+   * @param mendable only data blocks are corrupt: the other blocks are still served, and the
+   *     corrupt ones can be fetched from other replicas
+   * @param condemned it is permanently unusable: neither block repair nor free disk space can
+   *     restore it
    */
   public record ReplicaReport(
       ChunkSpec spec,
@@ -200,15 +201,15 @@ public final class Heartbeat {
       Optional<ChunkSeal> seal,
       boolean mendable,
       boolean condemned) {
-    /** No replica has this id: what is on the disk does not tell which one it was. */
+    /** The id reported for a replica whose real id cannot be read from the disk. */
     public static final ReplicaId UNKNOWN = new ReplicaId(0);
   }
 
-  /** One disk. */
+  /** The space and health of one disk. */
   public record DiskReport(
       DiskId disk, long freeBytes, long totalBytes, boolean full, boolean stalled) {}
 
-  /** What the master thinks of the request. */
+  /** The master's result for a heartbeat. */
   public enum Status {
     OK,
     NOT_LEADER,
@@ -219,9 +220,9 @@ public final class Heartbeat {
   }
 
   /**
-   * The master's answer; grants travel here and nowhere else.
+   * The master's reply, which delivers lease grants to the server.
    *
-   * @param appliedOrdinal of the log's last applied entry; 0: not told
+   * @param appliedOrdinal the position of the last applied log entry; 0 if not reported
    */
   public record Response(
       String clusterId,
@@ -331,14 +332,17 @@ public final class Heartbeat {
     }
   }
 
-  /** An order of the master. Each names what it expects, and is checked again where it arrives. */
+  /**
+   * A command from the master. Each states its preconditions, which the chunkserver checks again.
+   */
   public sealed interface Command {
     ChunkHandle chunk();
   }
 
   /**
-   * Promise this version and tell what you have. {@code birth} is set while the active version is
-   * 1, so that a member that never got the first frame can promise an empty chunk.
+   * Tells a replica to promise this version and report its state. {@code birth} is the initial
+   * configuration, present while the active version is 1, so that a member that never received the
+   * first frame can create an empty replica and promise.
    */
   public record SealCommand(
       ChunkSpec spec, Member member, long version, Optional<Configuration> birth)
@@ -350,9 +354,11 @@ public final class Heartbeat {
   }
 
   /**
-   * You are the seed: bring these targets to your history and start the version. {@code seal}: the
-   * version start is the chunk's seal, too. {@code reopen}: a seal in the history is over with this
-   * version start; without it a sealed chunk stays sealed. At most one of the two.
+   * Tells the seed to bring the targets up to date with its history and start the version.
+   *
+   * @param seal the version start also seals the chunk
+   * @param reopen the version start cancels an earlier seal; otherwise a sealed chunk stays sealed.
+   *     Cannot be combined with {@code seal}
    */
   public record RecoverCommand(
       ChunkSpec spec,
@@ -368,10 +374,10 @@ public final class Heartbeat {
     }
   }
 
-  /** A replica to be brought to the seed's history, and where it listens. */
+  /** A replica that takes part in a recovery or repair, and its address. */
   public record Target(Member member, ServerAddress address) {}
 
-  /** Fetch a copy of the chunk as a learner, from this replica. */
+  /** Tells a server to create a learner by copying the source replica. */
   public record CopyCommand(
       ChunkSpec spec,
       Member learner,
@@ -387,8 +393,8 @@ public final class Heartbeat {
   }
 
   /**
-   * Blocks of this copy do not match their checksums: fetch the bytes that do from these replicas,
-   * and go on. They may have bad blocks of their own, if not the same ones.
+   * Tells a server to replace the corrupt blocks of its replica with valid ones from the sources.
+   * The sources may themselves be corrupt in other blocks.
    */
   public record MendCommand(ChunkHandle chunk, Member member, List<Target> sources)
       implements Command {
@@ -398,14 +404,18 @@ public final class Heartbeat {
   }
 
   /**
-   * Drop this copy, if it is this replica and has accepted nothing above {@code highestVersion}.
+   * Deletes a replica if its id matches and it has accepted no version above {@code
+   * highestVersion}.
    */
   public record DeleteCommand(ChunkHandle chunk, ReplicaId replica, long highestVersion)
       implements Command {}
 
-  /** As primary: seal the chunk by a mutation of its own order. */
+  /** Tells the primary to seal the chunk with a SEAL mutation. */
   public record CloseCommand(ChunkHandle chunk, long version) implements Command {}
 
-  /** The master has logged the activation or the seal: all up to this serial is committed. */
+  /**
+   * Announces that the master has logged the activation or seal, so everything up to this serial is
+   * committed.
+   */
   public record SettledCommand(ChunkHandle chunk, long version, long serial) implements Command {}
 }

@@ -24,17 +24,19 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What a client asks the master about files. A request with a {@link RequestId} takes effect once,
- * however often it is repeated. A listener tells which of a server's two addresses are given.
+ * The master's interface for clients. A request with a {@link RequestId} takes effect once, however
+ * often it is retried. The listener that receives a request determines which of a server's two
+ * addresses is returned.
  */
 public interface MasterApi extends LockApi {
-  /** Who is there: asked once per connection. */
+  /** Identifies the cluster and its leader. Called once per connection. */
   CompletableFuture<Greeting> greet(ClientId client);
 
   /**
-   * Who answered.
+   * The identity and settings of the cluster.
    *
-   * @param newestForgetting log index: an operation of a new client session names it
+   * @param newestForgetting the log index at which the master last discarded a client's results;
+   *     see {@link RequestId}
    * @param leaseTtlNanos T: a cached layout is used at most this long
    * @param smallFiles whether the cluster supports the protocol of {@link SmallFiles}
    */
@@ -78,12 +80,12 @@ public interface MasterApi extends LockApi {
   CompletableFuture<OpenFile> create(RequestId id, CreateFile request);
 
   /**
-   * How to create.
+   * The parameters of a new file.
    *
-   * @param parents missing folders are created too
-   * @param replication 0 = the cluster's default
-   * @param chunkBytes 0 = the cluster's default
-   * @param firstChunk false for {@code touch}: no chunk is made
+   * @param parents whether to create missing parent directories
+   * @param replication 0 for the cluster's default
+   * @param chunkBytes 0 for the cluster's default
+   * @param firstChunk whether to allocate the first chunk; false for {@code touch}
    */
   record CreateFile(
       FilePath path,
@@ -109,10 +111,11 @@ public interface MasterApi extends LockApi {
   /**
    * A file that this client may write.
    *
-   * @param session the client's, created with its first mutation
-   * @param openNumber names this opening
-   * @param last the chunk to go on in, where there is one; sealed: a chunk must be added
-   * @param birth of a chunk made by this request: rides on the first frame
+   * @param session the client's session, created by its first mutation
+   * @param openNumber identifies this opening
+   * @param last the file's last chunk, if any; if it is sealed, the client must add a chunk
+   * @param birth the lease grant of a chunk created by this request, to be sent with the first
+   *     frame
    */
   record OpenFile(
       FileStatus status,
@@ -121,23 +124,21 @@ public interface MasterApi extends LockApi {
       Optional<ChunkLayout> last,
       Optional<LeaseGrant> birth) {}
 
-  /**
-   * Logs the length of chunk {@code afterIndex} and adds the next; asked again, the same answer.
-   */
+  /** Logs the length of chunk {@code afterIndex} and adds the next chunk. Idempotent. */
   CompletableFuture<AddedChunk> addChunk(
       RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal);
 
-  /** A chunk and, where this request made it, what rides on its first frame. */
+  /** A chunk and, if this request created it, the lease grant to send with its first frame. */
   record AddedChunk(ChunkLayout layout, Optional<LeaseGrant> birth) {}
 
   /**
-   * Closes one opening. The last one seals the file's last chunk.
+   * Closes one opening. Closing the last one seals the file's last chunk.
    *
-   * @param sealed set where the writer has sealed the last chunk itself; without effect where the
-   *     file goes on behind that chunk by now
-   * @param publication set where the file is a put that is done: in the same step it gets its name;
-   *     where it cannot, nothing is closed
-   * @param endSession true with the last operation of a short-lived process
+   * @param sealed present if the writer has sealed the last chunk itself; ignored if the file has
+   *     since gained another chunk
+   * @param publication present to complete a put: the file is renamed atomically, and stays open if
+   *     the rename fails
+   * @param endSession whether to end the session too, as a short-lived process does
    */
   CompletableFuture<FileStatus> close(
       RequestId id,
@@ -148,22 +149,22 @@ public interface MasterApi extends LockApi {
       boolean endSession);
 
   /**
-   * The name that a file gets when it is whole.
+   * The final path of a completely written file.
    *
-   * @param replace a file that is there goes into the trash
-   * @param modifiedMillis its time of modification, where it is not that of the close
+   * @param replace whether to move an existing file to the trash
+   * @param modifiedMillis the modification time; defaults to the time of the close
    */
   record Publication(FilePath target, boolean replace, Optional<Long> modifiedMillis) {}
 
   /** The file's chunks from the given index, at most {@code limit}. */
   CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit);
 
-  /** The same by identity. */
+  /** Like {@link #layout(FilePath, int, int)}, by file id. */
   CompletableFuture<FileLayout> layout(FileId file, int fromIndex, int limit);
 
   /**
    * One chunk's layout. Waits at most {@code waitNanos} for one that the caller can use: a version
-   * above {@code knownVersion}, a primary where there was none, or a seal.
+   * above {@code knownVersion}, a newly granted primary, or a seal.
    */
   CompletableFuture<ChunkLayout> chunkLayout(ChunkHandle chunk, long knownVersion, long waitNanos);
 
@@ -176,42 +177,46 @@ public interface MasterApi extends LockApi {
   }
 
   /**
-   * The file is written on while its primary is silent: the writer's evidence for an early seal.
+   * Reports that a writer gets no response from the primary. The master may then seal the chunk
+   * early.
    */
   CompletableFuture<Void> reportSilent(ChunkHandle chunk, long version, boolean connectionReset);
 
-  /** A reader found a bad copy. */
+  /** Reports that a reader found a corrupt replica. */
   CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block);
 
-  /** Renews the client's session; answers its TTL in nanoseconds. */
+  /** Renews the client's sessionand returns its TTL in nanoseconds. */
   CompletableFuture<Long> renew(ClientId client, SessionId session);
 
   CompletableFuture<FileStatus> stat(FilePath path);
 
-  /** Entries of a folder by name, above {@code after}, at most {@code limit}; of a file: itself. */
+  /**
+   * Lists up to {@code limit} entries of a directory whose names sort after {@code after}. For a
+   * file, returns the file itself.
+   */
   CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit);
 
   CompletableFuture<FileStatus> mkdir(RequestId id, FilePath path, boolean parents, int mode);
 
   /**
-   * Moves a file or folder. {@code replace}: an existing file at the target is put into the trash.
+   * Moves a file or directory. With {@code replace}, an existing target file moves to the trash.
    */
   CompletableFuture<FileStatus> rename(RequestId id, FilePath from, FilePath to, boolean replace);
 
-  /** Moves into the trash, or removes for good where {@code skipTrash} is set. */
+  /** Moves a path to the trash, or deletes it permanently with {@code skipTrash}. */
   CompletableFuture<Void> delete(RequestId id, FilePath path, boolean recursive, boolean skipTrash);
 
-  /** Newest trashed file or folder of this path comes back. */
+  /** Restores the file or directory that was most recently deleted at this path. */
   CompletableFuture<FileStatus> restore(RequestId id, FilePath path);
 
-  /** Sets what is given. */
+  /** Changes the attributes that are present. */
   CompletableFuture<FileStatus> setAttributes(RequestId id, FilePath path, Attributes attributes);
 
-  /** Present values are set. */
+  /** New attribute values; an empty one is left unchanged. */
   record Attributes(
       Optional<Integer> replication, Optional<Integer> mode, Optional<Long> modifiedMillis) {}
 
-  /** What lies in the trash, newest first. */
+  /** Lists the trash, newest first. */
   CompletableFuture<List<Trashed>> trash();
 
   /**
@@ -232,7 +237,7 @@ public interface MasterApi extends LockApi {
 
   record Trashed(FilePath path, FileId id, boolean folder, long deletedMillis, long lengthBytes) {}
 
-  /** Drops all trash older than this; answers how many entries. */
+  /** Permanently deletes the trash entries older than this and returns their number. */
   CompletableFuture<Integer> emptyTrash(RequestId id, long olderThanMillis);
 
   /** Totals below a path. */
@@ -256,7 +261,7 @@ public interface MasterApi extends LockApi {
       openChunks = List.copyOf(openChunks);
     }
 
-    /** Totals that leave out nothing. */
+    /** Totals with no open chunks. */
     public Usage(long files, long folders, long lengthBytes, long storedBytes, long chunks) {
       this(files, folders, lengthBytes, storedBytes, chunks, List.of(), false);
     }

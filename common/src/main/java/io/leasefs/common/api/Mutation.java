@@ -6,25 +6,24 @@ import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
 
 /**
- * A mutation with its place in the chunk's order, as it goes down the chain, into journals and
- * through recovery.
+ * A mutation with its position in the chunk's order, as used in replication, journals and recovery.
  *
- * @param version the configuration whose primary gave the serial
- * @param serial place in the order, dense from 1
- * @param kind what it does
- * @param offset where, after the primary's choice; of ABORT the sequence; of FORGET the watermark;
- *     of VERSION_START 0, {@link #SEALS} or {@link #REOPENS}
+ * @param version the version whose primary assigned the serial
+ * @param serial the position in the order, consecutive from 1
+ * @param kind the operation
+ * @param offset the offset chosen by the primary; for ABORT, the sequence; for FORGET, the
+ *     watermark; for VERSION_START, 0, {@link #SEALS} or {@link #REOPENS}
  * @param file the client's file
- * @param session the client's session; 0 for the primary's own
- * @param sequence the client's number; 0 for the primary's own
+ * @param session the client's session; 0 if the primary generated the mutation
+ * @param sequence the client's sequence number; 0 if the primary generated the mutation
  * @param floor the client's floor
- * @param chunkLength length of the chunk after this mutation, bytes
- * @param detail of VERSION_START: the fence floor (a token); of DEAD: the session; of WRITE, APPEND
- *     and TRUNCATE: {@link #SEALS} where a SEAL rides on it; else 0
+ * @param chunkLength the chunk's length in bytes after this mutation
+ * @param detail for VERSION_START, the fence floor (a token); for DEAD, the session; for WRITE,
+ *     APPEND and TRUNCATE, {@link #SEALS} if the mutation also seals the chunk; otherwise 0
  * @param checksums CRC32C of each 64 KiB piece of the payload
- * @param payload the bytes; empty where there are none, or where they are on disk and were let go;
- *     readers duplicate it
- * @param payloadBytes how many bytes the payload has or had
+ * @param payload the data, or empty once it is on disk and has been released; readers must
+ *     duplicate the buffer
+ * @param payloadBytes the original length of the payload
  */
 public record Mutation(
     long version,
@@ -40,7 +39,7 @@ public record Mutation(
     Checksums checksums,
     ByteBuffer payload,
     int payloadBytes) {
-  /** With all of its payload. */
+  /** Creates a mutation that holds its whole payload. */
   public Mutation(
       long version,
       long serial,
@@ -72,13 +71,13 @@ public record Mutation(
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-  /** Marks a mutation that is the chunk's seal as well as what its kind says. */
+  /** Marks a mutation that also seals the chunk. */
   public static final long SEALS = 1;
 
-  /** Marks a VERSION_START with which an earlier seal is over. */
+  /** Marks a VERSION_START that cancels an earlier seal. */
   public static final long REOPENS = 2;
 
-  /** True where the chunk is sealed from this mutation on. */
+  /** Whether this mutation seals the chunk. */
   public boolean seals() {
     return switch (kind) {
       case SEAL -> true;
@@ -88,17 +87,20 @@ public record Mutation(
     };
   }
 
-  /** True where an earlier seal is over with this mutation. */
+  /** Whether this mutation cancels an earlier seal. */
   public boolean reopens() {
     return kind == MutationKind.VERSION_START && offset == REOPENS;
   }
 
-  /** The same without its payload: what is kept once the bytes are on disk. */
+  /** Returns this mutation without its payload, to be kept once the data is on disk. */
   public Mutation withoutPayload() {
     return withPayload(NOTHING);
   }
 
-  /** The same with a copy of its payload, which stays valid when the original is recycled. */
+  /**
+   * Returns this mutation with a copy of its payload, which stays valid when the original is
+   * recycled.
+   */
   public Mutation withCopiedPayload() {
     return withPayload(ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip());
   }

@@ -7,15 +7,15 @@ import io.leasefs.common.model.ServerId;
 import java.util.List;
 
 /**
- * What chunkservers say to each other about one chunk. Between two servers messages of one chunk
- * arrive in order or not at all (a broken stream loses what was under way); every one is safe to
- * repeat.
+ * A message between chunkservers about one chunk. Between two servers, the messages of a chunk
+ * arrive in order or not at all: a broken stream loses those in flight. Every message is
+ * idempotent.
  */
 public sealed interface PeerMessage {
   ChunkHandle chunk();
 
   /**
-   * Down the chain: append this. {@code chain} is the whole chain (head first), so that the
+   * Down the chain: a mutation to apply. {@code chain} is the whole chain (head first), so that the
    * receiver knows its upstream and downstream.
    */
   record Forward(ChunkSpec spec, List<Member> chain, long committedSerial, Mutation mutation)
@@ -27,39 +27,42 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * Down the chain, where no mutation is at hand to carry it: everything up to here is committed.
-   * With serial 0 a member that was not well is asked how it is.
+   * Down the chain: the commit point, sent when there is no mutation to carry it. Serial 0 probes
+   * the health of a member that was unhealthy.
    */
   record Committed(ChunkHandle chunk, long version, long serial) implements PeerMessage {}
 
-  /** Up the chain: how far the sender and all below it are. */
+  /** Up the chain: the progress of the sender and all members downstream of it. */
   record ChainProgress(ChunkHandle chunk, long version, List<MemberProgress> members)
       implements PeerMessage {}
 
-  /** How far one member is: its last serial held under the chunk's durability, and its health. */
+  /** A member's health and the last serial that it has stored with the chunk's durability. */
   record MemberProgress(ServerId server, long lastSerial, Health health) {}
 
-  /** What a member knows of itself or, of its downstream, has seen. */
+  /** A member's health, as reported by itself or observed by its upstream member. */
   enum Health {
     GOOD,
     /** Its stream was reset or it is silent. */
     UNREACHABLE,
-    /** Its disk refused or stalls. */
+    /** Its disk returned an error or is stalled. */
     DISK_FAILED,
-    /** It has promised a higher version: the sender's configuration is over. */
+    /** It has promised a higher version, so the sender's configuration is obsolete. */
     PROMISED_HIGHER,
-    /** It holds something else under a serial, or does not know the chunk. */
+    /** It has a different mutation at some serial, or does not have the chunk. */
     DIVERGED,
-    /** It works, and its disk is nearly full: the chunk should grow no more. */
+    /** It works, but its disk is nearly full, so the chunk should stop growing. */
     NEARLY_FULL;
 
-    /** True where it does its part of the chain. */
+    /** Whether the member can take part in the chain. */
     public boolean works() {
       return this == GOOD || this == NEARLY_FULL;
     }
   }
 
-  /** Seed to target: this is my history; cut to what we share and tell where that ends. */
+  /**
+   * Seed to target: the seed's history. The target truncates its own to the common prefix and
+   * replies with where that ends.
+   */
   record Reconcile(
       ChunkSpec spec,
       Member target,
@@ -76,42 +79,53 @@ public sealed interface PeerMessage {
   }
 
   /**
-   * Target to seed: cut, durable; send what follows {@code commonSerial}. That is -1 if the seed's
-   * history does not reach back to the target's.
+   * Target to seed: the truncation is durable, and the target needs the mutations after {@code
+   * commonSerial}. That is -1 if the seed's history does not reach back to the target's.
    */
   record Reconciled(ChunkHandle chunk, ServerId target, long version, long commonSerial)
       implements PeerMessage {}
 
-  /** Target to seed: no, and why. */
+  /** Target to seed: rejects a {@link Reconcile} and gives the reason. */
   record ReconcileRefused(
       ChunkHandle chunk, ServerId target, long version, long promised, boolean damaged)
       implements PeerMessage {}
 
-  /** Seed to target: a mutation that the target lacks, or the VERSION_START that ends them. */
+  /** Seed to target: a mutation that the target lacks, or the final VERSION_START. */
   record Recovery(ChunkHandle chunk, long version, ServerId seed, Mutation mutation)
       implements PeerMessage {}
 
-  /** Target to seed: I have everything up to here, durable; asks for more of the window. */
+  /**
+   * Target to seed: everything up to {@code lastSerial} is durable, which advances the send window.
+   */
   record RecoveryProgress(ChunkHandle chunk, ServerId target, long version, long lastSerial)
       implements PeerMessage {}
 
-  /** Any member to the primary: what is committed now? For a read that has arrived before. */
+  /**
+   * Any member to the primary: requests the current commit point, for reads that arrived before
+   * this query.
+   */
   record CommittedQuery(ChunkHandle chunk, ServerId from, long version, long queryNumber)
       implements PeerMessage {}
 
-  /** The primary's answer, under its lease; refused where it is not the primary any more. */
+  /**
+   * The primary's reply, given under its lease. {@code valid} is false if it is no longer the
+   * primary.
+   */
   record CommittedAnswer(
       ChunkHandle chunk, long version, long queryNumber, boolean valid, long serial, long length)
       implements PeerMessage {}
 
   /**
-   * Down the chain, for a strict read: has anybody promised above this version? Whoever has not
-   * passes it on; the last member answers.
+   * Down the chain, for a strict read: asks whether any member has promised a higher version. A
+   * member that has not forwards the query, and the last member replies.
    */
   record PromiseQuery(ChunkHandle chunk, long version, long queryNumber, List<Member> chain)
       implements PeerMessage {}
 
-  /** Up the chain: nobody from the sender down has ({@code standing}), or somebody has. */
+  /**
+   * Up the chain: {@code standing} is true if no member from the sender down has promised a higher
+   * version.
+   */
   record PromiseAnswer(ChunkHandle chunk, long version, long queryNumber, boolean standing)
       implements PeerMessage {}
 }

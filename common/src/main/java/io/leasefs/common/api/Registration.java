@@ -7,20 +7,20 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 
-/** How a chunkserver's incarnation becomes known to the master. */
+/** The messages with which a chunkserver incarnation registers with the master. */
 public final class Registration {
   private Registration() {}
 
   /**
-   * Who registers.
+   * A registration request.
    *
-   * @param clusterId empty where the server has never joined a cluster
-   * @param incarnation raised and fsynced before every new registration
-   * @param nonce random, the same in a retry of the same registration
-   * @param lineage of its disk
-   * @param bootId the kernel's
-   * @param highestTerm seen
-   * @param highestOrdinal of the masters' log that it has heard of
+   * @param clusterId empty if the server has never joined a cluster
+   * @param incarnation incremented and fsynced before every new registration
+   * @param nonce random, and unchanged in a retry of the same registration
+   * @param lineage the lineage of the server's disk
+   * @param bootId the kernel's boot id
+   * @param highestTerm the highest master term that the server has seen
+   * @param highestOrdinal the highest position in the masters' log that the server has seen
    */
   public record Request(
       String clusterId,
@@ -35,7 +35,7 @@ public final class Registration {
       long highestTerm,
       long highestOrdinal) {}
 
-  /** The session, and the terms that the cluster runs with. */
+  /** The new session and the cluster's lease parameters. */
   public record Response(
       String clusterId,
       int generation,

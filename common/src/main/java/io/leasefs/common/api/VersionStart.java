@@ -1,9 +1,9 @@
 package io.leasefs.common.api;
 
 /**
- * One line of a replica's history: a version and the serial at which it starts.
+ * An entry in a replica's version history.
  *
- * @param version of the chunk
- * @param firstSerial serial of its VERSION_START; 0 for version 1
+ * @param version the chunk version
+ * @param firstSerial the serial of its VERSION_START; 0 for version 1
  */
 public record VersionStart(long version, long firstSerial) {}

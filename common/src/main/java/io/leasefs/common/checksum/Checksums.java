@@ -13,12 +13,12 @@ public final class Checksums {
     this.values = values;
   }
 
-  /** Takes the array over; the caller must not keep it. */
+  /** Takes ownership of the array; the caller must not use it afterwards. */
   public static Checksums owning(int[] values) {
     return values.length == 0 ? NONE : new Checksums(values);
   }
 
-  /** Computes over the remaining bytes, whose position does not move. */
+  /** Computes the checksums of the remaining bytes without changing the buffer's position. */
   public static Checksums of(ByteBuffer payload, int pieceBytes) {
     int length = payload.remaining();
     int[] values = new int[(length + pieceBytes - 1) / pieceBytes];
@@ -28,7 +28,7 @@ public final class Checksums {
     return owning(values);
   }
 
-  /** True where the payload has these checksums, all of them. */
+  /** Whether the payload has exactly these checksums. */
   public boolean match(ByteBuffer payload, int pieceBytes) {
     int length = payload.remaining();
     if (values.length != (length + pieceBytes - 1) / pieceBytes) {
@@ -42,7 +42,7 @@ public final class Checksums {
     return true;
   }
 
-  /** The CRC32C of the whole payload of this length, from its pieces'. */
+  /** Combines the piece checksums into the CRC32C of the whole payload, which has this length. */
   public int combined(long length, int pieceBytes) {
     int crc = 0;
     long left = length;

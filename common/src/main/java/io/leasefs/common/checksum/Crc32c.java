@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * CRC32C (Castagnoli), and the CRC of two byte strings put together, from their CRCs alone: by
- * multiplication with x^(8n) modulo the polynomial, in O(log n).
+ * Computes CRC32C (Castagnoli). The CRC of a concatenation is computed from the CRCs of its parts
+ * in O(log n), by multiplication with x^(8n) modulo the polynomial.
  */
 public final class Crc32c {
   /** The polynomial, bit-reversed. */
@@ -21,7 +21,7 @@ public final class Crc32c {
 
   private Crc32c() {}
 
-  /** Of the remaining bytes; the position does not move. */
+  /** The CRC of the remaining bytes. The buffer's position does not change. */
   public static int of(ByteBuffer bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes.duplicate());

@@ -1,4 +1,4 @@
-/** CRC32C of pieces and their combination. Pure, any thread. */
+/** Computes and combines CRC32C checksums. Thread-safe; no I/O. */
 @NullMarked
 package io.leasefs.common.checksum;
 

@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The settings of a process, all of them readable, each with its source. Immutable. */
+/** The validated settings of a process, each with its source. Immutable. */
 public final class Config {
   /**
-   * A setting as it was found.
+   * A setting before parsing.
    *
    * @param name as in a file
-   * @param text as it was written; empty where an optional setting is not set
+   * @param text as it was written; empty if an optional setting is not set
    * @param source such as {@code --lease-ttl}, {@code LEASEFS_LEASE_TTL}, {@code
    *     /etc/leasefs.conf:7}, {@code default} or {@code unset}
    */
@@ -59,7 +59,7 @@ public final class Config {
    * @throws IllegalArgumentException for a key that was not read here
    */
   public <T> Optional<T> find(ConfigKey<T> key) {
-    @SuppressWarnings("unchecked") // only the key's own parser made it
+    @SuppressWarnings("unchecked") // produced by this key's parser
     T parsed = (T) value(key).parsed;
     return Optional.ofNullable(parsed);
   }

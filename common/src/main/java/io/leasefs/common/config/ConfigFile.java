@@ -68,7 +68,7 @@ final class ConfigFile {
       if (line.indent != indent || !setting.matches()) {
         throw refused(
             line.where + ": is not 'name: value', or is indented wrongly",
-            "write one setting a line, such as 'lease.ttl: 10s'");
+            "write one setting per line, such as 'lease.ttl: 10s'");
       }
       String name = prefix + setting.group(1);
       String value = setting.group(2) == null ? "" : value(setting.group(2), line.where);
@@ -119,7 +119,7 @@ final class ConfigFile {
       boolean escaped = value.charAt(0) == '"' && value.contains("\\");
       if (end < 0 || escaped || !(rest.isEmpty() || rest.startsWith("#"))) {
         throw refused(
-            where + ": the quotes do not pair up, or hold a backslash",
+            where + ": the quotes are unbalanced or contain a backslash",
             "write \"text\" or 'text' without the same quote or a backslash inside");
       }
       return value.substring(1, end);

@@ -14,16 +14,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One setting that a process knows: its name in the file ({@code lease.ttl}), from which its flag
- * ({@code --lease-ttl}) and its variable ({@code LEASEFS_LEASE_TTL}) follow, how its text is read,
- * and what holds when nobody sets it. Immutable.
+ * Defines a setting: its name in the file ({@code lease.ttl}), its parser and its default. The flag
+ * ({@code --lease-ttl}) and the environment variable ({@code LEASEFS_LEASE_TTL}) are derived from
+ * the name. Immutable.
  *
  * @param <T> type of the value
  */
 public final class ConfigKey<T> {
   private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9]*(?:[.-][a-z0-9]+)*");
 
-  /** Who must set it. */
+  /** Whether the setting must be given. */
   enum Presence {
     DEFAULTED,
     REQUIRED,
@@ -54,7 +54,7 @@ public final class ConfigKey<T> {
   }
 
   /**
-   * A required setting with a reader of its own.
+   * A required setting with a custom parser.
    *
    * @param parser throws IllegalArgumentException or LeaseFsException, whose message says what was
    *     expected
@@ -63,12 +63,12 @@ public final class ConfigKey<T> {
     return new ConfigKey<>(name, meaning, parser, Presence.REQUIRED, null, false);
   }
 
-  /** A required text, not empty. */
+  /** A required non-empty string. */
   public static ConfigKey<String> text(String name, String meaning) {
     return of(name, meaning, ConfigKey::nonEmpty);
   }
 
-  /** A required whole number within bounds, both included. */
+  /** A required integer within inclusive bounds. */
   public static ConfigKey<Long> number(String name, String meaning, long min, long max) {
     return of(name, meaning, text -> wholeNumber(text, min, max));
   }
@@ -107,7 +107,7 @@ public final class ConfigKey<T> {
   /**
    * The same setting with a default.
    *
-   * @throws IllegalArgumentException if the default itself cannot be read
+   * @throws IllegalArgumentException if the default itself cannot be parsed
    */
   public ConfigKey<T> withDefault(String text) {
     T unused = parser.apply(text);
@@ -139,7 +139,7 @@ public final class ConfigKey<T> {
     return "LEASEFS_" + name.replace('.', '_').replace('-', '_').toUpperCase(Locale.ROOT);
   }
 
-  /** What holds when nobody sets it. */
+  /** The default value, before parsing. */
   public Optional<String> defaultText() {
     return Optional.ofNullable(defaultText);
   }
@@ -192,7 +192,7 @@ public final class ConfigKey<T> {
         return number;
       }
     } catch (NumberFormatException e) {
-      // the same answer as for a number out of bounds
+      // Reported below, like a number that is out of range.
     }
     throw new IllegalArgumentException(
         "'" + text + "' is not a whole number from " + min + " to " + max);

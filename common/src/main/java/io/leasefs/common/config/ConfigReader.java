@@ -14,14 +14,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Finds the settings of a process: flags over {@code LEASEFS_*} variables over a file over
- * defaults. {@link ConfigFile} describes the file.
+ * Reads the settings of a process. Flags take precedence, then {@code LEASEFS_*} variables, then a
+ * {@link ConfigFile}, then defaults.
  *
- * <p>A flag, or a name in the file, that no key has is refused. A variable that no key has is not:
- * one environment serves several programs.
+ * <p>An unknown flag or an unknown name in the file is an error. An unknown variable is ignored,
+ * because several programs share one environment.
  */
 public final class ConfigReader {
-  /** Names the file itself; not a setting, so it cannot stand in a file. */
+  /** Names the configuration file. It is not a setting, so it cannot appear in the file. */
   public static final String FILE_FLAG = "--config";
 
   private static final String FILE_VARIABLE = "LEASEFS_CONFIG";
@@ -45,13 +45,13 @@ public final class ConfigReader {
   }
 
   /**
-   * Reads everything and checks everything.
+   * Reads and validates all settings.
    *
    * @param arguments {@code --flag value}, {@code --flag=value}, or {@code --flag} of a switch;
    *     {@code --config FILE} names the file, else the variable LEASEFS_CONFIG, else there is none
    * @param environment all variables of the process
-   * @throws LeaseFsException (INVALID_ARGUMENT) with one line on what is wrong, where, and one on
-   *     what to do
+   * @throws LeaseFsException (INVALID_ARGUMENT) with a message that says what is wrong and where,
+   *     and a hint
    */
   public Config read(List<String> arguments, Map<String, String> environment) {
     Map<String, Found> flags = readFlags(arguments);
@@ -153,7 +153,7 @@ public final class ConfigReader {
     return new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message, hint);
   }
 
-  /** The nearest known word, or all of them where none is near. */
+  /** Suggests the most similar known name, or lists all names if none is similar. */
   private static String hintFor(String word, Set<String> known) {
     Optional<String> nearest = Optional.empty();
     int best = 4;
@@ -169,7 +169,7 @@ public final class ConfigReader {
         .orElseGet(() -> "known here: " + String.join(" ", new ArrayList<>(known)));
   }
 
-  /** Levenshtein's distance. */
+  /** The Levenshtein distance. */
   private static int distance(String a, String b) {
     int[] row = new int[b.length() + 1];
     for (int j = 0; j <= b.length(); j++) {

@@ -74,8 +74,8 @@ public final class DurationText {
   }
 
   /**
-   * The shortest exact form: the largest unit that divides it, but no longer unit than seconds for
-   * what is under two minutes, as in {@code 90s}.
+   * The shortest exact form: the largest unit that divides it, but at most seconds for durations
+   * under two minutes, as in {@code 90s}.
    *
    * @throws IllegalArgumentException for a negative duration
    */

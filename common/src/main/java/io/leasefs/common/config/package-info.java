@@ -1,6 +1,6 @@
 /**
- * Settings of a process: flags over {@code LEASEFS_*} variables over a file over defaults, each
- * with its source. Values are immutable; read once at start-up on the main thread.
+ * The settings of a process, from flags, {@code LEASEFS_*} variables, a file and defaults, in that
+ * order of precedence. They are read once at start-up and are immutable.
  */
 @NullMarked
 package io.leasefs.common.config;

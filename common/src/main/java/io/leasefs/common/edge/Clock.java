@@ -1,16 +1,16 @@
 package io.leasefs.common.edge;
 
 /**
- * The time of one process. Any thread; never blocks; allocates nothing.
+ * The clocks of one process. Thread-safe; never blocks or allocates.
  *
- * <p>Leases are computed from {@link #nanos} only. The wall clock is for people: no decision reads
+ * <p>Leases are computed from {@link #nanos} only. The wall clock is for display: no decision reads
  * it (invariant I20).
  */
 public interface Clock {
   /**
-   * Elapsed nanoseconds since an arbitrary origin; never goes back. A holder's clock gives the
-   * larger, a grantor's the smaller of elapsed CLOCK_MONOTONIC and CLOCK_BOOTTIME (protocol,
-   * section 1).
+   * Elapsed nanoseconds since an arbitrary origin; never decreases. A lease holder's clock returns
+   * the larger of the elapsed CLOCK_MONOTONIC and CLOCK_BOOTTIME, and a grantor's the smaller
+   * (protocol, section 1).
    */
   long nanos();
 

@@ -4,36 +4,36 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * One folder on one disk. Names are relative, with {@code /} between parts.
+ * A directory tree on one disk. Names are relative, with {@code /} as the separator.
  *
  * <p><b>Threads</b>: any. <b>Blocking</b>: every call may block for as long as the disk does.
- * <b>Failure</b>: {@link IOException}; after a failed {@link DiskFile#force} what was written since
- * the last good one is unknown for ever (never retry it as if nothing had happened).
- * <b>Durability</b>: bytes written survive the death of the process at once; they survive a power
- * cut only after {@link DiskFile#force} returned. A created, renamed or deleted name survives a
- * power cut only after {@link #forceFolder} of its folder. Until then a crash may keep any subset
- * of the changes, at a grain of a sector.
+ * <b>Failure</b>: {@link IOException}. After a failed {@link DiskFile#force}, everything written
+ * since the last successful one may be lost, even if a retry succeeds. <b>Durability</b>: written
+ * bytes survive a process crash immediately, but a power failure only after {@link DiskFile#force}
+ * has returned. A creation, rename or deletion survives a power failure only after {@link
+ * #forceFolder} on its directory. Until then a crash may keep any subset of the changes, at sector
+ * granularity.
  */
 public interface Disk {
-  /** Opens for reading and writing; creates an empty file where there is none and create is set. */
+  /** Opens a file for reading and writing. With {@code create}, a missing file is created empty. */
   DiskFile open(String name, boolean create) throws IOException;
 
-  /** True where the name is a file or folder. */
+  /** Whether a file or directory has this name. */
   boolean exists(String name) throws IOException;
 
-  /** Removes a file; nothing happens where there is none. */
+  /** Deletes a file if it exists. */
   void delete(String name) throws IOException;
 
   /** Atomically replaces {@code to} by {@code from}, within this disk. */
   void rename(String from, String to) throws IOException;
 
-  /** Creates the folder and its missing parents. */
+  /** Creates a directory and its missing parents. */
   void createFolder(String name) throws IOException;
 
-  /** Names (last part only) in a folder, sorted; empty where the folder is missing. */
+  /** The sorted names of a directory's entries; empty if the directory does not exist. */
   List<String> list(String folder) throws IOException;
 
-  /** Makes creations, renames and deletions in this folder durable. */
+  /** Makes creations, renames and deletions in this directory durable. */
   void forceFolder(String folder) throws IOException;
 
   /**
@@ -50,9 +50,9 @@ public interface Disk {
     return true;
   }
 
-  /** Bytes that may still be written. */
+  /** The free space in bytes. */
   long freeBytes() throws IOException;
 
-  /** Size of the disk, bytes. */
+  /** The capacity in bytes. */
   long totalBytes() throws IOException;
 }

@@ -5,7 +5,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** An open file of a {@link Disk}; its contract of threads, failure and durability holds here. */
+/** An open file on a {@link Disk}, with the same threading, failure and durability contract. */
 public interface DiskFile extends Closeable {
   /**
    * Reads up to {@code target.remaining()} bytes from the position.
@@ -49,7 +49,7 @@ public interface DiskFile extends Closeable {
   /** Length in bytes. */
   long size() throws IOException;
 
-  /** Cuts the file to at most this length. */
+  /** Truncates the file to at most this length. */
   void truncate(long length) throws IOException;
 
   /** Makes what was written, and the length, durable. */

@@ -1,6 +1,6 @@
 package io.leasefs.common.edge;
 
-/** The disk has no room for what was to be written; a part of it may have been. */
+/** A write failed because the disk is full. Part of the data may have been written. */
 public final class DiskFullException extends TransientDiskException {
   /** The message names the file. */
   public DiskFullException(String message) {

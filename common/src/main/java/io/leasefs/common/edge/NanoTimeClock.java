@@ -1,6 +1,6 @@
 package io.leasefs.common.edge;
 
-/** The clock of a client process: {@code System.nanoTime} and the wall. */
+/** The clock of a client process, based on {@code System.nanoTime} and the wall clock. */
 public final class NanoTimeClock implements Clock {
   @Override
   public long nanos() {

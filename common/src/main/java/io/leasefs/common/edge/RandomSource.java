@@ -1,6 +1,6 @@
 package io.leasefs.common.edge;
 
-/** Chance, as an edge: seeded in the simulator, secure in a process. Any thread. */
+/** Random numbers: seeded in the simulator, cryptographically strong in production. Thread-safe. */
 public interface RandomSource {
   /** Sixty-four random bits. */
   long nextLong();

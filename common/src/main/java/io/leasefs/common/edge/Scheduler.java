@@ -1,6 +1,9 @@
 package io.leasefs.common.edge;
 
-/** Wakes somebody later. Timers only wake; validity is computed from the clock at each use. */
+/**
+ * Runs tasks after a delay. A timer only triggers work: validity is always checked against the
+ * clock at the time of use.
+ */
 public interface Scheduler {
   /**
    * Runs the task once, no earlier than {@code delayNanos} from now, on a thread of the scheduler;
@@ -10,7 +13,7 @@ public interface Scheduler {
 
   /** A pending task. */
   interface Cancellable {
-    /** The task will not start any more; a task that runs already goes on. */
+    /** Prevents the task from starting. A task that is already running continues. */
     void cancel();
   }
 }

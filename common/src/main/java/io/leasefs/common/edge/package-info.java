@@ -1,7 +1,7 @@
 /**
- * Interfaces to the world outside the cores: time, chance, disk. Implemented for real in {@code
- * server} and, bent and torn, in the simulator. Each interface states its threads, blocking and
- * durability.
+ * Interfaces through which protocol code gets time, randomness and disk access. {@code server} has
+ * the real implementations, and the simulator has ones that inject faults. Each interface documents
+ * its threading, blocking and durability.
  */
 @NullMarked
 package io.leasefs.common.edge;

@@ -3,19 +3,19 @@ package io.leasefs.common.lease;
 import io.leasefs.common.model.ChunkHandle;
 
 /**
- * The digest of a set of held leases, as it travels in every heartbeat: the sum of one number a
- * lease, so that both sides can keep it up to date in constant time and no order matters. The empty
- * set's is 0. It tells sets apart by accident, not against an adversary.
+ * The digest of a set of leases, sent in every heartbeat. It is the sum of one hash per lease, so
+ * it is independent of order and both sides can update it in constant time. The empty set has
+ * digest 0. It detects accidental differences and is not cryptographic.
  */
 public final class LeaseDigest {
   private LeaseDigest() {}
 
-  /** What one lease adds to the digest; taking the lease away subtracts it. */
+  /** The hash of one lease, which is added to the digest on grant and subtracted on removal. */
   public static long of(ChunkHandle chunk, long version, long token) {
     return mix(mix(mix(chunk.value() + 0x9E3779B97F4A7C15L) + version) + token);
   }
 
-  /** The finalizer of SplitMix64: a bijection that spreads each bit over all. */
+  /** The finalizer of SplitMix64: a bijection in which every input bit affects every output bit. */
   private static long mix(long value) {
     long z = value;
     z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;

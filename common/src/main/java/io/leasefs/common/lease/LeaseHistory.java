@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  *
  * <p>An outage starts when the primary's connection broke, at its last heartbeat if it went silent,
  * or when a hand-over began. It ends when writers have a primary again. The time after a normal
- * seal or the release of an idle lease is no outage.
+ * seal or the release of an idle lease is not an outage.
  */
 public final class LeaseHistory {
   /** {@link Tenure#how} of a tenure that was followed directly by another grant. */

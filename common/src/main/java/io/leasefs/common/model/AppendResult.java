@@ -1,14 +1,14 @@
 package io.leasefs.common.model;
 
 /**
- * Where an appended record is, for ever.
+ * The permanent position of an appended record.
  *
- * @param fileOffset its first byte in the file
+ * @param fileOffset the offset of its first byte in the file
  * @param chunk the chunk that holds it
- * @param chunkOffset its first byte in the chunk
- * @param version the configuration whose primary ordered it
- * @param serial its place in the chunk's order
- * @param sequence the client's number for it
+ * @param chunkOffset the offset of its first byte in the chunk
+ * @param version the chunk version whose primary ordered it
+ * @param serial its position in the chunk's mutation order
+ * @param sequence the client's sequence number for it
  */
 public record AppendResult(
     long fileOffset,

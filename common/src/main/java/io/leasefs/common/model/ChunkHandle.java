@@ -3,7 +3,7 @@ package io.leasefs.common.model;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 
-/** Names a chunk for ever: the {@link Ordinal} of the log entry that made it, never reused. */
+/** Identifies a chunk: the {@link Ordinal} of the log entry that created it. Never reused. */
 public record ChunkHandle(long value) implements Comparable<ChunkHandle> {
   public ChunkHandle {
     if (value < 0) {

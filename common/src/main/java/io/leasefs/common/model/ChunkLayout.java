@@ -6,13 +6,13 @@ import java.util.Optional;
 /**
  * What a client needs to read or write one chunk of a file.
  *
- * @param spec its constants
+ * @param spec the chunk's immutable properties
  * @param index position in the file, from 0
  * @param fileOffset first byte of the chunk in the file
  * @param configuration the newest active one
  * @param locations the members that the master can reach now, in chain order
  * @param seal present once its length is logged
- * @param token the primary's token; 0 where it has none
+ * @param token the primary's fencing token; 0 if there is none
  */
 public record ChunkLayout(
     ChunkSpec spec,

@@ -1,7 +1,7 @@
 package io.leasefs.common.model;
 
 /**
- * A committed seal: known by (handle, serial, length), whatever was promised since.
+ * A committed seal. It is identified by (handle, serial, length), regardless of later versions.
  *
  * @param serial serial of the SEAL mutation
  * @param lengthBytes the chunk's final length

@@ -1,12 +1,12 @@
 package io.leasefs.common.model;
 
 /**
- * What never changes about a chunk.
+ * The immutable properties of a chunk.
  *
- * @param handle its name
+ * @param handle its identifier
  * @param file the file it belongs to; after a concat, a replica may still name a former one
- * @param capacityBytes most bytes it may hold, 1 MiB to 1 GiB
- * @param durability what an acknowledgement stands for
+ * @param capacityBytes its maximum length, 1 MiB to 1 GiB
+ * @param durability what an acknowledgement guarantees
  */
 public record ChunkSpec(
     ChunkHandle handle, FileId file, long capacityBytes, Durability durability) {

@@ -2,7 +2,7 @@ package io.leasefs.common.model;
 
 import java.util.HexFormat;
 
-/** A client process: 128 bits drawn at its start and never kept, or given by the user. */
+/** Identifies a client process: 128 bits, given by the user or chosen at random on each start. */
 public record ClientId(long high, long low) implements Comparable<ClientId> {
   @Override
   public int compareTo(ClientId other) {

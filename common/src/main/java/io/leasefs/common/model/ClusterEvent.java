@@ -6,17 +6,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * One thing that happened, as the server that saw it recorded it.
+ * An event recorded by a server.
  *
- * @param number 1, 2, 3 ... per recording process
- * @param recorder who recorded it
- * @param wallMillis for people
+ * @param number counts from 1 in each recording process
+ * @param recorder the server that recorded it
+ * @param wallMillis the wall-clock time, for display only
  * @param monotonicNanos the recorder's CLOCK_MONOTONIC; comparable between processes of one machine
  * @param kind what happened
- * @param subject the server it happened to, where there is one
- * @param chunk the chunk concerned, where there is one
- * @param version of the chunk; 0 where it does not apply
- * @param fields more, by name; durations end in Nanos or Millis
+ * @param subject the server concerned, if any
+ * @param chunk the chunk concerned, if any
+ * @param version the chunk's version; 0 if not applicable
+ * @param fields further details; the names of durations end in Nanos or Millis
  */
 public record ClusterEvent(
     long number,

@@ -7,7 +7,7 @@ import java.util.Optional;
  * The active configuration of a chunk.
  *
  * @param version number of the configuration, from 1
- * @param primary orders mutations; empty where the chunk is sealed or its lease has ended
+ * @param primary orders mutations; empty if the chunk is sealed or its lease has ended
  * @param members in chain order, the primary first
  * @param firstSerial serial of the version start (0 for version 1: its first mutation is 1)
  */

@@ -1,6 +1,8 @@
 package io.leasefs.common.model;
 
-/** A disk of a chunkserver: 128 random bits in hex, drawn when its folder is first formatted. */
+/**
+ * Identifies a chunkserver's disk: 128 random bits in hex, chosen when its directory is formatted.
+ */
 public record DiskId(String text) implements Comparable<DiskId> {
   public DiskId {
     if (text.isEmpty() || text.length() > 64) {

@@ -1,9 +1,9 @@
 package io.leasefs.common.model;
 
-/** What an acknowledgement of a file's mutations stands for (protocol, section 6). */
+/** What the acknowledgement of a mutation guarantees (protocol, section 6). */
 public enum Durability {
-  /** All members have it in the kernel: survives any process kill. */
+  /** Every replica has written it to the kernel, so it survives the crash of any process. */
   REPLICATED,
-  /** All members have fsynced it: survives a power cut of all. */
+  /** Every replica has fsynced it, so it survives a power failure of all servers. */
   SYNCED
 }

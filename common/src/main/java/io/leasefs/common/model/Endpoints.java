@@ -1,14 +1,14 @@
 package io.leasefs.common.model;
 
 /**
- * The two advertised addresses of a server; a client is told the one that belongs to the listener
- * it came in on.
+ * The two advertised addresses of a server; a client receives the one that matches the listener it
+ * connected to.
  *
  * @param internal for peers, and for clients inside the servers' network
- * @param external for clients outside it; equal to internal where there is only one network
+ * @param external for clients outside it; equal to internal if there is only one network
  */
 public record Endpoints(ServerAddress internal, ServerAddress external) {
-  /** One network. */
+  /** Uses one address for both networks. */
   public static Endpoints of(ServerAddress both) {
     return new Endpoints(both, both);
   }

@@ -1,8 +1,8 @@
 package io.leasefs.common.model;
 
-/** What servers record of leases and replicas, for people and for the demo's verdict. */
+/** The lease and replica events that servers record for operators and for the demo's checks. */
 public enum EventKind {
-  // told by the master
+  // Recorded by the master.
   SERVER_REGISTERED,
   SERVER_SILENT,
   SESSION_ENDED,
@@ -20,7 +20,7 @@ public enum EventKind {
   REPLICA_DAMAGED,
   SERVER_DRAINING,
   MASTER_READY,
-  // told by a chunkserver
+  // Recorded by a chunkserver.
   HOLDER_GRANTED,
   HOLDER_RENEWED,
   HOLDER_ENDED,

@@ -1,9 +1,9 @@
 package io.leasefs.common.model;
 
 /**
- * Names a file or folder for ever: cluster generation and a counter of its own, packed like an
- * {@link Ordinal} (one log entry may make several folders). Frames name files by it, so rename
- * disturbs no writer.
+ * Identifies a file or directory, and is never reused. It packs the cluster generation and a
+ * counter like an {@link Ordinal}; the log index would not do, because one entry may create several
+ * directories. Frames refer to files by id, so a rename does not affect writers.
  */
 public record FileId(long value) implements Comparable<FileId> {
   public FileId {

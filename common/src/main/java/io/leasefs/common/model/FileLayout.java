@@ -7,8 +7,8 @@ import java.util.List;
  *
  * @param file the file
  * @param status as logged; each chunk counts with the length at which it was last sealed
- * @param chunks in order, none missing between the first and the last given
- * @param complete true where the last given chunk is the file's last
+ * @param chunks in order, without gaps
+ * @param complete whether the list ends with the file's last chunk
  */
 public record FileLayout(
     FileId file, FileStatus status, List<ChunkLayout> chunks, boolean complete) {

@@ -6,19 +6,22 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An absolute, normal path: {@code /}, or {@code /a/b} with no empty part, no dots, no NUL. */
+/**
+ * An absolute, normalized path: {@code /}, or {@code /a/b} with no NUL and no empty, {@code .} or
+ * {@code ..} component.
+ */
 public record FilePath(String text) implements Comparable<FilePath> {
-  /** The most bytes of UTF-8 in one part. */
+  /** The maximum length of one component, in bytes of UTF-8. */
   public static final int MAX_NAME_BYTES = 255;
 
-  /** The most bytes of UTF-8 in a path. */
+  /** The maximum length of a path, in bytes of UTF-8. */
   public static final int MAX_PATH_BYTES = 4096;
 
   public static final FilePath ROOT = new FilePath("/");
 
   /**
-   * Names that start with this are unfinished puts: no listing shows them, and they vanish with the
-   * session that made them unless renamed before.
+   * The name prefix of unfinished puts. Listings omit such files, and they are deleted when the
+   * session that created them ends, unless they have been renamed.
    */
   public static final String HIDDEN_PREFIX = ".leasefs-put-";
 
@@ -60,7 +63,7 @@ public record FilePath(String text) implements Comparable<FilePath> {
       throw invalid(text, "'.' and '..' are not allowed");
     }
     if (name.indexOf('\0') >= 0) {
-      throw invalid(text.replace("\0", "\\0"), "a name holds no NUL");
+      throw invalid(text.replace("\0", "\\0"), "a name cannot contain NUL");
     }
     if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
       throw invalid(
@@ -72,7 +75,7 @@ public record FilePath(String text) implements Comparable<FilePath> {
     return new LeaseFsException(ErrorCode.INVALID_PATH, text + ": not a valid path", why);
   }
 
-  /** As a user types it: a trailing slash is forgiven, everything else is not. */
+  /** Parses user input. Trailing slashes are removed; nothing else is normalized. */
   public static FilePath parse(String typed) {
     String text = typed;
     while (text.length() > 1 && text.endsWith("/")) {
@@ -82,7 +85,7 @@ public record FilePath(String text) implements Comparable<FilePath> {
     if (text.contains("/" + HIDDEN_PREFIX)) {
       throw invalid(text, "names that begin with " + HIDDEN_PREFIX + " are reserved");
     }
-    // What a local name becomes that is not UTF-8: two of them would be one.
+    // Invalid UTF-8 in a local name decodes to U+FFFD, so two different names could collide.
     if (text.indexOf('\uFFFD') >= 0) {
       throw invalid(text, "a name is not UTF-8: rename it, or set a UTF-8 locale");
     }
@@ -93,7 +96,7 @@ public record FilePath(String text) implements Comparable<FilePath> {
     return path;
   }
 
-  /** The parts from the root down; empty for the root. */
+  /** The components from the root down; empty for the root. */
   public List<String> names() {
     if (isRoot()) {
       return List.of();
@@ -115,12 +118,12 @@ public record FilePath(String text) implements Comparable<FilePath> {
     return text.length() == 1;
   }
 
-  /** The last part; empty for the root. */
+  /** The last component; empty for the root. */
   public String name() {
     return text.substring(text.lastIndexOf('/') + 1);
   }
 
-  /** The folder that holds it; the root is its own parent. */
+  /** The parent directory; the root is its own parent. */
   public FilePath parent() {
     int slash = text.lastIndexOf('/');
     return slash <= 0 ? ROOT : new FilePath(text.substring(0, slash));
@@ -130,7 +133,7 @@ public record FilePath(String text) implements Comparable<FilePath> {
     return new FilePath(isRoot() ? "/" + name : text + "/" + name);
   }
 
-  /** True where this is the other, or lies below it. */
+  /** Whether this path equals the other or is a descendant of it. */
   public boolean isWithin(FilePath other) {
     return other.isRoot() || text.equals(other.text) || text.startsWith(other.text + "/");
   }

@@ -8,7 +8,7 @@ import java.util.TreeMap;
  * The right to be a chunk's primary at one version, attached to the session it is sent to.
  *
  * @param spec the chunk
- * @param token fencing token, constant for the tenure
+ * @param token fencing token, constant while this primary holds the lease
  * @param configuration version, members in chain order (holder first), serial of the version start
  * @param peers where the members listen (internal addresses)
  * @param fenceFloor the file's fencing token when the grant was sent; 0 if it has none

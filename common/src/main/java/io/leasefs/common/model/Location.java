@@ -1,4 +1,4 @@
 package io.leasefs.common.model;
 
-/** A member and where to reach it now. */
+/** A member and its current address. */
 public record Location(Member member, ServerAddress address, String rack) {}

@@ -1,9 +1,9 @@
 package io.leasefs.common.model;
 
 /**
- * A number of the master's log as a pair (cluster generation, log index), packed so that plain
+ * A position in the master's log: the pair (cluster generation, log index), packed so that plain
  * comparison of longs compares the pairs: generation in the top 15 bits, index in the lower 48.
- * Restoring the masters from a backup raises the generation, so no number is ever given twice.
+ * Restoring the masters from a backup raises the generation, so no number is ever reused.
  */
 public final class Ordinal {
   private static final int INDEX_BITS = 48;
@@ -13,11 +13,11 @@ public final class Ordinal {
 
   private Ordinal() {}
 
-  /** Packs; both parts must be in range. */
+  /** Packs a generation and an index, which must both be in range. */
   public static long of(int generation, long index) {
     if (generation < 0 || generation >= 1 << 15 || index < 0 || index > MAX_INDEX) {
       throw new IllegalArgumentException(
-          "no ordinal: generation=" + generation + " index=" + index);
+          "ordinal out of range: generation=" + generation + " index=" + index);
     }
     return ((long) generation << INDEX_BITS) | index;
   }

@@ -1,6 +1,6 @@
 package io.leasefs.common.model;
 
-/** One copy of a chunk: the {@link Ordinal} of the log entry that ordered it. */
+/** Identifies a replica: the {@link Ordinal} of the log entry that allocated it. */
 public record ReplicaId(long value) implements Comparable<ReplicaId> {
   public ReplicaId {
     if (value < 0) {

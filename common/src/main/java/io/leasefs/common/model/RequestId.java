@@ -1,15 +1,16 @@
 package io.leasefs.common.model;
 
 /**
- * Names one request of a client for ever, so that a repeated request is answered and not repeated.
+ * Uniquely identifies a client's request, so that a retry gets the original result and is not
+ * executed again.
  *
- * @param client who asks
- * @param sequence 1, 2, 3 ... per client
- * @param floor the lowest sequence whose answer the client still awaits; results below it may be
- *     forgotten
- * @param newestForgetting what the master's greeting named so, fixed before the first attempt: the
- *     master refuses it from a client that it may have forgotten since, so that an old request
- *     under way is not taken for a new one
+ * @param client the sender
+ * @param sequence counts from 1 for each client
+ * @param floor the lowest sequence whose reply the client still awaits; results below it may be
+ *     discarded
+ * @param newestForgetting the value from the master's greeting, fixed before the first attempt. The
+ *     master rejects the request if it may have discarded this client's results since then, so that
+ *     a delayed request is not mistaken for a new one
  */
 public record RequestId(ClientId client, long sequence, long floor, long newestForgetting) {
   public RequestId {

@@ -6,11 +6,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a process listens: {@code cs1:9810}, {@code 127.0.0.1:0}, {@code [::1]:9810}. Nothing is
- * looked up here.
+ * Where a process listens: {@code cs1:9810}, {@code 127.0.0.1:0}, {@code [::1]:9810}. Host names
+ * are not resolved.
  *
  * @param host a name or an address, without the brackets of an IPv6 address
- * @param port 0 to 65535; 0 lets the kernel choose where one listens
+ * @param port 0 to 65535; 0 lets the kernel choose a listening port
  */
 public record ServerAddress(String host, int port) {
   private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._-]+|[0-9A-Za-z:.%]+");

@@ -3,7 +3,7 @@ package io.leasefs.common.model;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 
-/** The name of a chunkserver or master, as its operator chose it: {@code cs1}. */
+/** The operator-assigned name of a chunkserver or master, such as {@code cs1}. */
 public record ServerId(String name) implements Comparable<ServerId> {
   public ServerId {
     if (!isValid(name)) {

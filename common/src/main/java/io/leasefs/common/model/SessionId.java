@@ -1,8 +1,8 @@
 package io.leasefs.common.model;
 
 /**
- * The liveness of one process incarnation: the {@link Ordinal} of the log entry that created it; 0
- * = none.
+ * Identifies the session of one process incarnation: the {@link Ordinal} of the log entry that
+ * created it, or 0 for none.
  */
 public record SessionId(long value) implements Comparable<SessionId> {
   public SessionId {

@@ -1,4 +1,4 @@
-/** The values that all modules speak in: validated records. Any thread. */
+/** Validated, immutable value types shared by all modules. */
 @NullMarked
 package io.leasefs.common.model;
 

@@ -26,7 +26,7 @@ public final class AccessControl {
   private volatile Consumer<AuditEvent> auditLog = event -> {};
 
   /**
-   * Admits nobody until {@link #setRevoked} is called. {@code maxCalls} applies to each client
+   * Rejects all calls until {@link #setRevoked} is called. {@code maxCalls} applies to each client
    * name.
    */
   public AccessControl(int maxCalls) {

@@ -96,11 +96,11 @@ class ConfigReaderTest {
       value = {
         "lease.tll: 3s          | unknown setting 'lease.tll'     | did you mean lease.ttl?",
         "colour: red            | unknown setting 'colour'        | known here: data lease.ttl",
-        "lease.ttl=3s           | is not 'name: value'            | one setting a line",
-        "'  lease.ttl: 3s'      | is not 'name: value'            | one setting a line",
-        "lease.ttl:3s           | is not 'name: value'            | one setting a line",
+        "lease.ttl=3s           | is not 'name: value'            | one setting per line",
+        "'  lease.ttl: 3s'      | is not 'name: value'            | one setting per line",
+        "lease.ttl:3s           | is not 'name: value'            | one setting per line",
         "lease.ttl: soon        | lease.ttl: 'soon' is not a dura | lease.ttl is: time to live",
-        "data: \"half           | quotes do not pair up           | write \"text\"",
+        "data: \"half           | quotes are unbalanced           | write \"text\"",
         "data: /second          | 'data' is set already at        | leave one of them out",
         "id: 10                 | '10' is not a whole number from | id is: number of the master",
       })
