@@ -37,9 +37,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * One master, assembled: the log and its state below, the control loop in the middle, what clients,
- * operators and chunkservers may ask on top. Starts no thread and never blocks; everything that
- * differs between a process and the simulator is an argument.
+ * Assembles one master from its log, state, control loop and the APIs for clients, operators and
+ * chunkservers. Starts no thread and never blocks. Everything that differs between a real process
+ * and the simulator is an argument.
  */
 public final class Master {
   private final ControlSettings settings;
@@ -116,9 +116,9 @@ public final class Master {
   }
 
   /**
-   * What the clients of one listener ask.
+   * The client API of one listener.
    *
-   * @param side which of a server's two addresses they are told
+   * @param side selects which of a server's two addresses its clients receive
    */
   public MasterApi clients(Function<Endpoints, ServerAddress> side) {
     return new ClientService(loop, settings, state, clock::wallMillis, side, false, signer);
@@ -130,7 +130,7 @@ public final class Master {
         loop, settings, state, clock::wallMillis, side, true, Optional.empty());
   }
 
-  /** What operators of one listener ask. */
+  /** The admin API of one listener. */
   public AdminApi operators(Function<Endpoints, ServerAddress> side) {
     return new AdminService(loop, new Layouts(side), events, scheduler, clock::nanos);
   }
@@ -140,7 +140,7 @@ public final class Master {
     return new IdentityService(loop, state, group);
   }
 
-  /** What chunkservers ask. */
+  /** The API for chunkservers. */
   public ClusterApi chunkservers() {
     ClusterApi api =
         new ClusterApi() {
@@ -163,7 +163,6 @@ public final class Master {
     return loop.rollback();
   }
 
-  /** What it is now. */
   public OperationLog.Role role() {
     return loop.role();
   }

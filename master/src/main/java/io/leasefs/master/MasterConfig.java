@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The settings of a master, checked. Immutable. */
+/** The validated settings of a master. Immutable. */
 record MasterConfig(
     ServerId self,
     LeaseTerms terms,
@@ -86,7 +86,7 @@ record MasterConfig(
         ServerKeys.FAULT_WALL);
   }
 
-  /** Checks what single keys cannot. */
+  /** Reads the settings and applies the checks that the individual keys do not. */
   static MasterConfig of(Config config) {
     long chunkBytes = config.get(CHUNK_SIZE).bytes();
     if (chunkBytes < ChunkSpec.MIN_CAPACITY || chunkBytes > ChunkSpec.MAX_CAPACITY) {

@@ -57,9 +57,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** {@code leasefs master}: builds a master from its settings, top to bottom, and serves. */
+/** {@code leasefs master}: builds a master from its settings and runs it. */
 public final class MasterMain {
-  /** Threads that carry connections. */
   private static final int NETWORK_THREADS = 2;
 
   private static final String EVENTS = "events.jsonl";
@@ -75,9 +74,9 @@ public final class MasterMain {
   }
 
   /**
-   * A master inside this JVM, with these settings.
+   * Starts a master inside this JVM.
    *
-   * @throws io.leasefs.common.error.LeaseFsException where it cannot start, in its words
+   * @throws io.leasefs.common.error.LeaseFsException with the reason, if it cannot start
    */
   public static ServerProcess within(List<String> arguments) throws Exception {
     return ServerProcess.within("master", arguments, MasterConfig.keys(), MasterMain::start);
@@ -87,8 +86,8 @@ public final class MasterMain {
     Config config = process.config();
     MasterConfig mine = MasterConfig.of(config);
     Path data = config.get(ServerKeys.DATA);
-    Path logFolder = data.resolve("log");
-    RatisSettings raft = ratis(config, mine, logFolder).withTls(process.tls());
+    Path logDirectory = data.resolve("log");
+    RatisSettings raft = ratis(config, mine, logDirectory).withTls(process.tls());
     List<String> hosts = new ArrayList<>(Advertised.hosts(config, MasterConfig.LISTEN));
     mine.peers().map(peers -> peers.get(mine.self())).ifPresent(own -> hosts.add(own.host()));
     process.checkTls(mine.self(), List.of(config.get(MasterConfig.LISTEN), raft.listen()), hosts);
@@ -98,9 +97,9 @@ public final class MasterMain {
 
     Optional<Path> backup = config.find(MasterConfig.RESTORE).map(Path::of);
     if (backup.isPresent()) {
-      Backups.restore(backup.get(), mine.self(), logFolder);
+      Backups.restore(backup.get(), mine.self(), logDirectory);
     }
-    checkLogIsThere(folder, raft);
+    checkLogExists(folder, raft);
     RatisOperationLog.cutTornTail(raft);
     // Used only if this master becomes the first leader of a new cluster.
     String proposedCluster = folder.cluster().orElseGet(DataFolder::newClusterId);
@@ -221,7 +220,7 @@ public final class MasterMain {
     process.ready(facts(mine, cluster.get(), endpoints, admin.address()));
   }
 
-  /** Who is told that this master is ready finds a leader, unless electing one takes long. */
+  /** Waits a limited time, so that a master that reports ready normally has a leader. */
   private static void awaitUntil(BooleanSupplier settled) {
     long deadline = System.nanoTime() + LEADER_NANOS;
     while (!settled.getAsBoolean() && System.nanoTime() < deadline) {
@@ -237,28 +236,28 @@ public final class MasterMain {
    * The log directory is created before the event file, and the log before the first event. A
    * member of a group may start with an empty log directory, because the leader refills it.
    */
-  private static void checkLogIsThere(DataFolder folder, RatisSettings raft) throws IOException {
-    Path logFolder = raft.folder();
+  private static void checkLogExists(DataFolder folder, RatisSettings raft) throws IOException {
+    Path logDirectory = raft.folder();
     Path events = folder.path().resolve(EVENTS);
-    if (LogDirectory.hasLog(logFolder)) {
+    if (LogDirectory.hasLog(logDirectory)) {
       return;
     }
     if (Files.isRegularFile(events)
         && Files.size(events) > 0
-        && Files.isDirectory(logFolder)
+        && Files.isDirectory(logDirectory)
         && raft.peers().size() == 1) {
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
-          logFolder + " holds no log, but a master has served from here",
+          logDirectory + " holds no log, but a master has used this data directory",
           "mount the log's disk, or restore a backup with --restore");
     }
-    if (Files.exists(events) && !Files.isDirectory(logFolder)) {
+    if (Files.exists(events) && !Files.isDirectory(logDirectory)) {
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
-          logFolder + " is missing, and a master has served from here",
-          "restore the folder from a backup, or found a new cluster in another one");
+          logDirectory + " is missing, but a master has used this data directory",
+          "restore the directory from a backup, or create a new cluster in another one");
     }
-    Files.createDirectories(logFolder);
+    Files.createDirectories(logDirectory);
   }
 
   private static RatisSettings ratis(Config config, MasterConfig mine, Path folder) {

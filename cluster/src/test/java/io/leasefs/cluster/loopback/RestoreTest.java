@@ -133,7 +133,7 @@ class RestoreTest {
     cluster.startMaster();
 
     await("the log is known to be short", () -> shell.run("status").exit() == 7);
-    shell.run("status").mustFail(7, "the master's log is short", "has heard of");
+    shell.run("status").mustFail(7, "the master's log is short", "has seen");
     assertThat(shell.run("fsck").err()).contains("leasefs masters raise-generation");
     shell.pipe(noise(10), "put", "-", "/new").mustFail(7, "the master's log is short");
     shell.run("rm", "--skip-trash", "/before").mustFail(7, "the master's log is short");

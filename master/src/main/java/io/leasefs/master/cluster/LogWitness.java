@@ -8,27 +8,26 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
- * How far chunkservers have heard of this cluster's log, by their own words. They heard of it from
- * a master that had applied it, so it was committed: a log that ends before is an older copy of it,
- * or has lost its end. Soft; the control loop is its only user.
+ * Records how much of this cluster's log the chunkservers report having seen. They learned it from
+ * a master that had applied it, so it was committed: a shorter log is an old copy or has lost its
+ * tail. In memory; control loop only.
  */
 public final class LogWitness {
   /**
-   * What one server has heard of.
+   * The newest log position that one server has seen.
    *
-   * @param ordinal the highest number of the log
-   * @param term the highest of a leader, led by the generation as an ordinal is
+   * @param ordinal the highest ordinal
+   * @param term the highest leader term, prefixed by the generation like an ordinal
    */
   public record Heard(ServerId server, long ordinal, long term) {}
 
   private final Map<ServerId, Heard> heard = new TreeMap<>();
 
-  /** Nothing was heard. */
   public void clear() {
     heard.clear();
   }
 
-  /** A server of this cluster tells what it has heard of. */
+  /** Records what a server of this cluster has seen. */
   public void tell(ServerId server, long ordinal, long term) {
     heard.merge(
         server,
@@ -38,9 +37,9 @@ public final class LogWitness {
   }
 
   /**
-   * Who has heard of more than a leader has whose log ends there: of those the one that has heard
-   * of the most. Only where nothing that was committed before the server spoke is missing at a
-   * leader for another reason: it is alone, or has applied an entry that it appended since.
+   * The server that is furthest ahead of a leader with this log position and term, if any. That
+   * proves a loss only if the leader has applied everything committed before the server reported:
+   * it is the only master, or has applied an entry that it appended since.
    */
   public Optional<Heard> ahead(long lastApplied, long term) {
     Heard most = null;
@@ -58,7 +57,7 @@ public final class LogWitness {
     return heard.values().stream().filter(one -> ordinal.test(one.ordinal)).findFirst();
   }
 
-  /** A generation that leads all numbers and terms that anybody has heard of. */
+  /** A generation higher than {@code own} and than that of every ordinal and term reported. */
   public int nextGeneration(int own) {
     int highest = own;
     for (Heard one : heard.values()) {

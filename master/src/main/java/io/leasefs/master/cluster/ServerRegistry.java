@@ -20,29 +20,28 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chunkservers as the leader of now knows them: what the log says of each, and what its heartbeats
- * told since. Soft; the control loop is its only user. Times are nanoseconds of the master's clock.
+ * The current leader's view of the chunkservers: their log records and what their heartbeats have
+ * reported. In memory; control loop only. Times are nanoseconds on the master's clock.
  */
 public final class ServerRegistry {
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final int RECENT_SECONDS = 60;
 
-  /** Processes that want the name of one server are timed so many at once. */
-  private static final int MOST_RIVALS = 16;
+  /** The maximum number of competing registrations tracked for one server name. */
+  private static final int MAX_COMPETITORS = 16;
 
-  /** One chunkserver. */
   public static final class Server {
     private ServerEntry logged;
     private long heardNanos;
     private long disconnectedNanos;
-    private boolean linked;
-    private boolean everLinked;
+    private boolean connected;
+    private boolean everConnected;
     private boolean reportedInFull;
     private long openChunks;
     private List<DiskReport> disks = List.of();
 
-    /** Since when other processes want its name, by their nonce; oldest first. */
-    private final LinkedHashMap<Long, Long> rivals = new LinkedHashMap<>();
+    /** When each competing registration for its name first arrived, by nonce; oldest first. */
+    private final LinkedHashMap<Long, Long> competitors = new LinkedHashMap<>();
 
     /** Replicas placed here in each second of the last minute, as a ring. */
     private final int[] creations = new int[RECENT_SECONDS];
@@ -93,7 +92,7 @@ public final class ServerRegistry {
       return heardNanos;
     }
 
-    /** All its replicas are known to this leader. */
+    /** Whether this leader has its full replica report. */
     public boolean reportedInFull() {
       return reportedInFull;
     }
@@ -102,9 +101,9 @@ public final class ServerRegistry {
       return openChunks;
     }
 
-    /** Its stream was there and is gone: reset by a kernel, or closed by the process. */
+    /** Whether its heartbeat stream was open and has since been reset or closed. */
     public boolean streamLost() {
-      return everLinked && !linked;
+      return everConnected && !connected;
     }
 
     /**
@@ -118,7 +117,7 @@ public final class ServerRegistry {
 
     /** Whether its current incarnation has an open heartbeat stream to this master. */
     public boolean isConnected() {
-      return linked;
+      return connected;
     }
 
     public long freeBytes() {
@@ -137,7 +136,7 @@ public final class ServerRegistry {
       return sum;
     }
 
-    /** Nothing can be stored there any more: it cannot even tell how large its disks are. */
+    /** Whether all its disks have failed, which it reports as a capacity of zero. */
     public boolean disksFailed() {
       return !disks.isEmpty() && totalBytes() == 0;
     }
@@ -157,7 +156,7 @@ public final class ServerRegistry {
       return usable.isEmpty() ? null : usable.get(Math.floorMod(placements, usable.size()));
     }
 
-    /** Whether it has this disk still. */
+    /** Whether the server registered with this disk. */
     public boolean hasDisk(DiskId disk) {
       return logged.disks().contains(disk);
     }
@@ -192,7 +191,7 @@ public final class ServerRegistry {
     reportListener = reportListener.andThen(listener);
   }
 
-  /** What the log says now; servers that it does not know are forgotten. */
+  /** Updates all servers from the log and removes those that are not in it. */
   public void syncAll(Collection<ServerEntry> logged, long now) {
     Map<ServerId, ServerEntry> byId = new LinkedHashMap<>();
     for (ServerEntry entry : logged) {
@@ -202,7 +201,7 @@ public final class ServerRegistry {
     byId.values().forEach(entry -> sync(entry, now));
   }
 
-  /** What the log says of one server now. */
+  /** Updates one server from its log record. */
   public Server sync(ServerEntry entry, long now) {
     Server server = servers.get(entry.server());
     if (server == null) {
@@ -212,8 +211,8 @@ public final class ServerRegistry {
     }
     if (server.logged.incarnation() != entry.incarnation()) {
       server.reportedInFull = false;
-      server.linked = false;
-      server.everLinked = false;
+      server.connected = false;
+      server.everConnected = false;
       server.heardNanos = now;
     }
     server.logged = entry;
@@ -229,53 +228,54 @@ public final class ServerRegistry {
   }
 
   /**
-   * A process wants to register under this name. That proves the one before it dead only where both
-   * have the same folder, and a copy of the folder looks the same: so it waits while the other is
-   * heard. One that is still heard a lease later has not ended.
+   * Checks whether a process may register under this name. A registration proves that the previous
+   * process is dead only if both use the same directory, and a copy of that directory looks
+   * identical. The new process must therefore wait while the old one sends heartbeats, and is
+   * rejected permanently if they continue for a whole lease period.
    *
-   * @param nonce of the registration
-   * @return why it may not, BUSY or NAME_IN_USE; empty where it may
+   * @param nonce identifies the registration
+   * @return BUSY or NAME_IN_USE, or empty if the process may register
    */
   public Optional<LeaseFsException> claim(ServerId id, long nonce, LeaseTerms terms, long now) {
     Server server = servers.get(id);
     if (server == null
         || server.logged.nonce() == nonce
-        || !server.linked
+        || !server.connected
         || !isReachable(id, terms.evidenceNanos(), now)) {
       return Optional.empty();
     }
-    long since = server.rivals.computeIfAbsent(nonce, rival -> now);
-    if (server.rivals.size() > MOST_RIVALS) {
-      server.rivals.pollFirstEntry();
+    long since = server.competitors.computeIfAbsent(nonce, competitor -> now);
+    if (server.competitors.size() > MAX_COMPETITORS) {
+      server.competitors.pollFirstEntry();
     }
-    boolean stays = server.heardNanos - since > terms.grantorValidityNanos();
+    boolean stillRunning = server.heardNanos - since > terms.grantorValidityNanos();
     return Optional.of(
         new LeaseFsException(
-            stays ? ErrorCode.NAME_IN_USE : ErrorCode.BUSY,
+            stillRunning ? ErrorCode.NAME_IN_USE : ErrorCode.BUSY,
             id
-                + ": another process is at work under this name, at "
+                + ": another process is running under this name, at "
                 + server.endpoints().internal()));
   }
 
-  /** Its heartbeat stream was opened. */
+  /** Records that the server's heartbeat stream was opened. */
   public void connected(ServerId id) {
     Server server = servers.get(id);
     if (server != null) {
-      server.linked = true;
-      server.everLinked = true;
+      server.connected = true;
+      server.everConnected = true;
     }
   }
 
-  /** Its heartbeat stream ended. */
+  /** Records that the server's heartbeat stream ended. */
   public void disconnected(ServerId id, long now) {
     Server server = servers.get(id);
     if (server != null) {
-      server.linked = false;
+      server.connected = false;
       server.disconnectedNanos = now;
     }
   }
 
-  /** A heartbeat of its present incarnation was received. */
+  /** Records a heartbeat from the server's current incarnation. */
   public void heard(ServerId id, long receivedNanos, List<DiskReport> disks, long openChunks) {
     Server server = servers.get(id);
     if (server != null) {
@@ -298,7 +298,7 @@ public final class ServerRegistry {
     }
   }
 
-  /** A copy was placed there. */
+  /** Records that a replica was placed on the server. */
   public void created(ServerId id, long now) {
     Server server = servers.get(id);
     if (server != null) {
@@ -308,7 +308,9 @@ public final class ServerRegistry {
     }
   }
 
-  /** True where it lives and was heard within the given time, and its stream was not lost. */
+  /**
+   * Whether the server has a session, has not lost its stream and sent a heartbeat this recently.
+   */
   public boolean isReachable(ServerId id, long withinNanos, long now) {
     Server server = servers.get(id);
     return server != null

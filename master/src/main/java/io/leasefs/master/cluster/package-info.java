@@ -1,6 +1,4 @@
-/**
- * Who is alive and which copies there are, by what servers report. Soft state of the control loop.
- */
+/** Chunkserver liveness and replica locations, from reports. Soft state of the control loop. */
 @NullMarked
 package io.leasefs.master.cluster;
 

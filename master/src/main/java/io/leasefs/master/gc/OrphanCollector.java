@@ -86,7 +86,7 @@ public final class OrphanCollector {
     purged.add(chunk);
   }
 
-  /** Has the chunk's replicas deleted without quarantine if a truncation has just removed it. */
+  /** Skips the quarantine for the replicas of a chunk that a truncation has just removed. */
   public void truncated(ChunkHandle chunk) {
     if (context.chunk(chunk) == null) {
       purged(chunk);
@@ -142,7 +142,7 @@ public final class OrphanCollector {
         || (!ReplicaFacts.isWhole(entry, report) && facts.isHeldWhole(entry));
   }
 
-  /** An irreparable replica may go as soon as a replacement can be copied. */
+  /** An irreparable replica may be deleted as soon as a replacement can be copied. */
   private int leastGoodToDelete(ChunkEntry entry, ReplicaReport report) {
     return report.state() == ReplicaState.DAMAGED && !report.mendable()
         ? 1

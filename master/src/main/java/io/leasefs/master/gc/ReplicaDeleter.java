@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /**
  * Sends delete commands, a bounded number per server. A deletion that has to wait is not stored:
- * its chunk is checked again when there is room, so every command rests on a fresh decision.
+ * its chunk is checked again when there is room, so every command is based on a fresh decision.
  */
 public final class ReplicaDeleter {
   public static final int MAX_IN_FLIGHT_PER_SERVER = 512;
@@ -78,7 +78,7 @@ public final class ReplicaDeleter {
     }
   }
 
-  /** Has waiting chunks checked again, as many as there are free slots. */
+  /** Queues waiting chunks for another check, one for each free slot. */
   public void refill() {
     for (Window window : windows.values()) {
       int free = MAX_IN_FLIGHT_PER_SERVER - window.inFlight.size();

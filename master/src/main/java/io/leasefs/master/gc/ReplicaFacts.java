@@ -10,7 +10,7 @@ import io.leasefs.master.state.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
 import java.util.Optional;
 
-/** Compares reported replicas with a chunk's log record. Every deletion rests on these tests. */
+/** Compares reported replicas with a chunk's log record. Every deletion depends on these checks. */
 public final class ReplicaFacts {
   private final LeaderContext context;
 
@@ -46,7 +46,7 @@ public final class ReplicaFacts {
         && report.seal().equals(entry.seal());
   }
 
-  /** Whether the replica has other content than the record, from log entries that were lost. */
+  /** Whether the replica's content differs from the record because log entries were lost. */
   public static boolean hasDiverged(ChunkEntry entry, ReplicaReport report) {
     return report.accepted() > entry.active().version()
         && Ordinal.generation(report.accepted()) < Ordinal.generation(entry.lastVersion())
@@ -97,8 +97,8 @@ public final class ReplicaFacts {
 
   /** The replica's version, including those started since its report. */
   public long accepted(ServerId server, ReplicaReport report) {
-    Member copy = new Member(server, report.disk(), report.replica());
-    return context.replicas.accepted(report.spec().handle(), copy);
+    Member replica = new Member(server, report.disk(), report.replica());
+    return context.replicas.accepted(report.spec().handle(), replica);
   }
 
   /** The highest version that the replica has started or promised. */

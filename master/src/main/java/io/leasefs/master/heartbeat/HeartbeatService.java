@@ -15,8 +15,8 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.heartbeat.HeartbeatStreams.Accepted;
 import io.leasefs.master.heartbeat.HeartbeatStreams.Stream;
-import io.leasefs.master.heartbeat.HeartbeatStreams.Taken;
 import io.leasefs.master.lease.LeaseTable;
 import io.leasefs.master.lease.LeaseTable.Answer;
 import io.leasefs.master.reconfig.Reconfigurator;
@@ -42,7 +42,7 @@ import java.util.TreeSet;
  * answered again whenever there are new grants or commands. Control loop only.
  */
 public final class HeartbeatService {
-  /** Renewals alone begin at most a hundred barriers a second. */
+  /** Limits the barriers for renewals to 100 per second. */
   private static final long BARRIER_PAUSE_NANOS = 10_000_000;
 
   private final LeaderContext context;
@@ -52,7 +52,7 @@ public final class HeartbeatService {
   private final Runnable onRollback;
   private final ReportProcessor reports;
 
-  /** The requests that the next barrier will back. */
+  /** The requests that the next barrier will confirm. */
   private Map<Stream, Request> unbacked = new LinkedHashMap<>();
 
   private boolean barrierInFlight;
@@ -110,13 +110,13 @@ public final class HeartbeatService {
     if (!stream.open) {
       return;
     }
-    if (hasHeardOfMore(request)) {
+    if (isAheadOfLog(request)) {
       if (fresh) {
         onRollback.run();
-        stream.responses.accept(bare(request, Status.NOT_LEADER));
+        stream.responses.accept(emptyResponse(request, Status.NOT_LEADER));
         return;
       }
-      // Another master may lead, and have told of it.
+      // Another master may have become leader and sent those entries.
       context.afterBarrier(
           (good, failure) -> {
             if (good) {
@@ -129,7 +129,7 @@ public final class HeartbeatService {
     }
     Status refused = refuse(request);
     if (refused == Status.NOT_LEADER || (refused != Status.OK && fresh)) {
-      stream.responses.accept(bare(request, refused));
+      stream.responses.accept(emptyResponse(request, refused));
       return;
     }
     if (refused != Status.OK) {
@@ -169,8 +169,8 @@ public final class HeartbeatService {
       stream.newest = request;
       unbacked.put(stream, request);
     }
-    connections.taken.put(id, new Taken(request.session(), request.sequence()));
-    takeIn(server, request);
+    connections.accepted.put(id, new Accepted(request.session(), request.sequence()));
+    applyReports(server, request);
     if (before != stream || wasSilent) {
       changes.driver().serverChanged(id);
     }
@@ -182,14 +182,14 @@ public final class HeartbeatService {
    * reports nor replace its stream; whatever still matters is sent again.
    */
   private boolean isLate(Request request) {
-    Taken newest = connections.taken.get(request.server());
+    Accepted newest = connections.accepted.get(request.server());
     return newest != null
         && newest.session().equals(request.session())
         && newest.sequence() >= request.sequence();
   }
 
-  /** A server of this cluster tells of a log that this leader does not have. */
-  private boolean hasHeardOfMore(Request request) {
+  /** Whether a server of this cluster has seen log entries or a term that this leader lacks. */
+  private boolean isAheadOfLog(Request request) {
     if (!request.clusterId().equals(context.read(view -> view.clusterId().orElse("")))) {
       return false;
     }
@@ -223,7 +223,7 @@ public final class HeartbeatService {
         : Status.UNKNOWN_SESSION;
   }
 
-  private Response bare(Request request, Status status) {
+  private Response emptyResponse(Request request, Status status) {
     Optional<ServerAddress> hint = Optional.empty();
     return new Response(
         context.read(view -> view.clusterId().orElse("")),
@@ -242,7 +242,7 @@ public final class HeartbeatService {
         0);
   }
 
-  private void takeIn(Server server, Request request) {
+  private void applyReports(Server server, Request request) {
     ServerId id = server.id();
     List<ReplicaReport> reported = reports.apply(request);
     changes.leases().givenBack(id, server, request.released(), false);
@@ -302,7 +302,7 @@ public final class HeartbeatService {
     answer(stream);
   }
 
-  /** When a barrier that is wanted may begin. */
+  /** When the next barrier may start, if one is needed. */
   public long nextDeadline() {
     return !unbacked.isEmpty() && !barrierInFlight ? nextBarrierNanos : Long.MAX_VALUE;
   }
@@ -327,7 +327,7 @@ public final class HeartbeatService {
     }
   }
 
-  /** Repeats to everyone what is still to be done. */
+  /** Resends all outstanding commands, grants and revocations. */
   public void repeat() {
     for (Map.Entry<ServerId, Stream> one : streams.entrySet()) {
       Stream stream = one.getValue();
@@ -341,9 +341,9 @@ public final class HeartbeatService {
   }
 
   /**
-   * Answers the newest request that a barrier backs with all that is known by now: a renewal counts
-   * from that request, and what the server holds is seen in the newest one. Answering only the
-   * newest would renew nothing as long as requests come faster than barriers.
+   * Replies to the newest request that a barrier has confirmed. The renewal counts from that
+   * request, while the server's leases are taken from the newest request received. Replying only to
+   * the newest request would never renew if requests arrived faster than barriers complete.
    */
   private void answer(Stream stream) {
     Request request = stream.newest;
@@ -400,7 +400,7 @@ public final class HeartbeatService {
     return grants;
   }
 
-  /** The grant of a chunk's lease, as it travels. */
+  /** Builds the grant message for a chunk's lease. */
   public static LeaseGrant grant(LeaderContext context, ChunkEntry entry) {
     Map<ServerId, ServerAddress> peers = new TreeMap<>();
     for (Member member : entry.active().members()) {

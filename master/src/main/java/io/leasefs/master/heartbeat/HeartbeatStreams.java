@@ -24,8 +24,8 @@ public final class HeartbeatStreams {
     @Nullable Request newest;
 
     /**
-     * The newest request that a barrier backs: what is answered. Under load {@link #newest} is
-     * ahead of it all the time, and shows best what the server has.
+     * The newest request confirmed by a barrier, which is the one that gets the reply. Under load,
+     * {@link #newest} is always ahead of it and is the best view of the server's leases.
      */
     @Nullable Request backed;
 
@@ -45,12 +45,12 @@ public final class HeartbeatStreams {
     }
   }
 
-  record Taken(SessionId session, long sequence) {}
+  record Accepted(SessionId session, long sequence) {}
 
   final Map<ServerId, Stream> byServer = new TreeMap<>();
 
   /** The newest request accepted from each server, over all its streams. */
-  final Map<ServerId, Taken> taken = new TreeMap<>();
+  final Map<ServerId, Accepted> accepted = new TreeMap<>();
 
   long responseNumber;
   private final Executor serial;

@@ -94,7 +94,7 @@ public final class ControlLoop {
     return mutate(id, Caller.current(), operation, toReply);
   }
 
-  /** The same for use in a callback, where {@link Caller} is no longer set. */
+  /** Takes the caller as an argument, for callbacks in which {@link Caller} is no longer set. */
   public <T> CompletableFuture<T> mutate(
       RequestId id,
       Optional<Identity> caller,
@@ -186,7 +186,9 @@ public final class ControlLoop {
     return leader.sessions().unreachable();
   }
 
-  /** A handler that throws has judged the request by state that may be out of date. */
+  /**
+   * Confirms leadership before an error is returned, since the handler may have read stale state.
+   */
   private static <T> BiConsumer<LeaderState, CompletableFuture<T>> confirmingRefusals(
       BiConsumer<LeaderState, CompletableFuture<T>> handler) {
     return (state, reply) -> {

@@ -94,7 +94,7 @@ final class RollbackGuard {
             answer.completeExceptionally(failure);
             return;
           }
-          logger.warn("the generation is raised generation={}", generation);
+          logger.warn("cluster generation raised generation={}", generation);
           context.leadership.clearRollback();
           onServingChanged.run();
           answer.complete(generation);

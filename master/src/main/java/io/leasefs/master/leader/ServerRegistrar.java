@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class ServerRegistrar {
   private static final Logger logger = LoggerFactory.getLogger(ServerRegistrar.class);
 
-  private boolean founding;
+  private boolean initializing;
   private final LeaderContext context;
   private final Reconfigurator changes;
   private final SessionMonitor sessions;
@@ -47,18 +47,18 @@ final class ServerRegistrar {
   /** Logs the identity of a new cluster; servers cannot register until it has one. */
   void start() {
     if (context.read(StateView::clusterId).isEmpty() && !context.settings.clusterId().isEmpty()) {
-      founding = true;
+      initializing = true;
       context.propose(
           new FoundCluster(context.settings.clusterId(), context.clock.wallMillis()),
-          (_, _) -> founding = false);
+          (_, _) -> initializing = false);
     }
   }
 
   void register(Registration.Request request, CompletableFuture<Registration.Response> answer) {
-    if (!context.serving() || founding) {
-      noteHeard(request);
+    if (!context.serving() || initializing) {
+      recordLogPosition(request);
       answer.completeExceptionally(
-          founding
+          initializing
               ? new LeaseFsException(ErrorCode.STARTING, "the cluster is being initialized", null)
               : context.notServing());
       return;
@@ -76,25 +76,25 @@ final class ServerRegistrar {
               "start it with another data directory, or with its own cluster's master"));
       return;
     }
-    noteHeard(request);
+    recordLogPosition(request);
     if (context.witnessOfLostEntries().isPresent()) {
       context.afterBarrier(
-          (good, failure) -> {
-            if (good) {
+          (leading, failure) -> {
+            if (leading) {
               detectRollback.run();
             }
-            if (!good || !context.serving()) {
+            if (!leading || !context.serving()) {
               answer.completeExceptionally(failure != null ? failure : context.notServing());
             } else {
-              registerHeard(request, answer, cluster);
+              logRegistration(request, answer, cluster);
             }
           });
       return;
     }
-    registerHeard(request, answer, cluster);
+    logRegistration(request, answer, cluster);
   }
 
-  private void noteHeard(Registration.Request request) {
+  private void recordLogPosition(Registration.Request request) {
     String cluster = context.read(view -> view.clusterId().orElse(""));
     if (!cluster.isEmpty() && request.clusterId().equals(cluster)) {
       context.leadership.witness.tell(
@@ -102,7 +102,7 @@ final class ServerRegistrar {
     }
   }
 
-  private void registerHeard(
+  private void logRegistration(
       Registration.Request request,
       CompletableFuture<Registration.Response> answer,
       String cluster) {

@@ -21,25 +21,25 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this leader has promised to whom, and until when (protocol, section 1).
+ * The leader's in-memory record of sessions, chunk leases and their expiry (protocol, section 1).
  *
  * <h2>Sessions</h2>
  *
- * A session's promise lasts until {@code r_k + T_G}: r_k is when this master received the newest
- * heartbeat that it accepted, T_G follows from the TTL recorded with the session. It counts from
- * the receipt, not from the answer: a lost answer counts as delivered. A new leader knows nothing
- * of its predecessor's answers, so every session counts as alive for its own T_G from <i>ready</i>
- * (E3). The end itself is a log entry; while that entry's fate is unknown the session is
- * <i>ending</i> and no heartbeat of it is accepted.
+ * A session is valid until {@code r_k + T_G}, where r_k is when this master received the newest
+ * heartbeat that it accepted, and T_G is derived from the session's recorded TTL. The time counts
+ * from receipt, whether or not the response is delivered. A new leader does not know what its
+ * predecessor renewed, so it treats every session as valid for T_G from the moment it became
+ * <i>ready</i> (E3). A session is ended by a log entry. While the outcome of that entry is unknown,
+ * the session is <i>ending</i> and its heartbeats are rejected.
  *
  * <h2>Leases</h2>
  *
- * Leases come from the log ({@link #granted}, {@link #revoked}, {@link #gone}); this table adds
- * which of them were put into responses and what the holder is known to have. A renewal is given
- * only where the holder's digest shows that it holds no lease but the log's, or the response
- * carries what makes it so.
+ * Leases come from the log ({@link #granted}, {@link #revoked}, {@link #gone}). This table adds
+ * which of them have been sent and which the holder is known to have. A session is renewed only if
+ * the holder's digest shows that it has no leases other than the logged ones, or if the response
+ * revokes those others.
  *
- * <p>All times are nanoseconds of the master's clock. Pure; the control loop is its only user.
+ * <p>Times are nanoseconds on the master's clock. No I/O; control loop only.
  */
 public final class LeaseTable {
   /** A chunk lease as logged. */
@@ -48,16 +48,16 @@ public final class LeaseTable {
       return new LeaseName(chunk, version);
     }
 
-    long summand() {
+    long digestTerm() {
       return LeaseDigest.of(chunk, version, token);
     }
   }
 
   /**
-   * What goes into a response.
+   * The lease part of a heartbeat response.
    *
-   * @param ttlNanos 0 = not renewed
-   * @param needFull the holder's digest cannot be explained: its full list is wanted
+   * @param ttlNanos 0 if the session is not renewed
+   * @param needFull the holder's digest matches no expected state, so it must send its full list
    */
   public record Answer(
       long ttlNanos, List<Lease> grants, List<LeaseName> revocations, boolean needFull) {}
@@ -65,63 +65,64 @@ public final class LeaseTable {
   private static final class Session {
     final long ttlNanos;
     long endNanos;
-    long heardNanos;
+    long lastHeartbeatNanos;
     boolean ending;
     boolean reportedInFull;
 
-    /** Logged and neither revoked nor given back. */
+    /** Logged leases that are neither revoked nor released. */
     final TreeMap<ChunkHandle, Lease> leases = new TreeMap<>();
 
-    /** Those of them that the holder is not known to have, oldest first. */
+    /** The leases that the holder is not yet known to have, oldest first. */
     final LinkedHashMap<ChunkHandle, Grant> unconfirmed = new LinkedHashMap<>();
 
-    /** Logged revocations that are neither acknowledged nor over, oldest first. */
+    /** Logged revocations that are neither acknowledged nor expired, oldest first. */
     final LinkedHashMap<LeaseName, Revocation> revocations = new LinkedHashMap<>();
 
-    Session(long ttlNanos, long endNanos, long heardNanos) {
+    Session(long ttlNanos, long endNanos, long lastHeartbeatNanos) {
       this.ttlNanos = ttlNanos;
       this.endNanos = endNanos;
-      this.heardNanos = heardNanos;
+      this.lastHeartbeatNanos = lastHeartbeatNanos;
     }
 
     long digest() {
       long sum = 0;
       for (Lease lease : leases.values()) {
-        sum += lease.summand();
+        sum += lease.digestTerm();
       }
       return sum;
     }
   }
 
   /**
-   * A grant on its way.
+   * A grant that the holder has not confirmed.
    *
-   * @param replaced summand of the lease of the same chunk that the holder has until it arrives
+   * @param replaced the digest term of the holder's previous lease on the chunk, which this grant
+   *     replaces on arrival
    */
   private record Grant(Lease lease, long replaced) {}
 
   private static final class Revocation {
     final Lease lease;
 
-    /** Master's end of the session when this was first put into a response. */
-    @Nullable Long endWhenPut;
+    /** The session's expiry time when this revocation was first sent. */
+    @Nullable Long endWhenSent;
 
-    /** This leader has put it into a response. */
-    boolean put;
+    /** Whether this leader has sent it. */
+    boolean sent;
 
-    Revocation(Lease lease, @Nullable Long endWhenPut) {
+    Revocation(Lease lease, @Nullable Long endWhenSent) {
       this.lease = lease;
-      this.endWhenPut = endWhenPut;
+      this.endWhenSent = endWhenSent;
     }
   }
 
   private final LeaseTerms terms;
   private final Map<SessionId, Session> sessions = new TreeMap<>();
 
-  /** Grants that this leader has put into some response. */
-  private final Set<LeaseName> put = new HashSet<>();
+  /** Grants that this leader has sent at least once. */
+  private final Set<LeaseName> sent = new HashSet<>();
 
-  /** Given back, and not yet gone from the log. */
+  /** Leases that the holder has released but that are still in the log. */
   private final Set<LeaseName> givenBack = new HashSet<>();
 
   private final Set<SessionId> news = new TreeSet<>();
@@ -130,7 +131,7 @@ public final class LeaseTable {
     this.terms = terms;
   }
 
-  /** A session of the log, as a new leader finds it: alive for its own T_G from ready (E3). */
+  /** Adds a session that a new leader found in the log. It is valid for T_G from ready (E3). */
   public void adopt(SessionId id, long recordedTtlNanos, long readyNanos) {
     sessions.put(
         id,
@@ -140,19 +141,19 @@ public final class LeaseTable {
             readyNanos));
   }
 
-  /** A session that this leader logged, for a request received at that time. */
+  /** Adds a session that this leader logged for a request received at the given time. */
   public void open(SessionId id, long recordedTtlNanos, long receivedNanos) {
     if (!sessions.containsKey(id)) {
       adopt(id, recordedTtlNanos, receivedNanos);
     }
   }
 
-  /** The session has ended in the log, and with it all that hung on it. */
+  /** Removes a session that has ended in the log, with its leases and revocations. */
   public void ended(SessionId id) {
     Session session = sessions.remove(id);
     if (session != null) {
       for (Lease lease : session.leases.values()) {
-        put.remove(lease.name());
+        sent.remove(lease.name());
         givenBack.remove(lease.name());
       }
     }
@@ -162,27 +163,24 @@ public final class LeaseTable {
     return sessions.containsKey(id);
   }
 
-  /**
-   * A heartbeat was received. False where it renews nothing: the session is unknown, or its end is
-   * under way.
-   */
+  /** Extends a session for a heartbeat. Returns false if the session is unknown or ending. */
   public boolean heard(SessionId id, long receivedNanos) {
     Session session = sessions.get(id);
     if (session == null || session.ending) {
       return false;
     }
-    session.heardNanos = Math.max(session.heardNanos, receivedNanos);
+    session.lastHeartbeatNanos = Math.max(session.lastHeartbeatNanos, receivedNanos);
     session.endNanos =
         Math.max(session.endNanos, receivedNanos + terms.grantorValidityNanos(session.ttlNanos));
     return true;
   }
 
-  /** When the newest accepted heartbeat was received; ready, if there was none since. */
+  /** When the newest accepted heartbeat was received, or else when this leader became ready. */
   public long lastHeard(SessionId id) {
-    return known(id).heardNanos;
+    return known(id).lastHeartbeatNanos;
   }
 
-  /** The instant before which no conflict is granted. */
+  /** The session's expiry time. No conflicting lease is granted before it. */
   public long endOf(SessionId id) {
     return known(id).endNanos;
   }
@@ -191,7 +189,9 @@ public final class LeaseTable {
     return known(id).ending;
   }
 
-  /** Sessions whose promise has run out; they are marked ending: their end is proposed now. */
+  /**
+   * Marks the expired sessions as ending and returns them, so that the caller can log their end.
+   */
   public List<SessionId> expire(long now) {
     List<SessionId> expired = new ArrayList<>();
     sessions.forEach(
@@ -204,7 +204,7 @@ public final class LeaseTable {
     return expired;
   }
 
-  /** The entry that was to end the session will never be applied: it may be proposed again. */
+  /** Clears the ending mark, because the entry that would end the session will never be applied. */
   public void notEnded(SessionId id) {
     Session session = sessions.get(id);
     if (session != null) {
@@ -212,7 +212,7 @@ public final class LeaseTable {
     }
   }
 
-  /** The earliest end of a session that is not yet ending; empty where there is none. */
+  /** The earliest expiry time of the sessions that are not ending, if there are any. */
   public Optional<Long> nextEnd() {
     Long next = null;
     for (Session session : sessions.values()) {
@@ -223,7 +223,7 @@ public final class LeaseTable {
     return Optional.ofNullable(next);
   }
 
-  /** The log has this lease, unrevoked. Idempotent; an older lease of the chunk is gone by it. */
+  /** Records a logged grant, replacing any older lease on the chunk. Idempotent. */
   public void granted(Lease lease) {
     if (givenBack.contains(lease.name())) {
       return;
@@ -235,18 +235,19 @@ public final class LeaseTable {
     Lease before = session.leases.put(lease.chunk(), lease);
     if (!lease.equals(before)) {
       if (before != null) {
-        put.remove(before.name());
+        sent.remove(before.name());
       }
-      Grant onItsWay = session.unconfirmed.remove(lease.chunk());
-      long replaced = onItsWay != null ? onItsWay.replaced : before != null ? before.summand() : 0;
+      Grant pendingGrant = session.unconfirmed.remove(lease.chunk());
+      long replaced =
+          pendingGrant != null ? pendingGrant.replaced : before != null ? before.digestTerm() : 0;
       session.unconfirmed.put(lease.chunk(), new Grant(lease, replaced));
       news.add(lease.session());
     }
   }
 
   /**
-   * The log has this lease's revocation. Idempotent. {@code byPredecessor}: another leader may have
-   * put it into a response, so it counts from the session's end as adopted.
+   * Records a logged revocation. Idempotent. With {@code byPredecessor}, an earlier leader may
+   * already have sent it, so it takes effect at the session's expiry time as adopted.
    */
   public void revoked(Lease lease, boolean byPredecessor) {
     Session session = sessions.get(lease.session());
@@ -265,24 +266,23 @@ public final class LeaseTable {
   }
 
   /**
-   * The log has ended this lease with its chunk, which is sealed: there is nothing to use it for.
-   * The holder hears so with its next response; were it left to find out, its digest would be
-   * unexplained until then, and it would get no renewal.
+   * Records that the log ended this lease by sealing its chunk. The holder is notified in the next
+   * response; otherwise its digest would not match and its session would not be renewed.
    */
   public void sealed(Lease lease) {
     Session session = sessions.get(lease.session());
-    boolean told = givenBack.contains(lease.name());
+    boolean released = givenBack.contains(lease.name());
     gone(lease.session(), lease.name());
-    if (session != null && !told) {
+    if (session != null && !released) {
       Revocation revocation = new Revocation(lease, session.endNanos);
-      revocation.put = true; // no response is sent for this alone
+      revocation.sent = true; // does not trigger a response by itself
       session.revocations.put(lease.name(), revocation);
     }
   }
 
-  /** The log has neither this lease nor its revocation any more. */
+  /** Removes a lease, and its revocation, once they are no longer in the log. */
   public void gone(SessionId id, LeaseName name) {
-    put.remove(name);
+    sent.remove(name);
     givenBack.remove(name);
     Session session = sessions.get(id);
     if (session == null) {
@@ -297,22 +297,22 @@ public final class LeaseTable {
   }
 
   /**
-   * The holder released the lease or acknowledged its revocation: it will never use it again. What
-   * the log has of it is put into no response any more.
+   * Records that the holder released the lease or acknowledged its revocation, and so will never
+   * use it again. It is not sent again, even while it is still in the log.
    */
   public void givenBack(SessionId id, LeaseName name) {
     gone(id, name);
     givenBack.add(name);
   }
 
-  /** True where the holder has given it back, and the log may not yet know. */
+  /** Whether the holder has released the lease, although the log may still contain it. */
   public boolean isGivenBack(LeaseName name) {
     return givenBack.contains(name);
   }
 
   /**
-   * When a conflicting lease may be granted: a time, past where the gate is open. Empty where only
-   * an end in the log opens it (the session's own end, which still moves with its heartbeats).
+   * The time from which a conflicting lease may be granted, which may be in the past. Empty if
+   * there is no fixed time yet, because heartbeats still extend the lease along with its session.
    */
   public Optional<Long> gate(Lease lease) {
     Session session = sessions.get(lease.session());
@@ -320,53 +320,54 @@ public final class LeaseTable {
       return Optional.of(Long.MIN_VALUE);
     }
     Revocation revocation = session.revocations.get(lease.name());
-    if (revocation != null && revocation.endWhenPut != null) {
-      return Optional.of(Math.min(revocation.endWhenPut, session.endNanos));
+    if (revocation != null && revocation.endWhenSent != null) {
+      return Optional.of(Math.min(revocation.endWhenSent, session.endNanos));
     }
     return Optional.empty();
   }
 
   /**
-   * The answer to a request whose barrier has committed. Grants and revocations returned here count
-   * as delivered from now on.
+   * Builds the response to a heartbeat whose barrier has committed. The returned grants and
+   * revocations are treated as delivered from now on.
    *
-   * @param digest of the leases that the holder had when it sent the request
-   * @param full all of them, where the request lists them
+   * @param digest the digest of the holder's leases when it sent the request
+   * @param full the holder's leases, if the request lists them
    */
   public Answer answer(SessionId id, long digest, Optional<? extends Collection<HeldLease>> full) {
     Session session = known(id);
     List<LeaseName> revocations = new ArrayList<>();
-    boolean explained;
+    boolean digestMatches;
     if (full.isPresent()) {
       revocations.addAll(takeFullList(session, full.get()));
-      explained = true;
+      digestMatches = true;
     } else {
-      explained = confirm(session, digest);
+      digestMatches = confirm(session, digest);
     }
     for (Revocation revocation : session.revocations.values()) {
-      revocation.put = true;
-      if (revocation.endWhenPut == null) {
-        revocation.endWhenPut = session.endNanos;
+      revocation.sent = true;
+      if (revocation.endWhenSent == null) {
+        revocation.endWhenSent = session.endNanos;
       }
       revocations.add(revocation.lease.name());
     }
     List<Lease> grants = new ArrayList<>();
-    // while the session is ending it is promised nothing
+    // An ending session gets no grants.
     if (!session.ending) {
       for (Grant grant : session.unconfirmed.values()) {
-        put.add(grant.lease.name());
+        sent.add(grant.lease.name());
         grants.add(grant.lease);
       }
     }
-    boolean renewed = explained && !session.ending;
-    return new Answer(renewed ? session.ttlNanos : 0, grants, revocations, !explained);
+    boolean renewed = digestMatches && !session.ending;
+    return new Answer(renewed ? session.ttlNanos : 0, grants, revocations, !digestMatches);
   }
 
   /**
-   * Leases that a full list under this leader does not name and that this leader has put into no
-   * response (E3): they are put into none from now on, so the gate is open. Asked before {@link
-   * #answer}, once a session. Who names an earlier version of the same chunk still holds that: the
-   * next one is his to be told of, and its gate covers both.
+   * Finds the leases that are missing from the holder's full list and that this leader has never
+   * sent (E3). They will never be sent, so a conflicting lease may be granted at once. Call it
+   * before {@link #answer}; only the first call for a session has an effect. A chunk that the
+   * holder lists at an earlier version is excluded: the holder still has that lease and must be
+   * sent the newer one, whose expiry covers both.
    */
   public List<Lease> neverHeld(SessionId id, Collection<HeldLease> full) {
     Session session = known(id);
@@ -378,7 +379,7 @@ public final class LeaseTable {
     full.forEach(lease -> held.add(lease.chunk()));
     List<Lease> never = new ArrayList<>();
     for (Lease lease : List.copyOf(session.leases.values())) {
-      if (!held.contains(lease.chunk()) && !put.contains(lease.name())) {
+      if (!held.contains(lease.chunk()) && !sent.contains(lease.name())) {
         never.add(lease);
         givenBack(id, lease.name());
       }
@@ -386,7 +387,7 @@ public final class LeaseTable {
     return never;
   }
 
-  /** The leases of a session that this table would promise, by chunk. */
+  /** The session's unrevoked leases, ordered by chunk. */
   public List<Lease> leasesOf(SessionId id) {
     Session session = sessions.get(id);
     return session == null ? List.of() : List.copyOf(session.leases.values());
@@ -399,26 +400,26 @@ public final class LeaseTable {
     return drained;
   }
 
-  /** True where a grant or revocation has not yet been put into any response. */
+  /** Whether the session has a grant or revocation that has never been sent. */
   public boolean hasUnsent(SessionId id) {
     Session session = sessions.get(id);
     if (session == null || session.ending) {
       return false;
     }
     for (Grant grant : session.unconfirmed.values()) {
-      if (!put.contains(grant.lease.name())) {
+      if (!sent.contains(grant.lease.name())) {
         return true;
       }
     }
     for (Revocation revocation : session.revocations.values()) {
-      if (!revocation.put) {
+      if (!revocation.sent) {
         return true;
       }
     }
     return false;
   }
 
-  /** True where the next response to this session has something to tell. */
+  /** Whether the next response to this session would carry a grant or revocation. */
   public boolean hasNews(SessionId id) {
     Session session = sessions.get(id);
     return session != null && (!session.unconfirmed.isEmpty() || !session.revocations.isEmpty());
@@ -432,7 +433,7 @@ public final class LeaseTable {
     return names;
   }
 
-  /** Answers what the holder has and the log does not give it. */
+  /** Reconciles with the holder's full list, and returns the leases in it that the log lacks. */
   private List<LeaseName> takeFullList(Session session, Collection<HeldLease> full) {
     Set<LeaseName> held = names(full);
     for (Lease lease : session.leases.values()) {
@@ -446,7 +447,7 @@ public final class LeaseTable {
     for (HeldLease one : full) {
       LeaseName name = new LeaseName(one.chunk(), one.version());
       Lease logged = session.leases.get(one.chunk());
-      // a grant of a higher version, which is on its way, replaces it
+      // A pending grant of a higher version will replace it.
       boolean known = logged != null && logged.version() >= one.version();
       if (!known && !session.revocations.containsKey(name)) {
         surplus.add(name);
@@ -456,26 +457,27 @@ public final class LeaseTable {
   }
 
   /**
-   * Responses arrive in order, and each carries all that is outstanding: so the holder has taken in
-   * the older part of the grants, and of the revocations; of what the other grants replace it has
-   * all or, where it has promised a higher version, none. The digest tells which.
+   * Matches the holder's digest against its possible states, and confirms the grants that it has
+   * received. Responses arrive in order and each carries everything outstanding, so the holder has
+   * applied a prefix of the grants and a prefix of the revocations. It still has all the leases
+   * that the remaining grants replace, or none of them if it has promised a higher version.
    */
   private static boolean confirm(Session session, long digest) {
     List<Grant> grants = List.copyOf(session.unconfirmed.values());
     long confirmed = session.digest();
     for (Grant grant : grants) {
-      confirmed -= grant.lease.summand();
+      confirmed -= grant.lease.digestTerm();
     }
     List<Revocation> revocations = List.copyOf(session.revocations.values());
     long held = confirmed;
     for (int unknown = 0; unknown <= revocations.size(); unknown++) {
-      // the newest `unknown` revocations have not yet arrived
+      // Assume that the newest `unknown` revocations have not arrived.
       if (unknown > 0) {
-        held += revocations.get(revocations.size() - unknown).lease.summand();
+        held += revocations.get(revocations.size() - unknown).lease.digestTerm();
       }
-      int taken = takenGrants(grants, digest - held);
-      if (taken >= 0) {
-        for (Grant grant : grants.subList(0, taken)) {
+      int received = receivedGrants(grants, digest - held);
+      if (received >= 0) {
+        for (Grant grant : grants.subList(0, received)) {
           session.unconfirmed.remove(grant.lease.chunk());
         }
         return true;
@@ -484,19 +486,19 @@ public final class LeaseTable {
     return false;
   }
 
-  /** How many of the grants, from the oldest, add up to this; -1 where none do. */
-  private static int takenGrants(List<Grant> grants, long sum) {
+  /** The length of the prefix of the grants whose digest is {@code sum}, or -1 if there is none. */
+  private static int receivedGrants(List<Grant> grants, long sum) {
     long replaced = 0;
     for (Grant grant : grants) {
       replaced += grant.replaced;
     }
-    long taken = 0;
+    long received = 0;
     for (int count = 0; count <= grants.size(); count++) {
-      if (sum == taken || sum == taken + replaced) {
+      if (sum == received || sum == received + replaced) {
         return count;
       }
       if (count < grants.size()) {
-        taken += grants.get(count).lease.summand();
+        received += grants.get(count).lease.digestTerm();
         replaced -= grants.get(count).replaced;
       }
     }

@@ -39,130 +39,131 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One version of one chunk on its way from Begin to Activate (protocol, section 4).
+ * Plans one version change of one chunk, from Begin to Activate (protocol, section 4).
  *
  * <h2>How it works</h2>
  *
- * What the log says of the change is an argument; what this class remembers is only what replicas
- * answered to the leader of now. {@link #plan} is asked after every event and at the time that it
- * names; it says which commands the servers should have by now (whoever sends them repeats them),
- * and what to propose next. So a lost message, a lost answer and a new leader are nothing special.
+ * The logged state of the change is passed in; this class stores only the replicas' replies to the
+ * current leader. {@link #plan} is called after every event and at the deadline that it returns. It
+ * gives the commands that the servers should have received by now, which the caller retransmits,
+ * and the next log entry to propose. Lost messages and leader changes therefore need no special
+ * handling.
  *
- * <h2>Whom it waits for</h2>
+ * <h2>Choosing the seed</h2>
  *
- * For no member against which there is evidence, and for the others at most {@link #PATIENCE_NANOS}
- * after the first usable answer: any one certain member has all that was acknowledged, because an
- * acknowledgement took them all. For the same reason any of them may seed: a seed that reaches
- * nobody, though the others are heard here, is passed over in the next version, even where it has
- * accepted more: that was never active. Without any certain member it waits for every member of the
- * active configuration, and never starts below what anyone knows to be committed.
+ * The seed is the replica whose history the others adopt. An acknowledgement requires every member,
+ * so any one certain member has all acknowledged data and can be the seed. The change therefore
+ * waits at most {@link #PATIENCE_NANOS} after the first usable reply, and not at all for members
+ * suspected of failure. A seed that reaches no other member, although the master can, is skipped in
+ * the next version. That is safe even if it has accepted a higher version, which was never
+ * activated. If no member is certain, the change waits for every member of the active
+ * configuration. It never starts a version below a serial that any member knows to be committed.
  *
- * <h2>Who needs a copy</h2>
+ * <h2>Members that need a full copy</h2>
  *
- * A member that lost records which the seed's journal has no more (they are in the seed's content)
- * cannot be brought to the seed's history record by record. That is nobody's fault: neither is the
- * seed passed over for it, nor is the member waited for. It does not count for a version with that
- * seed, nor for the next ones ({@link #needsCopy}); where too few are left, the change waits,
- * sealed and with no seed named, until repair has made a copy that can take part ({@link
- * #loneSeed}).
+ * A member cannot catch up from the seed's journal if the records it lacks have already been
+ * trimmed from it. Neither side has failed, so the seed is kept and the member is not waited for.
+ * The member is left out of this and later versions with that seed ({@link #needsCopy}). If too few
+ * members remain, the change stays in the seal phase, with no seed logged, until repair has created
+ * a replica that can take part ({@link #loneSeed}).
  *
- * <p>Times are nanoseconds of the master's clock. Pure; the control loop is its only user.
+ * <p>Times are nanoseconds on the master's clock. No I/O; control loop only.
  */
 public final class Reconfiguration {
-  /** How long the others are waited for, once it could go on without them. */
+  /** How long to wait for the remaining members once the change could proceed without them. */
   public static final long PATIENCE_NANOS = 100_000_000;
 
   /**
-   * The same for a change that is made for a joining copy: without it there would be no point, and
-   * it has up to 4 MiB to take over and to make durable.
+   * The longer wait of a change that adds a learner. Such a change is pointless without the
+   * learner, which may have up to 4 MiB to receive and make durable.
    */
   public static final long JOIN_PATIENCE_NANOS = 2_000_000_000;
 
   private static final long STALLED_NANOS = 5_000_000_000L;
 
-  /**
-   * A seed that has reached nobody for so long, while all are heard here, may be the one cut off.
-   */
-  private static final long ALONE_NANOS = 2_000_000_000L;
+  /** A seed that reaches no member for this long, although the master can, may be partitioned. */
+  private static final long ISOLATED_SEED_NANOS = 2_000_000_000L;
 
-  /** What the master knows of servers now. */
+  /** The master's current view of the chunkservers. */
   public interface Servers {
-    /** The session of the incarnation that is registered and not ended. */
+    /** The session of the registered incarnation, unless it has ended. */
     Optional<SessionId> session(ServerId server);
 
-    /** The registered incarnation; empty where its session has ended. */
+    /** The registered incarnation; empty if its session has ended. */
     Optional<Long> incarnation(ServerId server);
 
-    /** There is evidence that it is not there: silent, stream reset, session ended. */
+    /** Whether the server seems down: it is silent, its stream was reset or its session ended. */
     boolean suspect(ServerId server);
 
-    /** It is to get no leases. */
+    /** Whether the server is being drained and so should get no leases. */
     boolean draining(ServerId server);
 
-    /** How many chunk leases it holds. */
+    /** The number of chunk leases that the server holds. */
     int leases(ServerId server);
 
-    /** Where peers reach it. */
+    /** The address at which other chunkservers reach the server. */
     ServerAddress address(ServerId server);
   }
 
   /**
    * The chunk's settings that the change needs.
    *
-   * @param minReplicas fewest members of a configuration
-   * @param goal members of a configuration, where there are as many; never more
-   * @param fenceFloor smallest token that frames of the file may carry
-   * @param caughtUp learners that may join
+   * @param minReplicas the minimum number of members
+   * @param goal the replication factor, which is also the maximum number of members
+   * @param fenceFloor the smallest fencing token that the file's frames may carry
+   * @param caughtUp the learners that may join
    */
   public record Settings(int minReplicas, int goal, long fenceFloor, Set<ReplicaId> caughtUp) {}
 
   /**
-   * What is to be done now.
+   * The next step of the change.
    *
-   * @param proposal the next entry, where its time has come
-   * @param commands what each server should have been told by now
-   * @param waiting what is waited for, and until when
+   * @param proposal the next log entry, if one is due
+   * @param commands the command that each server should have received by now
+   * @param waiting what the change is waiting for, if anything
    */
   public record Plan(
       Optional<Operation> proposal, Map<ServerId, Command> commands, Optional<Waiting> waiting) {}
 
   /**
-   * One clear sentence for people; the instant is when it is looked at again at the latest.
+   * What a change is waiting for.
    *
-   * @param untilNanos {@link Long#MAX_VALUE} where only an event helps
+   * @param what a description for operators
+   * @param untilNanos the latest time to plan again; {@link Long#MAX_VALUE} if only an event can
+   *     unblock the change
    */
   public record Waiting(String what, Optional<ServerId> whom, long untilNanos) {}
 
-  private record Answered(ServerId server, SealAnswer answer, long incarnation) {}
+  private record Reply(ServerId server, SealAnswer answer, long incarnation) {}
 
   private record Started(VersionStarted start, long incarnation) {}
 
-  private record Copy(ServerId server, ReplicaId replica) {
-    static Copy of(Member member) {
-      return new Copy(member.server(), member.replica());
+  private record ReplicaKey(ServerId server, ReplicaId replica) {
+    static ReplicaKey of(Member member) {
+      return new ReplicaKey(member.server(), member.replica());
     }
   }
 
-  /** A seed whose journal begins after this serial, which is the last one of a copy. */
+  /** Records that this seed's journal does not reach back to a replica's last serial. */
   private record Gap(ServerId seed, long lastSerial) {}
 
   private final long version;
   private final long begunNanos;
-  private final Map<ServerId, Answered> answers = new TreeMap<>();
+  private final Map<ServerId, Reply> answers = new TreeMap<>();
   private final Map<ServerId, Started> starts = new TreeMap<>();
   private final Set<ServerId> blamed = new TreeSet<>();
 
-  /** Copies that a seed's journal does not reach; they carry over to the next version. */
-  private final Map<Copy, Gap> gaps = new LinkedHashMap<>();
+  /** Replicas that cannot catch up from a seed's journal. Carried over to the next version. */
+  private final Map<ReplicaKey, Gap> gaps = new LinkedHashMap<>();
 
-  /** Targets that this version's seed said it could not bring to its history. */
-  private final Set<ServerId> refused = new TreeSet<>();
+  /** Targets that this version's seed has reported as unreachable. */
+  private final Set<ServerId> unreachableTargets = new TreeSet<>();
 
   /** An operator's choices for the next primary. Not logged: a new leader chooses freely. */
   private Set<ServerId> preferred = Set.of();
 
-  /** Who seeds, or would, as of the last plan. */
-  private @Nullable ServerId leading;
+  /** The logged or best candidate seed, as of the last plan. */
+  private @Nullable ServerId currentSeed;
 
   private @Nullable ServerId loneSeed;
 
@@ -180,8 +181,9 @@ public final class Reconfiguration {
   private @Nullable Long recoveringSince;
 
   /**
-   * @param version of the pending change
-   * @param blamed members against which there is evidence from elsewhere
+   * Starts tracking a pending change.
+   *
+   * @param blamed members that have been reported as failed
    */
   public Reconfiguration(long version, Set<ServerId> blamed, long now) {
     this.version = version;
@@ -189,7 +191,7 @@ public final class Reconfiguration {
     this.blamed.addAll(blamed);
   }
 
-  /** The change goes on in another version: what is known of its members stays known. */
+  /** Continues a change in a new version, keeping what is known about its members. */
   public Reconfiguration(long version, Reconfiguration before, long now) {
     this(version, before.blamed, now);
     gaps.putAll(before.gaps);
@@ -201,17 +203,17 @@ public final class Reconfiguration {
     return version;
   }
 
-  /** When this leader took the change up. */
+  /** When this leader began to track the change. */
   public long begunNanos() {
     return begunNanos;
   }
 
-  /** Members that are not waited for. */
+  /** Members that were reported as failed and are not waited for. */
   public Set<ServerId> blamed() {
     return Set.copyOf(blamed);
   }
 
-  /** Somebody could not reach this member. */
+  /** Records a report that this member is unreachable. */
   public void blame(ServerId server) {
     blamed.add(server);
   }
@@ -221,72 +223,74 @@ public final class Reconfiguration {
     preferred = successors;
   }
 
-  /** A replica has promised; false where the answer is of another version. */
+  /** Records a replica's promise. Returns false if it is for another version. */
   public boolean sealed(ServerId server, long incarnation, SealAnswer answer) {
     if (answer.version() != version || answer.promised() > version) {
       return false;
     }
-    answers.put(server, new Answered(server, answer, incarnation));
-    Copy copy = new Copy(server, answer.replica());
-    Gap gap = gaps.get(copy);
+    answers.put(server, new Reply(server, answer, incarnation));
+    ReplicaKey key = new ReplicaKey(server, answer.replica());
+    Gap gap = gaps.get(key);
     if (gap != null && answer.lastSerial() > gap.lastSerial()) {
-      gaps.remove(copy); // it has taken records since: perhaps it can take the rest
+      gaps.remove(key); // it has advanced, so it may be able to catch up now
     }
     return true;
   }
 
   /**
-   * A replica that had answered that it is damaged says that it is not any more: its disk had no
-   * room, and has. What it answered is void, and it is asked again; false where it had not.
+   * Discards the DAMAGED reply of a replica that has recovered from a full disk, so that it is
+   * asked again. Returns false if there was no such reply.
    */
   public boolean mended(ServerId server, ReplicaId replica) {
-    Answered answered = answers.get(server);
-    boolean news =
-        answered != null
-            && answered.answer.replica().equals(replica)
-            && answered.answer.certainty() == Certainty.DAMAGED;
-    if (news) {
+    Reply reply = answers.get(server);
+    boolean wasDamaged =
+        reply != null
+            && reply.answer.replica().equals(replica)
+            && reply.answer.certainty() == Certainty.DAMAGED;
+    if (wasDamaged) {
       answers.remove(server);
     }
-    return news;
+    return wasDamaged;
   }
 
-  /** The seed of this version cannot bring this target to its history. */
+  /** Records that this version's seed cannot bring the target up to date. */
   public void targetFailed(ServerId seed, Member target, MemberFailure failure) {
     switch (failure) {
-      case UNREACHABLE -> refused.add(target.server());
+      case UNREACHABLE -> unreachableTargets.add(target.server());
       case NEEDS_COPY -> {
-        Answered answered = answers.get(target.server());
-        long last = answered == null ? -1 : answered.answer.lastSerial();
-        gaps.put(Copy.of(target), new Gap(seed, last));
+        Reply reply = answers.get(target.server());
+        long last = reply == null ? -1 : reply.answer.lastSerial();
+        gaps.put(ReplicaKey.of(target), new Gap(seed, last));
       }
     }
   }
 
   /**
-   * True where a seed has said that records alone do not bring this copy to its history. It falls
-   * away when the copy has taken more records, and does not count while another seed leads.
+   * Whether a seed has reported that this replica cannot catch up from its journal. The report is
+   * discarded when the replica advances, and ignored while another server is the seed.
    */
   public boolean needsCopy(Member member) {
-    Gap gap = gaps.get(Copy.of(member));
-    return gap != null && (leading == null || leading.equals(gap.seed()));
+    Gap gap = gaps.get(ReplicaKey.of(member));
+    return gap != null && (currentSeed == null || currentSeed.equals(gap.seed()));
   }
 
   private boolean canFollow(Member member, ServerId seed) {
-    Gap gap = gaps.get(Copy.of(member));
+    Gap gap = gaps.get(ReplicaKey.of(member));
     return gap == null || !gap.seed().equals(seed);
   }
 
   /**
-   * The member with which this change would go on, if only there were enough others: it is certain,
-   * and has promised this version, so it has all that was ever acknowledged. As of the last plan;
-   * empty where nothing is lacking, or a seed is named, or no certain member is known.
+   * The member that would be the seed if there were enough other replicas, as of the last plan. It
+   * is certain and has promised this version, so it has all acknowledged data. Empty if there are
+   * enough replicas, a seed is already logged, or no member is known to be certain.
    */
   public Optional<ServerId> loneSeed() {
     return Optional.ofNullable(loneSeed);
   }
 
-  /** A replica has the version start on disk; false where it is of another version. */
+  /**
+   * Records that a replica has made the version start durable. False if it is for another version.
+   */
   public boolean started(ServerId server, long incarnation, VersionStarted start) {
     if (start.version() != version) {
       return false;
@@ -295,17 +299,17 @@ public final class Reconfiguration {
     return true;
   }
 
-  /** What a member has promised at most, by its answers here. */
+  /** The server's latest reply to this version's seal command. */
   public Optional<SealAnswer> answerOf(ServerId server) {
-    return Optional.ofNullable(answers.get(server)).map(Answered::answer);
+    return Optional.ofNullable(answers.get(server)).map(Reply::answer);
   }
 
-  /** What to do now; {@code chunk} has this version pending. */
+  /** Plans the next step. This version must be pending in {@code chunk}. */
   public Plan plan(ChunkEntry chunk, Servers servers, Settings settings, long now) {
     Pending pending = chunk.pending().orElseThrow();
     loneSeed = null;
     lacksReplicas = false;
-    leading = pending.seed().map(Seed::server).orElse(null);
+    currentSeed = pending.seed().map(Seed::server).orElse(null);
     return pending.seed().isEmpty()
         ? sealing(chunk, pending, servers, settings, now)
         : pending.step() == ChunkEntry.Step.BEGUN
@@ -313,45 +317,45 @@ public final class Reconfiguration {
             : recovering(chunk, pending, servers, settings, now);
   }
 
-  // ------------------------------------------------------------------ seal
+  // Seal phase: collect promises and choose the seed.
 
   private Plan sealing(
       ChunkEntry chunk, Pending pending, Servers servers, Settings settings, long now) {
     Map<ServerId, Command> commands = sealCommands(chunk, servers);
-    List<Answered> certain = new ArrayList<>();
-    List<Answered> uncertain = new ArrayList<>();
+    List<Reply> certain = new ArrayList<>();
+    List<Reply> uncertain = new ArrayList<>();
     List<ServerId> silent = new ArrayList<>();
     List<ServerId> awaited = new ArrayList<>();
     long committed = 0;
     for (Member member : chunk.active().members()) {
       if (chunk.isReplaced(member)) {
-        continue; // it has answered that it has nothing that counts
+        continue; // it has already reported that it has no usable replica
       }
-      Answered answered = answerIn(member, servers);
-      if (answered == null) {
+      Reply reply = currentReply(member, servers);
+      if (reply == null) {
         silent.add(member.server());
         if (!servers.suspect(member.server()) && !blamed.contains(member.server())) {
           awaited.add(member.server());
         }
         continue;
       }
-      committed = Math.max(committed, answered.answer.committedSerial());
-      switch (answered.answer.certainty()) {
-        case CERTAIN -> certain.add(answered);
-        case UNCERTAIN -> uncertain.add(answered);
+      committed = Math.max(committed, reply.answer.committedSerial());
+      switch (reply.answer.certainty()) {
+        case CERTAIN -> certain.add(reply);
+        case UNCERTAIN -> uncertain.add(reply);
         case DAMAGED, UNKNOWN_CHUNK -> {
-          // never counts as empty, and never seeds
+          // Never treated as empty, and never the seed.
         }
       }
     }
     boolean useUncertain = certain.isEmpty() && silent.isEmpty();
     if (!useUncertain) {
-      // What the log has as the chunk's end, or its version's start, all members have stored. Who
-      // says that he is certain and has less has lost it unawares.
+      // Every member has stored the logged seal or version start. One that claims to be certain but
+      // has less has lost data without noticing.
       committed = Math.max(committed, chunk.committedSerial());
     }
-    List<Answered> usable = new ArrayList<>();
-    for (Answered candidate : useUncertain ? uncertain : certain) {
+    List<Reply> usable = new ArrayList<>();
+    for (Reply candidate : useUncertain ? uncertain : certain) {
       boolean started = useUncertain || candidate.answer.accepted() >= chunk.active().version();
       if (started && candidate.answer.lastSerial() >= committed) {
         usable.add(candidate);
@@ -363,18 +367,18 @@ public final class Reconfiguration {
     if (usableSince == null) {
       usableSince = now;
     }
-    Answered best = best(usable, useUncertain);
-    leading = best.server;
+    Reply best = best(usable, useUncertain);
+    currentSeed = best.server;
     awaited.addAll(awaitedLearners(chunk, servers, settings));
-    List<Participant> able = ableToJoin(chunk, best.server, servers, settings);
-    if (able.size() < settings.minReplicas()) {
+    List<Participant> eligible = eligibleParticipants(chunk, best.server, servers, settings);
+    if (eligible.size() < settings.minReplicas()) {
       loneSeed = useUncertain ? null : best.server;
       lacksReplicas = true;
       return waiting(
           commands,
           new Waiting(
               "more replicas: only "
-                  + able.size()
+                  + eligible.size()
                   + " of at least "
                   + settings.minReplicas()
                   + " are reachable",
@@ -388,12 +392,13 @@ public final class Reconfiguration {
     }
     return proposal(
         commands,
-        recover(chunk, new Seed(best.server, best.incarnation), able, pending, servers, settings));
+        recover(
+            chunk, new Seed(best.server, best.incarnation), eligible, pending, servers, settings));
   }
 
-  private Answered best(List<Answered> usable, boolean uncertain) {
-    Answered best = usable.get(0);
-    for (Answered candidate : usable) {
+  private Reply best(List<Reply> usable, boolean uncertain) {
+    Reply best = usable.get(0);
+    for (Reply candidate : usable) {
       boolean worse = !uncertain && isWorse(candidate, best);
       boolean better = !uncertain && isWorse(best, candidate);
       if (better || (!worse && isAhead(candidate.answer, best.answer))) {
@@ -404,7 +409,7 @@ public final class Reconfiguration {
   }
 
   private static Waiting noUsableSeed(
-      List<Answered> certain, List<Answered> uncertain, List<ServerId> silent, long committed) {
+      List<Reply> certain, List<Reply> uncertain, List<ServerId> silent, long committed) {
     String what;
     if (!certain.isEmpty()) {
       what = "a replica with everything committed (serial " + committed + ")";
@@ -420,8 +425,8 @@ public final class Reconfiguration {
     return new Waiting(what, first(silent), Long.MAX_VALUE);
   }
 
-  /** There is evidence against this one, and none against the other. */
-  private boolean isWorse(Answered one, Answered other) {
+  /** Whether the first was reported as failed and the second was not. */
+  private boolean isWorse(Reply one, Reply other) {
     return blamed.contains(one.server) && !blamed.contains(other.server);
   }
 
@@ -431,45 +436,46 @@ public final class Reconfiguration {
         : one.lastSerial() > other.lastSerial();
   }
 
-  /** The seed and as many others as the goal asks for: who is being emptied goes first. */
+  /** Chooses the seed's targets, up to the replication factor. Draining servers are chosen last. */
   private static RecoverChange recover(
       ChunkEntry chunk,
       Seed seed,
-      List<Participant> able,
+      List<Participant> eligible,
       Pending pending,
       Servers servers,
       Settings settings) {
     List<Participant> targets = new ArrayList<>();
     List<Participant> draining = new ArrayList<>();
-    for (Participant participant : able) {
+    for (Participant participant : eligible) {
       ServerId server = participant.member().server();
       if (!server.equals(seed.server())) {
         (servers.draining(server) ? draining : targets).add(participant);
       }
     }
     targets.addAll(draining);
-    int most = Math.max(settings.goal(), settings.minReplicas()) - 1;
+    int maxTargets = Math.max(settings.goal(), settings.minReplicas()) - 1;
     return new RecoverChange(
         chunk.handle(),
         pending.version(),
         seed,
-        List.copyOf(targets.subList(0, Math.min(most, targets.size()))));
+        List.copyOf(targets.subList(0, Math.min(maxTargets, targets.size()))));
   }
 
   private Plan seedNamedByBegin(
       ChunkEntry chunk, Pending pending, Servers servers, Settings settings, long now) {
     Seed seed = pending.seed().orElseThrow();
     if (lostSeed(chunk, seed, servers)) {
-      return proposal(Map.of(), again(chunk, pending));
+      return proposal(Map.of(), nextVersion(chunk, pending));
     }
     Map<ServerId, Command> commands = sealCommands(chunk, servers);
-    List<Participant> able = ableToJoin(chunk, seed.server(), servers, settings);
+    List<Participant> eligible = eligibleParticipants(chunk, seed.server(), servers, settings);
     boolean seedSealed =
-        able.stream().anyMatch(participant -> participant.member().server().equals(seed.server()));
+        eligible.stream()
+            .anyMatch(participant -> participant.member().server().equals(seed.server()));
     List<ServerId> awaited = new ArrayList<>();
     for (Member member : chunk.active().members()) {
       ServerId server = member.server();
-      if (answerIn(member, servers) == null
+      if (currentReply(member, servers) == null
           && !chunk.isReplaced(member)
           && !servers.suspect(server)
           && !blamed.contains(server)) {
@@ -482,12 +488,12 @@ public final class Reconfiguration {
     }
     long until = usableSince == null ? Long.MAX_VALUE : usableSince + patience(pending);
     if (!seedSealed
-        || able.size() < settings.minReplicas()
+        || eligible.size() < settings.minReplicas()
         || (!awaited.isEmpty() && now < until)) {
       return waiting(
           commands, new Waiting("members to confirm version " + version, first(awaited), until));
     }
-    return proposal(commands, recover(chunk, seed, able, pending, servers, settings));
+    return proposal(commands, recover(chunk, seed, eligible, pending, servers, settings));
   }
 
   /** A planned change should not drop a replica that is merely slow. */
@@ -498,30 +504,30 @@ public final class Reconfiguration {
     return planned ? JOIN_PATIENCE_NANOS : PATIENCE_NANOS;
   }
 
-  /** Members and learners that have promised this version and can take the seed's history. */
-  private List<Participant> ableToJoin(
+  /** Members and learners that have promised this version and can catch up from the seed. */
+  private List<Participant> eligibleParticipants(
       ChunkEntry chunk, ServerId seed, Servers servers, Settings settings) {
-    List<Participant> able = new ArrayList<>();
+    List<Participant> eligible = new ArrayList<>();
     for (Member member : chunk.active().members()) {
-      Answered answered = answerIn(member, servers);
-      if (answered != null
+      Reply reply = currentReply(member, servers);
+      if (reply != null
           && canFollow(member, seed)
-          && (answered.answer.certainty() == Certainty.CERTAIN
-              || answered.answer.certainty() == Certainty.UNCERTAIN)) {
-        able.add(new Participant(member, answered.incarnation));
+          && (reply.answer.certainty() == Certainty.CERTAIN
+              || reply.answer.certainty() == Certainty.UNCERTAIN)) {
+        eligible.add(new Participant(member, reply.incarnation));
       }
     }
     for (Learner learner : chunk.learners()) {
-      Answered answered = answerIn(learner.member(), servers);
-      if (answered != null
+      Reply reply = currentReply(learner.member(), servers);
+      if (reply != null
           && canFollow(learner.member(), seed)
           && settings.caughtUp().contains(learner.member().replica())
-          && answered.answer.certainty() != Certainty.DAMAGED
-          && answered.answer.certainty() != Certainty.UNKNOWN_CHUNK) {
-        able.add(new Participant(learner.member(), answered.incarnation));
+          && reply.answer.certainty() != Certainty.DAMAGED
+          && reply.answer.certainty() != Certainty.UNKNOWN_CHUNK) {
+        eligible.add(new Participant(learner.member(), reply.incarnation));
       }
     }
-    return able;
+    return eligible;
   }
 
   /** Caught-up learners that have not promised yet; they are waited for like members. */
@@ -530,7 +536,7 @@ public final class Reconfiguration {
     for (Learner learner : chunk.learners()) {
       ServerId server = learner.member().server();
       if (settings.caughtUp().contains(learner.member().replica())
-          && answerIn(learner.member(), servers) == null
+          && currentReply(learner.member(), servers) == null
           && !servers.suspect(server)
           && !blamed.contains(server)) {
         awaited.add(server);
@@ -539,23 +545,26 @@ public final class Reconfiguration {
     return awaited;
   }
 
-  /** Everyone is told until the version starts: a member that comes late may still be needed. */
+  /** Asks every replica that has not replied, because even a late one may still be needed. */
   private Map<ServerId, Command> sealCommands(ChunkEntry chunk, Servers servers) {
     Map<ServerId, Command> commands = new LinkedHashMap<>();
     for (Member member : chunk.active().members()) {
       if (chunk.isReplaced(member)) {
         continue;
       }
-      Optional<Configuration> birth =
+      Optional<Configuration> initialConfiguration =
           chunk.mayBeBorn(member) ? Optional.of(chunk.active()) : Optional.empty();
-      // A disk may have had no room for a birth: then it is asked again, until there is some.
-      if (answerIn(member, servers) == null || (birth.isPresent() && hasNothing(member, servers))) {
-        commands.put(member.server(), new SealCommand(chunk.spec(), member, version, birth));
+      // Creating the replica may have failed on a full disk, so keep asking until it succeeds.
+      if (currentReply(member, servers) == null
+          || (initialConfiguration.isPresent() && hasNothing(member, servers))) {
+        commands.put(
+            member.server(), new SealCommand(chunk.spec(), member, version, initialConfiguration));
       }
     }
     for (Learner learner : chunk.learners()) {
-      // A seal may come before the copy: then it is asked again, until there is one.
-      if (answerIn(learner.member(), servers) == null || hasNothing(learner.member(), servers)) {
+      // The seal command may arrive before the learner's replica exists, so keep asking.
+      if (currentReply(learner.member(), servers) == null
+          || hasNothing(learner.member(), servers)) {
         commands.put(
             learner.member().server(),
             new SealCommand(chunk.spec(), learner.member(), version, Optional.empty()));
@@ -564,7 +573,7 @@ public final class Reconfiguration {
     return commands;
   }
 
-  // ------------------------------------------------------------------ recover and activate
+  // Recovery phase: bring the targets up to date, then activate or seal.
 
   private Plan recovering(
       ChunkEntry chunk, Pending pending, Servers servers, Settings settings, long now) {
@@ -573,7 +582,7 @@ public final class Reconfiguration {
     }
     Seed seed = pending.seed().orElseThrow();
     if (lostSeed(chunk, seed, servers)) {
-      return proposal(Map.of(), again(chunk, pending));
+      return proposal(Map.of(), nextVersion(chunk, pending));
     }
     List<Participant> all = new ArrayList<>();
     memberAt(chunk, seed.server())
@@ -590,7 +599,7 @@ public final class Reconfiguration {
         started.add(participant);
         possible++;
       } else if (!canFollow(participant.member(), seed.server())) {
-        continue; // not in this version
+        continue; // needs a full copy, so it is left out of this version
       } else if (same && !servers.suspect(server)) {
         awaited.add(server);
         possible++;
@@ -612,21 +621,21 @@ public final class Reconfiguration {
               settings.fenceFloor()));
     }
     if (possible < settings.minReplicas()) {
-      return proposal(Map.of(), again(chunk, pending));
+      return proposal(Map.of(), nextVersion(chunk, pending));
     }
     if (started.size() < settings.minReplicas()) {
-      boolean passedOver = reachesNobody(chunk, seed, started, awaited);
-      long limit = recoveringSince + (passedOver ? ALONE_NANOS : STALLED_NANOS);
-      boolean cutOff = passedOver && !sourceReplaced && refused.containsAll(awaited);
+      boolean isolated = isSeedIsolated(chunk, seed, started, awaited);
+      long limit = recoveringSince + (isolated ? ISOLATED_SEED_NANOS : STALLED_NANOS);
+      boolean cutOff = isolated && !sourceReplaced && unreachableTargets.containsAll(awaited);
       if (cutOff || now >= limit) {
-        if (passedOver) {
+        if (isolated) {
           sourceReplaced = true;
-          blamed.clear(); // who blamed the others was cut off from them
+          blamed.clear(); // the reports against the others came from the partitioned seed
           blamed.add(seed.server());
         } else {
           blamed.addAll(awaited);
         }
-        return proposal(Map.of(), again(chunk, pending));
+        return proposal(Map.of(), nextVersion(chunk, pending));
       }
       return waiting(
           commands,
@@ -635,7 +644,7 @@ public final class Reconfiguration {
     if (enoughSince == null) {
       enoughSince = now;
     }
-    awaited.removeAll(refused); // asked again, but not waited for
+    awaited.removeAll(unreachableTargets); // still retried, but not waited for
     if (!awaited.isEmpty() && now < enoughSince + patience(pending)) {
       return waiting(
           commands,
@@ -647,8 +656,8 @@ public final class Reconfiguration {
     return finish(chunk, pending, started, commands, servers, settings);
   }
 
-  /** True where another member, which is heard and not blamed, could seed instead. */
-  private boolean reachesNobody(
+  /** Whether the seed has reached no target, and a reachable member could replace it. */
+  private boolean isSeedIsolated(
       ChunkEntry chunk, Seed seed, List<Participant> started, List<ServerId> awaited) {
     boolean alone = started.stream().allMatch(one -> one.member().server().equals(seed.server()));
     return alone
@@ -672,7 +681,7 @@ public final class Reconfiguration {
     VersionStarted start = startOf(started.get(0));
     for (Participant participant : started) {
       if (startOf(participant).firstSerial() != start.firstSerial()) {
-        // one seed, one incarnation: cannot be, and must not be activated if it is
+        // Impossible with one seed in one incarnation; never activate such a version.
         throw new IllegalStateException(
             "version starts differ chunk=" + chunk.handle() + " " + start + " " + participant);
       }
@@ -688,8 +697,8 @@ public final class Reconfiguration {
     }
     ServerId chosen = primary.get().member().server();
     SessionId session = servers.session(chosen).orElseThrow();
-    if (!gateIsOpenFor(chunk, session)) {
-      return openGate(chunk, commands);
+    if (!canGrantTo(chunk, session)) {
+      return awaitLeaseEnd(chunk, commands);
     }
     List<Participant> members = new ArrayList<>();
     members.add(primary.get());
@@ -717,12 +726,13 @@ public final class Reconfiguration {
       Map<ServerId, Command> commands,
       Settings settings) {
     boolean overwrites = false;
-    for (Answered answered : answers.values()) {
-      overwrites |= answered.answer.overwritesAboveCommitted();
+    for (Reply reply : answers.values()) {
+      overwrites |= reply.answer.overwritesAboveCommitted();
     }
-    // The history is the seed's: a leader that has not heard that one cannot know, and waits too.
+    // The history comes from the seed. Without its reply, this leader cannot rule out uncommitted
+    // overwrites, so it also waits for the lease to end.
     if ((overwrites || !answers.containsKey(start.seed())) && chunk.lease().isPresent()) {
-      return openGate(chunk, commands);
+      return awaitLeaseEnd(chunk, commands);
     }
     return proposal(
         commands,
@@ -737,26 +747,25 @@ public final class Reconfiguration {
   }
 
   /**
-   * The holder is not to go on. Where that was not known when the change began (a primary that is
-   * alive, but answered too late to take part), its lease is not revoked yet: without that it would
-   * be renewed for ever.
+   * Waits for the old lease to end, revoking it first if necessary. It is still unrevoked if the
+   * primary is alive but replied too late to take part, and would otherwise be renewed forever.
    */
-  private static Plan openGate(ChunkEntry chunk, Map<ServerId, Command> commands) {
+  private static Plan awaitLeaseEnd(ChunkEntry chunk, Map<ServerId, Command> commands) {
     ChunkEntry.Lease lease = chunk.lease().orElseThrow();
     return lease.revoked()
-        ? waiting(commands, gate(chunk))
+        ? waiting(commands, leaseWait(chunk))
         : proposal(
             commands,
             new RevokeLease(new LeaseId(chunk.handle(), lease.version(), lease.session())));
   }
 
-  /** True where the chunk's record has no lease that forbids this session's. */
-  private static boolean gateIsOpenFor(ChunkEntry chunk, SessionId session) {
+  /** Whether the chunk has no logged lease that conflicts with a grant to this session. */
+  private static boolean canGrantTo(ChunkEntry chunk, SessionId session) {
     return chunk.lease().isEmpty()
         || (chunk.lease().get().session().equals(session) && !chunk.lease().get().revoked());
   }
 
-  private static Waiting gate(ChunkEntry chunk) {
+  private static Waiting leaseWait(ChunkEntry chunk) {
     return new Waiting(
         "the lease of version " + chunk.lease().orElseThrow().version() + " to end",
         Optional.of(chunk.lease().orElseThrow().server()),
@@ -799,17 +808,17 @@ public final class Reconfiguration {
     return servers.leases(one) < servers.leases(other);
   }
 
-  /** A named seed that has registered since, cannot be reached, or proved bad, is none. */
+  /** Whether the logged seed has re-registered, is unreachable or has proved unusable. */
   private boolean lostSeed(ChunkEntry chunk, Seed seed, Servers servers) {
     if (!servers.incarnation(seed.server()).equals(Optional.of(seed.incarnation()))
         || servers.suspect(seed.server())) {
       return true;
     }
-    Answered answered = answers.get(seed.server());
-    if (answered == null || answered.incarnation != seed.incarnation()) {
+    Reply reply = answers.get(seed.server());
+    if (reply == null || reply.incarnation != seed.incarnation()) {
       return false;
     }
-    return switch (answered.answer.certainty()) {
+    return switch (reply.answer.certainty()) {
       case CERTAIN -> false;
       case UNCERTAIN -> anyCertain(chunk, servers);
       case DAMAGED, UNKNOWN_CHUNK -> true;
@@ -817,32 +826,32 @@ public final class Reconfiguration {
   }
 
   /**
-   * True where this member needs a whole copy: it has answered, in its present incarnation, that it
-   * has no good one, or its seed cannot bring it up record by record ({@link #needsCopy}).
+   * Whether the member needs a full copy: its current incarnation has reported that it has no valid
+   * replica, or it cannot catch up from the seed's journal ({@link #needsCopy}).
    */
   public boolean lacks(Member member, Servers servers) {
     if (needsCopy(member)) {
       return true;
     }
-    Answered answered = answerIn(member, servers);
-    return answered != null
-        && switch (answered.answer.certainty()) {
+    Reply reply = currentReply(member, servers);
+    return reply != null
+        && switch (reply.answer.certainty()) {
           case CERTAIN, UNCERTAIN -> false;
           case DAMAGED, UNKNOWN_CHUNK -> true;
         };
   }
 
   /**
-   * True where this member's copy can be of no use to a change whose seed has all that was
-   * acknowledged: it has answered, in its present incarnation, that it knows nothing of the chunk,
-   * or has lost records in a power cut which the seed can only give it as a whole copy. A damaged
-   * copy is not meant: it may be whole, on a disk that has no room.
+   * Whether the member's replica is useless to a change whose seed has all acknowledged data. That
+   * is so if its current incarnation does not have the chunk, or lost records in a power failure
+   * and needs a full copy. A DAMAGED replica does not count, because it may be intact on a full
+   * disk.
    */
   public boolean isLost(Member member, Servers servers) {
-    Answered answered = answerIn(member, servers);
-    return answered != null
-        && (answered.answer.certainty() == Certainty.UNKNOWN_CHUNK
-            || (answered.answer.certainty() == Certainty.UNCERTAIN && needsCopy(member)));
+    Reply reply = currentReply(member, servers);
+    return reply != null
+        && (reply.answer.certainty() == Certainty.UNKNOWN_CHUNK
+            || (reply.answer.certainty() == Certainty.UNCERTAIN && needsCopy(member)));
   }
 
   /**
@@ -854,21 +863,21 @@ public final class Reconfiguration {
   }
 
   private boolean hasNothing(Member member, Servers servers) {
-    Answered answered = answerIn(member, servers);
-    return answered != null && answered.answer.certainty() == Certainty.UNKNOWN_CHUNK;
+    Reply reply = currentReply(member, servers);
+    return reply != null && reply.answer.certainty() == Certainty.UNKNOWN_CHUNK;
   }
 
   private boolean anyCertain(ChunkEntry chunk, Servers servers) {
     for (Member member : chunk.active().members()) {
-      Answered answered = answerIn(member, servers);
-      if (answered != null && answered.answer.certainty() == Certainty.CERTAIN) {
+      Reply reply = currentReply(member, servers);
+      if (reply != null && reply.answer.certainty() == Certainty.CERTAIN) {
         return true;
       }
     }
     return false;
   }
 
-  private BeginChange again(ChunkEntry chunk, Pending pending) {
+  private BeginChange nextVersion(ChunkEntry chunk, Pending pending) {
     return new BeginChange(
         chunk.handle(),
         chunk.lastVersion() + 1,
@@ -878,15 +887,15 @@ public final class Reconfiguration {
         Optional.empty());
   }
 
-  // ------------------------------------------------------------------ small parts
+  // Helpers.
 
-  /** The answer of this very replica in the incarnation that is registered now. */
-  private @Nullable Answered answerIn(Member member, Servers servers) {
-    Answered answered = answers.get(member.server());
-    return answered != null
-            && answered.answer.replica().equals(member.replica())
-            && servers.incarnation(member.server()).equals(Optional.of(answered.incarnation))
-        ? answered
+  /** The reply from this exact replica in its server's current incarnation, or null. */
+  private @Nullable Reply currentReply(Member member, Servers servers) {
+    Reply reply = answers.get(member.server());
+    return reply != null
+            && reply.answer.replica().equals(member.replica())
+            && servers.incarnation(member.server()).equals(Optional.of(reply.incarnation))
+        ? reply
         : null;
   }
 

@@ -1,6 +1,6 @@
 /**
- * The grantor's rules: who holds what until when, and how a chunk changes its configuration. Pure;
- * run by the control loop alone.
+ * The master's rules for granting and expiring leases and for reconfiguring chunks. No I/O; control
+ * loop only.
  */
 @NullMarked
 package io.leasefs.master.lease;

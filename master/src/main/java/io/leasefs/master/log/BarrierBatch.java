@@ -6,8 +6,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Barriers, one in flight: whoever asks meanwhile shares the next one, which begins after they
- * asked. Thread-safe.
+ * Batches barriers so that one is in flight at a time. Callers that arrive meanwhile share the next
+ * one, which starts after their call. Thread-safe.
  */
 public final class BarrierBatch {
   private final Supplier<CompletableFuture<Committed>> append;

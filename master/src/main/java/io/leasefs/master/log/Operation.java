@@ -24,9 +24,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * An entry of the master's log (protocol, section 3). It carries everything that its application
- * needs: wall time, placements, and, where the decision read a clock, the <em>term</em> in which it
- * was read; such an entry is rejected in another term. "The ordinal" below is the entry's own.
+ * An entry of the master's log (protocol, section 3). It carries everything needed to apply it
+ * deterministically, such as the wall time and placements. If the decision depended on a clock, it
+ * also carries the leader's <em>term</em> and is rejected in any other term. "The ordinal" below
+ * means the entry's own ordinal.
  */
 public sealed interface Operation {
 
@@ -54,12 +55,12 @@ public sealed interface Operation {
   // ---------------------------------------------------------------- parts
 
   /**
-   * A client's request: repeated, it gets the result of the first time. The first one of a client
-   * makes its session, unless the client may be a forgotten one: not known, and told of no newer
-   * forgetting on connecting; then it is refused with UNKNOWN_SESSION.
+   * A client's request. A retry gets the original result. A client's first request creates its
+   * session, but fails with UNKNOWN_SESSION if the client is unknown and the master has discarded
+   * clients since it connected, because it may be one of them.
    *
-   * @param ttlNanos time to live of a session that this call makes
-   * @param term in which it was checked against cache leases; 0 in older entries
+   * @param ttlNanos the TTL of a session that this call creates
+   * @param term the term in which it was checked against cache leases; 0 in older entries
    * @param caller empty without TLS
    */
   record ClientCall(RequestId id, long ttlNanos, long term, Optional<Identity> caller) {
@@ -77,53 +78,55 @@ public sealed interface Operation {
     }
   }
 
-  /** A place for a replica, at the incarnation and in the session that the decision saw. */
+  /** A location for a replica, with the server's incarnation and session when it was chosen. */
   record Placement(ServerId server, DiskId disk, long incarnation, SessionId session) {}
 
-  /** A replica that takes part in a change, at the incarnation that it answered in. */
+  /** A replica that takes part in a change, with the incarnation in which it replied. */
   record Participant(Member member, long incarnation) {}
 
-  /** The one source of a version's history. */
+  /** The recovery source: the one replica whose history a new version adopts. */
   record Seed(ServerId server, long incarnation) {}
 
-  /** A lease by name. */
+  /** Identifies a chunk lease. */
   record LeaseId(ChunkHandle chunk, long version, SessionId session) {}
 
   /** Why a chunk's configuration changes. */
   enum ChangeReason {
-    /** The primary's lease ended or was given back; the next use needs a primary. */
+    /** The previous lease expired or was released, and the chunk is needed again. */
     NO_PRIMARY,
     /** The primary is silent or dead. */
     PRIMARY_LOST,
-    /** The primary blames a secondary. */
+    /** The primary reported a secondary as failed. */
     MEMBER_FAILED,
     /** A caught-up learner joins. */
     MEMBER_JOINS,
     /** The primary hands over: drain, rebalance, stalled disk. */
     HAND_OVER,
-    /** A writer goes on without waiting for the lease. */
+    /**
+     * The chunk is sealed so that a writer can continue without waiting for the lease to expire.
+     */
     EARLY_SEAL,
     /** The last writer has closed or died and there is no primary to seal the chunk. */
     CLOSE,
-    /** The file is being deleted: sealed for ever. */
+    /** The file is being deleted, so the chunk is sealed permanently. */
     DELETE,
     /** A closed file is appended to. */
     REOPEN,
     /** Like REOPEN, for any chunk of the file. The pending change is recorded as REOPEN. */
     OVERWRITE,
-    /** An open for writing brought a token. */
+    /** The file was opened for writing with a fencing token. */
     FENCE
   }
 
   // ---------------------------------------------------------------- cluster and servers
 
-  /** The first entry of a cluster: its identity. Rejected where there is one already. */
+  /** The first entry of a cluster, which sets its id. Rejected if it already has one. */
   record FoundCluster(String clusterId, long wallMillis) implements Operation {}
 
   /**
-   * A part of the log is missing: from the next entry on all ordinals are of this generation, and
-   * the versions of all chunks are led by it, so that none is given twice. Sessions and leases of
-   * servers end, and changes of chunks begin anew. Rejected unless it is above the present one.
+   * Starts a new generation after part of the log was lost. Later ordinals and chunk versions carry
+   * the new generation, so none is reused. Chunkserver sessions and leases end, and pending changes
+   * start again. Rejected unless the generation is higher than the current one.
    *
    * @param wallMillis determines where the generation's ordinals begin; 0 in older entries, which
    *     neither end client sessions nor allow {@link AdoptReplicas}
@@ -167,10 +170,10 @@ public sealed interface Operation {
   record DisownReplicas(ChunkHandle chunk) implements RestoreOperation {}
 
   /**
-   * A chunkserver's incarnation. A newer one ends the older session and all its leases in this
-   * entry (proof of death). A lower one, the same with another nonce, or one whose lineage lacks
-   * the logged one, is rejected; the same with the same nonce gets the same session again, while
-   * that lives.
+   * Registers a chunkserver incarnation. A newer incarnation proves that the previous process is
+   * dead, so this entry also ends the previous session and its leases. Rejected if the incarnation
+   * is lower than the logged one, is equal with a different nonce, or has a lineage that lacks the
+   * logged one. A retry with the same nonce gets the same session while that is alive.
    */
   record RegisterServer(
       ServerId server,
@@ -189,15 +192,15 @@ public sealed interface Operation {
     }
   }
 
-  /** No leases, copies or new chunks for this server; {@code undo} takes it back. */
+  /** Stops placing leases and replicas on a server. {@code undo} returns it to service. */
   record DrainServer(ServerId server, boolean undo) implements Operation {}
 
-  /** Forgets a server without a live session that holds nothing any more. */
+  /** Removes a server that has no session and no replicas. */
   record RemoveServer(ServerId server) implements Operation {}
 
   /**
-   * Sessions of servers or clients whose time ran out on the clock of the leader of this term.
-   * Their leases, openings and unfinished puts end in this entry. Unknown ones are skipped.
+   * Ends the server or client sessions that expired on the clock of this term's leader, together
+   * with their leases, openings and unfinished puts. Unknown sessions are skipped.
    */
   record EndSessions(long term, List<SessionId> sessions, long wallMillis) implements Operation {
     public EndSessions {
@@ -205,19 +208,19 @@ public sealed interface Operation {
     }
   }
 
-  /** Forgets all clients whose session ended at or before this ordinal, ten minutes after. */
+  /** Discards the stored results of clients whose session ended at or before this ordinal. */
   record ForgetClients(long term, long endedThrough) implements Operation {}
 
   // ---------------------------------------------------------------- files, by clients
 
   /**
-   * Creates a file, opens it, and where {@code firstChunk} is not empty makes its first chunk at
-   * version 1 with the first placement as primary. Name under {@link FilePath#HIDDEN_PREFIX}: an
-   * unfinished put, which vanishes with the session unless renamed.
+   * Creates and opens a file. If {@code firstChunk} is not empty, also creates its first chunk at
+   * version 1, with the first placement as primary. A name with {@link FilePath#HIDDEN_PREFIX} is
+   * an unfinished put, which is deleted when the session ends unless it has been renamed.
    *
-   * @param term of the leader that chose the places: it takes effect in no other, for a later
-   *     leader may have refused the request since, without an entry, and nobody would ever close
-   *     the file; 0 in entries of older programs, which hold in any
+   * @param term the term of the leader that chose the placements. The entry is rejected in any
+   *     other, because a later leader may have refused the request without logging anything, and
+   *     the file would never be closed; 0 in entries of older releases, which apply in any term
    */
   record CreateFile(
       ClientCall call,
@@ -250,9 +253,9 @@ public sealed interface Operation {
   }
 
   /**
-   * Compare-and-set after chunk {@code afterIndex} (-1: the file is empty): logs its seal, ends its
-   * lease and any pending change, and makes the next chunk. Where there is a successor already,
-   * that is the answer. Rejected where the chunk is not sealed and no seal is given.
+   * Adds a chunk after chunk {@code afterIndex} (-1 for an empty file), logging that chunk's seal
+   * and ending its lease and any pending change. If it already has a successor, that is the result.
+   * Rejected if the chunk is not sealed and no seal is given.
    */
   record AddChunk(
       ClientCall call,
@@ -268,11 +271,11 @@ public sealed interface Operation {
   }
 
   /**
-   * Ends an opening. A committed seal of the last chunk is logged with it (idempotent in the
-   * length); one of a chunk behind which the file goes on was logged then. Handle 0, before format
-   * 2, stands for the last chunk. Where the last opening ends and the last chunk is not sealed, the
-   * chunk is listed in {@code StateView.chunksToClose}. With a publication the file is renamed in
-   * the same step, or all of it is rejected.
+   * Ends an opening. A committed seal of the last chunk is logged with it, idempotently. A seal of
+   * an earlier chunk is ignored, because it was logged when the next chunk was added. Before format
+   * 2, handle 0 stands for the last chunk. If the last opening ends with the last chunk unsealed,
+   * that chunk appears in {@code StateView.chunksToClose}. A publication renames the file
+   * atomically; if the rename fails, the whole operation is rejected.
    */
   record CloseFile(
       ClientCall call,
@@ -310,12 +313,12 @@ public sealed interface Operation {
   record Rename(ClientCall call, FilePath from, FilePath to, boolean replace, long wallMillis)
       implements FileOperation {}
 
-  /** Into the trash, or, with {@code skipTrash}, among the doomed. */
+  /** Moves a path to the trash, or with {@code skipTrash} marks it for purging. */
   record Delete(
       ClientCall call, FilePath path, boolean recursive, boolean skipTrash, long wallMillis)
       implements FileOperation {}
 
-  /** The newest trashed file or folder of this path comes back. */
+  /** Restores the file or directory that was most recently deleted at this path. */
   record Restore(ClientCall call, FilePath path, long wallMillis) implements FileOperation {}
 
   /** Opens a file that has no writer, and keeps others out. BUSY until its length is final. */
@@ -353,7 +356,7 @@ public sealed interface Operation {
   record Truncate(ClientCall call, FileId file, long lengthBytes, long wallMillis)
       implements FileOperation {}
 
-  /** Sets what is given. */
+  /** Changes the attributes that are present. */
   record SetAttributes(
       ClientCall call,
       FilePath path,
@@ -370,14 +373,17 @@ public sealed interface Operation {
   /** Replaces a directory's quota, even if it already holds more. */
   record SetQuota(ClientCall call, FilePath path, Quota quota) implements FileOperation {}
 
-  /** All that was deleted before this wall time is doomed. Without a call: by the master itself. */
+  /**
+   * Marks the trash entries deleted before this wall time for purging. {@code call} is empty if the
+   * master itself expires them.
+   */
   record EmptyTrash(Optional<ClientCall> call, long deletedBeforeMillis) implements Operation {}
 
-  // ---------------------------------------------------------------- real deletion
+  // ---------------------------------------------------------------- purging
 
   /**
-   * Removes doomed files whose chunks are all sealed and free of leases and changes, with their
-   * chunks; and doomed folders that are empty. Those that are not are skipped.
+   * Removes permanently deleted files with their chunks, and permanently deleted directories. Skips
+   * a directory that is not empty, and a file with a chunk that is unsealed, leased or changing.
    */
   record PurgeFiles(List<FileId> files) implements Operation {
     public PurgeFiles {
@@ -388,9 +394,11 @@ public sealed interface Operation {
   // ---------------------------------------------------------------- changing a configuration
 
   /**
-   * Step 1: version = last allocated + 1; replaces a pending change. {@code revoke}: the present
-   * holder is not the next primary, its lease is revoked with it. {@code seal}: the version start
-   * is followed by a SEAL. A sealed chunk is only begun by REOPEN or OVERWRITE.
+   * Step 1: allocates the next version and replaces any pending change. A sealed chunk accepts only
+   * REOPEN or OVERWRITE.
+   *
+   * @param revoke also revokes the lease, because its holder will not be the next primary
+   * @param seal the version start also seals the chunk
    */
   record BeginChange(
       ChunkHandle chunk,
@@ -401,7 +409,9 @@ public sealed interface Operation {
       Optional<Seed> seed)
       implements ChunkOperation {}
 
-  /** Step 3: the seed of this version, once for ever, and whom it brings to its history. */
+  /**
+   * Step 3: fixes the seed of this version, which never changes, and the targets it will recover.
+   */
   record RecoverChange(ChunkHandle chunk, long version, Seed seed, List<Participant> targets)
       implements ChunkOperation {
     public RecoverChange {
@@ -410,9 +420,10 @@ public sealed interface Operation {
   }
 
   /**
-   * Step 5. Members: seed or targets that acknowledged the version start, the primary first.
-   * Checked at apply: incarnations registered, at least {@code minReplicas}, the primary's session
-   * alive, and the gate: no other session's lease is in the chunk's record any more.
+   * Step 5: activates the version. The members are the participants that acknowledged the version
+   * start, primary first. Rejected unless their incarnations are still registered, there are at
+   * least {@code minReplicas}, the primary's session is alive, and no other session has a logged
+   * lease on the chunk.
    */
   record Activate(
       ChunkHandle chunk,
@@ -428,9 +439,9 @@ public sealed interface Operation {
   }
 
   /**
-   * A committed seal. Of the active version (no members given): ends the lease and drops a pending
-   * change. Of the pending version: its members as for Activate, with neither primary nor gate; the
-   * old holder's lease stays, revoked, until it has ended.
+   * Logs a committed seal. A seal of the active version has no members; it ends the lease and drops
+   * any pending change. A seal of the pending version has members as in {@link Activate}, but needs
+   * no primary and does not wait for the old lease, which stays revoked until it ends.
    */
   record SealChunk(
       ChunkHandle chunk,
@@ -446,20 +457,22 @@ public sealed interface Operation {
     }
   }
 
-  /** Gives a pending change up: its version stays allocated. */
+  /** Abandons a pending change. Its version is not reused. */
   record AbandonChange(ChunkHandle chunk, long version) implements ChunkOperation {}
 
   // ---------------------------------------------------------------- leases
 
-  /** Asks the holder for its lease back; repeated in every response until it has ended. */
+  /**
+   * Revokes a lease. The revocation is repeated in every heartbeat response until the lease ends.
+   */
   record RevokeLease(LeaseId lease) implements ChunkOperation {}
 
   /**
-   * Released, or revocation acknowledged, by their holders, or never held by them. Unknown ones are
-   * skipped.
+   * Ends leases that their holders released, acknowledged as revoked or never received. Unknown
+   * leases are skipped.
    *
-   * @param term in which that was so: the next leader may have told a holder of its lease; 0: in
-   *     any
+   * @param term the term in which that was established, since a later leader may have sent the
+   *     grant again; 0 for any term
    */
   record EndLeases(long term, List<LeaseId> leases) implements ChunkOperation {
     public EndLeases {
@@ -467,17 +480,18 @@ public sealed interface Operation {
     }
   }
 
-  /** A revocation ran out on the clock of the leader of this term. */
+  /** Ends a revoked lease that expired on the clock of this term's leader. */
   record ExpireRevocation(long term, LeaseId lease) implements ChunkOperation {}
 
   // ---------------------------------------------------------------- replicas
 
   /**
-   * A learner; its replica id is the ordinal.
+   * Adds a learner, whose replica id is the ordinal.
    *
-   * @param term of the leader that chose, for it alone knows who is well; 0: any
-   * @param replaces the member at that server whose copy is given up for it: only while the pending
-   *     change has no seed yet
+   * @param term the term of the leader that chose it, since only that leader knows which servers
+   *     are healthy; 0 for any term
+   * @param replaces the member on that server whose replica is discarded for it; allowed only while
+   *     the pending change has no seed
    * @param sealed the leader knew that the chunk is sealed; otherwise no member of a sealed chunk
    *     is replaced
    */
@@ -490,7 +504,7 @@ public sealed interface Operation {
     }
   }
 
-  /** A learner of a sealed chunk holds its logged length and checksum: it becomes a member. */
+  /** Promotes a learner of a sealed chunk to a member, if it has the logged length and checksum. */
   record JoinReplica(
       ChunkHandle chunk,
       ServerId server,
@@ -501,9 +515,10 @@ public sealed interface Operation {
       implements ChunkOperation {}
 
   /**
-   * Takes out a learner, or a member of a sealed chunk; never the last one.
+   * Removes a learner, or a member of a sealed chunk other than the last one.
    *
-   * @param term of the leader that knew others to be good: they may not be any more; 0: any
+   * @param term the term of the leader that knew the other replicas to be healthy, which may no
+   *     longer be true in a later term; 0 for any term
    */
   record RemoveReplica(long term, ChunkHandle chunk, ServerId server, ReplicaId replica)
       implements ChunkOperation {}
@@ -544,8 +559,8 @@ public sealed interface Operation {
   /** Revokes a name, or undoes that. */
   record SetRevoked(String name, boolean revoked, long wallMillis) implements Operation {}
 
-  // ---------------------------------------------------------------- order only
+  // ---------------------------------------------------------------- ordering
 
-  /** Changes nothing: what was applied before it is up to date. */
+  /** Changes nothing. Once it is applied, the state includes every earlier entry. */
   record Barrier() implements Operation {}
 }

@@ -29,8 +29,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Operations as the bytes of the log ({@code log.proto}). What cannot be read is an error that must
- * stop the process: skipping it would let two masters differ.
+ * Encodes operations for the log ({@code log.proto}). An operation that cannot be decoded must stop
+ * the process, because skipping it would make the masters diverge.
  */
 public final class OperationCodec {
   private static final String REASON = "CHANGE_REASON_";
@@ -41,7 +41,7 @@ public final class OperationCodec {
     return toProto(operation).toByteArray();
   }
 
-  /** Throws CORRUPT where this is no operation that this version knows. */
+  /** Throws CORRUPT unless the bytes are an operation that this version knows. */
   public static Operation decode(byte[] bytes) {
     try {
       return toModel(OperationProto.parseFrom(bytes));
@@ -173,7 +173,7 @@ public final class OperationCodec {
       case SET_REVOKED -> toModel(from.getSetRevoked());
       case BARRIER -> new Operation.Barrier();
       case OPERATION_NOT_SET ->
-          throw new IllegalArgumentException("of a kind that this version does not know");
+          throw new IllegalArgumentException("its type is unknown to this version");
     };
   }
 
@@ -873,7 +873,7 @@ public final class OperationCodec {
 
   private static ClientCall toModel(OperationProto.ClientCall from) {
     RequestId id = ProtoCodec.toModel(from.getId());
-    // entries of before the id carried it
+    // Older entries store this value outside the request id.
     long newestForgetting = Math.max(id.newestForgetting(), from.getGreetedAt());
     return new ClientCall(
         new RequestId(id.client(), id.sequence(), id.floor(), newestForgetting),

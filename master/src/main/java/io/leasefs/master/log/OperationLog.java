@@ -5,16 +5,16 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The replicated log of one master: puts operations in order, makes them durable and has them
- * applied. Thread-safe; nothing here blocks. Futures complete on a thread of the log (mostly the
- * one that applies): whoever needs another hops there.
+ * The replicated log of one master, which orders operations, makes them durable and applies them.
+ * Thread-safe and non-blocking. Futures complete on one of the log's threads, usually the apply
+ * thread; callers that need another thread must switch to it themselves.
  */
 public interface OperationLog extends AutoCloseable {
   /**
-   * Appends and applies. Fails with NOT_LEADER (surely not appended; the hint names the leader's
-   * server where known) or OUTCOME_UNKNOWN (may yet be applied, or never). Fails with BUSY, not
-   * appended, if too many operations are waiting. A rejection is a result. Concurrent operations
-   * may share a log entry; each has its own ordinal.
+   * Appends and applies an operation. Fails with NOT_LEADER (definitely not appended; the hint
+   * names the leader if it is known) or OUTCOME_UNKNOWN (it may still be applied). Fails with BUSY,
+   * not appended, if too many operations are waiting. A rejection is a result, not a failure.
+   * Concurrent operations may share a log entry; each has its own ordinal.
    */
   CompletableFuture<Committed> append(Operation operation);
 
@@ -22,40 +22,44 @@ public interface OperationLog extends AutoCloseable {
   record Committed(long ordinal, long term, OperationResult result) {}
 
   /**
-   * Completes once a quorum has confirmed, after this call, that this master leads: what is then
-   * read from the state is up to date. One confirmation is in flight at a time; the next serves all
-   * that called meanwhile. It need not write to the log. Fails as append does.
+   * Completes once a quorum has confirmed, after this call, that this master is the leader, so that
+   * subsequent reads of the state are current. One confirmation is in flight at a time, and callers
+   * that arrive meanwhile share the next. It need not write to the log. Fails like {@link #append}.
    */
   CompletableFuture<Committed> barrier();
 
-  /** What this master is now. */
   Role role();
 
   /**
-   * A master's part in the group.
+   * A master's role in the Raft group.
    *
-   * @param term the newest term known
-   * @param leading this master leads that term
-   * @param ready the first entry of its own term has been applied: it may serve
-   * @param leader the leader, where known
+   * @param term the newest known term
+   * @param leading whether this master is the leader of that term
+   * @param ready whether it has applied the first entry of its term, and so may serve
+   * @param leader the leader, if known
    */
   record Role(long term, boolean leading, boolean ready, Optional<ServerId> leader) {}
 
-  /** Told of every change of role, in order, on a thread of the log; must not block. */
+  /**
+   * Adds a listener that is called for every role change, in order, on one of the log's threads. It
+   * must not block.
+   */
   void onRole(RoleListener listener);
 
-  /** See {@link #onRole}. The first call tells the present role. */
+  /** See {@link #onRole}. The first call reports the current role. */
   interface RoleListener {
     void changed(Role role);
   }
 
-  /** True where the newest configuration in the log, applied or not, names no other peer. */
+  /** Whether the newest configuration in the log, applied or not, has no other peer. */
   boolean alone();
 
   /** Ordinal of the last applied entry. */
   long lastApplied();
 
-  /** Takes no more entries, waits for those under way, makes a checkpoint and lets go. */
+  /**
+   * Stops accepting entries, waits for those in flight, writes a checkpoint and frees resources.
+   */
   @Override
   void close();
 }

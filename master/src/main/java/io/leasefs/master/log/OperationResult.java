@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What an operation did when it was applied: the same on every master. A rejection is a normal
- * result; the state is as if the operation had not been, but for a client session that it made.
+ * The result of applying an operation, which is the same on every master. A rejection is a normal
+ * result. It leaves the state unchanged, except that it may have created the client's session.
  */
 public sealed interface OperationResult {
   /** It took effect. */
@@ -21,7 +21,7 @@ public sealed interface OperationResult {
   /** It had no effect. */
   record Rejected(ErrorCode code, String message) implements OperationResult {}
 
-  /** The value, or the rejection as an exception. */
+  /** Returns the value, or throws the rejection. */
   default Value valueOrThrow() {
     return switch (this) {
       case Applied applied -> applied.value();
@@ -33,23 +33,23 @@ public sealed interface OperationResult {
     return this instanceof Applied;
   }
 
-  /** What there is to tell of an applied operation. */
+  /** The return value of an applied operation. */
   sealed interface Value {}
 
-  /** Nothing to tell. */
+  /** The result of an operation that returns nothing. */
   enum Done implements Value {
     DONE
   }
 
-  /** Of RegisterServer: the session of this incarnation. */
+  /** The result of RegisterServer or OpenLockSession. */
   record Registered(SessionId session) implements Value {}
 
   /**
-   * Of CreateFile and OpenForWrite.
+   * The result of CreateFile and OpenForWrite.
    *
-   * @param openNumber names the opening: the entry's ordinal
-   * @param chunk the file's last chunk, where it has one
-   * @param born true where this entry made that chunk
+   * @param openNumber identifies the opening: the entry's ordinal
+   * @param chunk the file's last chunk, if any
+   * @param born whether this entry created that chunk
    * @param created the file's status, if this entry created it
    */
   record Opened(
@@ -66,7 +66,7 @@ public sealed interface OperationResult {
     }
   }
 
-  /** Of AddChunk: the successor; {@code born} where this entry made it. */
+  /** The result of AddChunk: the next chunk. {@code born} is true if this entry created it. */
   record Added(ChunkHandle chunk, int index, boolean born) implements Value {}
 
   /**
@@ -77,13 +77,16 @@ public sealed interface OperationResult {
    */
   record Touched(FileId file, Optional<FileStatus> status) implements Value {}
 
-  /** Of EmptyTrash and PurgeFiles: how many. */
+  /** The number of entries that EmptyTrash or PurgeFiles removed. */
   record Counted(long count) implements Value {}
 
-  /** Of OrderReplica: the new replica. */
+  /** The id of the learner that OrderReplica added. */
   record Ordered(ReplicaId replica) implements Value {}
 
-  /** Of ReserveChunks: {@code count} consecutive handles and as many consecutive file ids. */
+  /**
+   * The result of ReserveChunks: {@code count} consecutive handles and as many consecutive file
+   * ids.
+   */
   record Reserved(
       SessionId session,
       long firstChunk,
@@ -96,7 +99,7 @@ public sealed interface OperationResult {
     }
   }
 
-  /** Of WriteFiles: for each change, {@link Touched} or a rejection. */
+  /** The result of WriteFiles: for each change, {@link Touched} or a rejection. */
   record FilesWritten(SessionId session, long openNumber, List<OperationResult> results)
       implements Value {
     public FilesWritten {

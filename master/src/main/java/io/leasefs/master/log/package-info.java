@@ -1,6 +1,6 @@
 /**
- * The vocabulary of the master's log: operations, their results, and the log that orders them.
- * Values; any thread. Whoever appends hears of the result on the thread that applies.
+ * The master's log interface, and its operations and results as immutable values. Results are
+ * delivered on the apply thread.
  */
 @NullMarked
 package io.leasefs.master.log;

@@ -4,13 +4,13 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerId;
 import java.util.List;
 
-/** Chooses where copies go. Pure: facts in, a choice out. */
+/** Chooses servers for new replicas. Implementations are pure functions. */
 public interface PlacementPolicy {
   /**
-   * A server that may take a copy, and the disk that would.
+   * A server that can take a replica, and the disk that it would use.
    *
-   * @param recentCreations copies placed there lately: writes follow creations
-   * @param leases chunks that it is primary of
+   * @param recentCreations replicas placed there recently, which predicts write load
+   * @param leases the number of chunks for which it is primary
    * @param load the server's replica bytes divided by its capacity
    */
   record Candidate(
@@ -24,11 +24,10 @@ public interface PlacementPolicy {
       double load) {}
 
   /**
-   * At most {@code count} of the candidates, the best first; the first of a new chunk's is its
-   * primary. Fewer where there are not enough.
+   * Chooses up to {@code count} candidates, best first. For a new chunk, the first is the primary.
    *
-   * @param taken racks of the copies that there are already
-   * @param bytesNeeded room that a copy takes
+   * @param taken the racks of the existing replicas
+   * @param bytesNeeded the space that a replica needs
    * @param salt breaks ties
    */
   List<Candidate> choose(

@@ -6,18 +6,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The paper's rules (GFS, section 4.2): disks of below-average use, few recent creations on one
- * server, and copies spread over racks. One after another it takes the candidate with the fewest
- * copies on its rack, then the least cost; never two on one server. The primary is then the one
- * with the fewest leases.
+ * The placement rules of GFS (section 4.2): prefer disks with below-average use and servers with
+ * few recent creations, and spread replicas across racks. Each step picks the candidate with the
+ * fewest replicas on its rack, then the lowest cost, and never the same server twice. The chosen
+ * server with the fewest leases becomes the primary.
  */
 public final class SpreadPlacement implements PlacementPolicy {
   @Override
   public List<Candidate> choose(
       List<Candidate> candidates, List<String> taken, int count, long bytesNeeded, long salt) {
-    Map<String, Integer> copiesOnRack = new HashMap<>();
+    Map<String, Integer> replicasOnRack = new HashMap<>();
     for (String rack : taken) {
-      copiesOnRack.merge(rack, 1, Integer::sum);
+      replicasOnRack.merge(rack, 1, Integer::sum);
     }
     List<Candidate> rest = new ArrayList<>();
     for (Candidate candidate : candidates) {
@@ -30,23 +30,23 @@ public final class SpreadPlacement implements PlacementPolicy {
     while (chosen.size() < count && !rest.isEmpty()) {
       Candidate best = rest.get(0);
       for (Candidate candidate : rest) {
-        if (isBetter(candidate, best, copiesOnRack, costs, salt)) {
+        if (isBetter(candidate, best, replicasOnRack, costs, salt)) {
           best = candidate;
         }
       }
-      Candidate taking = best;
-      chosen.add(taking);
-      copiesOnRack.merge(taking.rack(), 1, Integer::sum);
-      rest.removeIf(candidate -> candidate.server().equals(taking.server()));
+      Candidate next = best;
+      chosen.add(next);
+      replicasOnRack.merge(next.rack(), 1, Integer::sum);
+      rest.removeIf(candidate -> candidate.server().equals(next.server()));
     }
     moveFewestLeasesFirst(chosen);
     return chosen;
   }
 
   private static boolean isBetter(
-      Candidate one, Candidate other, Map<String, Integer> copiesOnRack, Costs costs, long salt) {
-    int onRack = copiesOnRack.getOrDefault(one.rack(), 0);
-    int onOtherRack = copiesOnRack.getOrDefault(other.rack(), 0);
+      Candidate one, Candidate other, Map<String, Integer> replicasOnRack, Costs costs, long salt) {
+    int onRack = replicasOnRack.getOrDefault(one.rack(), 0);
+    int onOtherRack = replicasOnRack.getOrDefault(other.rack(), 0);
     if (onRack != onOtherRack) {
       return onRack < onOtherRack;
     }

@@ -1,4 +1,4 @@
-/** Where new copies go: pure functions from facts to a choice. Run by the control loop. */
+/** Replica placement and balancing, as pure functions called by the control loop. */
 @NullMarked
 package io.leasefs.master.placement;
 

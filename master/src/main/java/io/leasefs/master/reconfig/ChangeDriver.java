@@ -83,7 +83,7 @@ public final class ChangeDriver {
     }
     if (answer.promised() > entry.lastVersion()) {
       logger.warn(
-          "promise above the log chunk={} server={} promised={} last={}",
+          "replica promised a version that is not in the log chunk={} server={} promised={} last={}",
           answer.chunk(),
           server,
           answer.promised(),
@@ -383,7 +383,7 @@ public final class ChangeDriver {
     return on != null && on.untilNanos() == Long.MAX_VALUE;
   }
 
-  /** Whether the member told the pending change that it has no good replica. */
+  /** Whether the pending change has found that the member has no usable replica. */
   public boolean lacks(ChunkHandle chunk, Member member) {
     Reconfiguration change = moving.get(chunk);
     return change != null && change.lacks(member, context);
@@ -418,7 +418,7 @@ public final class ChangeDriver {
 
   /** Whether enough members seem available. One that has not reported yet counts. */
   public boolean canBeReopened(ChunkEntry entry) {
-    int atHand = 0;
+    int available = 0;
     for (Member member : entry.active().members()) {
       boolean bad =
           context
@@ -430,10 +430,10 @@ public final class ChangeDriver {
                           || report.state() == ReplicaState.DAMAGED)
               .orElseGet(() -> restored.isRestored(entry) && hasReported(member.server()));
       if (!bad && !context.suspect(member.server())) {
-        atHand++;
+        available++;
       }
     }
-    return atHand >= settings(entry).minReplicas();
+    return available >= settings(entry).minReplicas();
   }
 
   private boolean hasReported(ServerId server) {
@@ -453,21 +453,25 @@ public final class ChangeDriver {
       }
     }
     return new Settings(
-        endsForGood(entry, file) ? 1 : ControlSettings.minReplicas(goal), goal, floor, caughtUp);
+        isSealedForPurge(entry, file) ? 1 : ControlSettings.minReplicas(goal),
+        goal,
+        floor,
+        caughtUp);
   }
 
   /** A deleted file's chunk is sealed only to be purged, so one replica suffices. */
-  private static boolean endsForGood(ChunkEntry entry, Optional<FileEntry> file) {
+  private static boolean isSealedForPurge(ChunkEntry entry, Optional<FileEntry> file) {
     return file.filter(deleted -> deleted.place() == FileEntry.Place.DOOMED).isPresent()
         && entry.pending().filter(Pending::seal).isPresent();
   }
 
   /** A learner reports only when it is close to its source; recovery supplies the rest. */
   private boolean isCaughtUp(ChunkEntry entry, Learner learner) {
-    Optional<ReplicaReport> mine = context.replicas.find(entry.handle(), learner.member().server());
-    return mine.isPresent()
-        && mine.get().state() != ReplicaState.DAMAGED
-        && mine.get().replica().equals(learner.member().replica())
+    Optional<ReplicaReport> report =
+        context.replicas.find(entry.handle(), learner.member().server());
+    return report.isPresent()
+        && report.get().state() != ReplicaState.DAMAGED
+        && report.get().replica().equals(learner.member().replica())
         && !needsCopy(entry.handle(), learner.member())
         && !context.suspect(learner.member().server());
   }

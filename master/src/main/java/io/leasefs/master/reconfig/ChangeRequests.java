@@ -125,7 +125,7 @@ public final class ChangeRequests {
         continue;
       }
       boolean revoke = asked.revoke && entry.lease().isPresent() && !entry.lease().get().revoked();
-      // After a restore, only a seal establishes how long an open chunk is.
+      // After a restore, only a seal establishes the length of an open chunk.
       boolean seal = asked.seal || (!sealed && restored.isRestored(entry));
       long fence = driver.settings(entry).fenceFloor();
       proposals.propose(

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class FailureReports {
   private static final Logger logger = LoggerFactory.getLogger(FailureReports.class);
 
-  /** The members that the primary of a version cannot reach. */
+  /** The members that the primary of a version has reported as unreachable. */
   private static final class Blame {
     final long version;
     final Set<ServerId> members = new TreeSet<>();
@@ -115,28 +115,28 @@ public final class FailureReports {
   }
 
   /**
-   * Drops the failed members if enough remain. A primary that blames all others, although the
-   * master hears them, is itself replaced.
+   * Drops the failed members if enough remain. A primary that reports all others as failed,
+   * although the master can reach them, is itself replaced.
    */
   private void replaceFailed(ChunkEntry entry, Set<ServerId> failed) {
     Settings settings = driver.settings(entry);
-    int standing = 0;
-    int heard = 0;
+    int healthy = 0;
+    int reachableCount = 0;
     for (Member member : entry.active().members()) {
       boolean reachable = !context.suspect(member.server());
       if (reachable && !failed.contains(member.server())) {
-        standing++;
+        healthy++;
       }
       if (reachable) {
-        heard++;
+        reachableCount++;
       }
     }
-    int withLearners = standing + settings.caughtUp().size();
+    int withLearners = healthy + settings.caughtUp().size();
     if (withLearners >= settings.minReplicas()) {
       requests.want(entry.handle(), ChangeReason.MEMBER_FAILED, false, false, Set.copyOf(failed));
-    } else if (heard >= settings.minReplicas()) {
+    } else if (reachableCount >= settings.minReplicas()) {
       // Enough members are alive; recovery will show which of them can reach each other.
-      boolean blamesAll = standing <= 1 && entry.active().members().size() > 2;
+      boolean blamesAll = healthy <= 1 && entry.active().members().size() > 2;
       requests.want(
           entry.handle(),
           blamesAll ? ChangeReason.HAND_OVER : ChangeReason.MEMBER_FAILED,
@@ -158,13 +158,13 @@ public final class FailureReports {
   }
 
   /** Seals early once a member, or the master itself, confirms the writer's report. */
-  private void noteSilence(ChunkEntry entry, boolean second) {
+  private void noteSilence(ChunkEntry entry, boolean confirmed) {
     Long version = silentFor.get(entry.handle());
     if (version == null || version != entry.active().version() || entry.lease().isEmpty()) {
       return;
     }
     ServerId holder = entry.lease().get().server();
-    if (second || context.suspect(holder)) {
+    if (confirmed || context.suspect(holder)) {
       requests.want(entry.handle(), ChangeReason.EARLY_SEAL, true, true, Set.of(holder));
     }
   }

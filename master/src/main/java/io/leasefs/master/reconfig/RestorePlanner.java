@@ -122,10 +122,10 @@ final class RestorePlanner {
             facts.wallMillis()));
   }
 
-  /** Gives up an open chunk that no configuration change could seal. */
+  /** Abandons an open chunk that no configuration change could seal. */
   private Optional<RestoreOperation> checkOpen() {
     boolean hasMember = !where(one -> isMember(one) && !isAhead(one.report())).isEmpty();
-    // A change begins only if there was a member, so it is worth waiting for that one.
+    // A change begins only if the chunk had a member, so wait for absent members to return.
     boolean lost =
         entry.pending().isPresent()
             ? !hasMember && facts.absent().isEmpty()

@@ -56,14 +56,14 @@ public final class Checkpoint {
     file.flush();
   }
 
-  /** Reads a whole checkpoint. Throws CORRUPT where it is damaged or of a newer format. */
+  /** Reads a whole checkpoint. Throws CORRUPT if it is corrupt or has a newer format. */
   public static MetadataState read(InputStream in) throws IOException {
     DataInputStream file = new DataInputStream(in);
     byte[] magic = new byte[MAGIC.length];
     try {
       file.readFully(magic);
       if (!Arrays.equals(magic, MAGIC)) {
-        throw damaged("it does not begin as one");
+        throw damaged("wrong magic number");
       }
       int format = file.readInt();
       if (format < 1 || format > FORMAT) {
@@ -126,7 +126,7 @@ public final class Checkpoint {
           return (value >>> 1) ^ -(value & 1);
         }
       }
-      throw damaged("a number does not end");
+      throw damaged("unterminated varint");
     }
 
     @Override
@@ -189,11 +189,11 @@ public final class Checkpoint {
 
     void end() {
       if (at != length) {
-        throw damaged("more content than the state has");
+        throw damaged("unexpected data after the state");
       }
       nextBlock();
       if (length != 0) {
-        throw damaged("more content than the state has");
+        throw damaged("unexpected data after the state");
       }
     }
   }

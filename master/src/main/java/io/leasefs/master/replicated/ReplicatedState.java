@@ -16,23 +16,23 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 
 /**
- * The hard state behind a read-write lock. The log's one applying thread changes it; everyone else
- * reads. One way in for live entries, catching up and restart.
+ * The replicated state behind a read-write lock. Only the log's apply thread changes it, through
+ * the same path for live entries, catch-up and restart.
  *
- * <p>Between two reads it is another state: what must fit together is read at once. Not final: the
- * simulator stops tasks between two reads.
+ * <p>The state may change between two reads, so values that must be consistent are read together.
+ * The class is not final, so that the simulator can pause tasks between reads.
  */
 public class ReplicatedState {
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
   private final List<ApplyListener> listeners = new CopyOnWriteArrayList<>();
   private MetadataState state = new MetadataState();
 
-  /** Told of each entry after it was applied, on the applying thread, without the lock. */
+  /** Called after each entry is applied, on the apply thread and without the lock. */
   public interface ApplyListener {
-    /** An entry was applied. Must not block, nor append and wait. */
+    /** An entry was applied. Must not block, or wait for an append. */
     void applied(long ordinal, long term, Operation operation, OperationResult result);
 
-    /** The whole state was replaced by a checkpoint: nothing known before holds. */
+    /** A checkpoint replaced the whole state, so anything derived from the old one is invalid. */
     default void replaced() {}
   }
 
@@ -40,7 +40,7 @@ public class ReplicatedState {
     listeners.add(listener);
   }
 
-  /** Reads under the read lock: short, and no call out of the function may block. */
+  /** Runs a function under the read lock. It must be short and must not block. */
   public <R> R read(Function<? super StateView, ? extends R> reader) {
     lock.readLock().lock();
     try {
@@ -56,8 +56,8 @@ public class ReplicatedState {
   }
 
   /**
-   * For logs only: applies the entry at this index of the log and tells the listeners. Its ordinal
-   * is of the generation that the state has before it.
+   * For log implementations: applies the entry at this index and notifies the listeners. The
+   * entry's ordinal uses the generation in effect before it is applied.
    */
   public Committed apply(long index, long term, Operation operation) {
     long ordinal;
@@ -75,7 +75,7 @@ public class ReplicatedState {
     return new Committed(ordinal, term, result);
   }
 
-  /** For logs only: an entry without an operation. */
+  /** For log implementations: advances past an entry that has no operation. */
   public void skip(long index) {
     lock.writeLock().lock();
     try {
@@ -85,14 +85,17 @@ public class ReplicatedState {
     }
   }
 
-  /** For logs only: writes a checkpoint of the current state. */
+  /** For log implementations: writes a checkpoint of the current state. */
   public void writeCheckpoint(OutputStream out) throws IOException {
     try (Snapshot snapshot = snapshot()) {
       snapshot.writeTo(out);
     }
   }
 
-  /** For logs only: fixes the current state for a checkpoint. The caller must close the result. */
+  /**
+   * For log implementations: freezes the current state for a checkpoint. The caller must close the
+   * result.
+   */
   public Snapshot snapshot() {
     lock.writeLock().lock();
     try {
@@ -135,7 +138,7 @@ public class ReplicatedState {
     }
   }
 
-  /** For logs only: replaces the state by a checkpoint's; without change where that is damaged. */
+  /** For log implementations: replaces the state with a checkpoint, unless that is corrupt. */
   public void readCheckpoint(InputStream in) throws IOException {
     MetadataState read = Checkpoint.read(in);
     lock.writeLock().lock();
@@ -149,7 +152,7 @@ public class ReplicatedState {
     }
   }
 
-  /** Throws where the state is not consistent in itself; for tests. */
+  /** Throws if the state is inconsistent; for tests. */
   public void invariant() {
     lock.readLock().lock();
     try {

@@ -1,19 +1,18 @@
 /**
- * The hard state behind a lock, and its checkpoints. Written by the one thread that applies; read
- * by any.
+ * The replicated state behind a lock, and its checkpoints. Only the apply thread writes it.
  *
  * <h2>A checkpoint file</h2>
  *
  * <pre>
  * file    = magic version block* end
  * magic   = 8 bytes "LEASEFSC"
- * version = u32                       ; 3; 1 and 2 are still read
+ * version = u32                       ; Checkpoint.FORMAT; older ones are still read
  * block   = length crc bytes          ; u32 in 1..65536, u32 CRC32C of the bytes, the bytes
  * end     = u32 0, crc, total         ; u32 CRC32C of total, u64 bytes in all blocks
- * content = part*                     ; the blocks' bytes put together
+ * content = part*                     ; the blocks' bytes, concatenated
  * part    = number | string
- * number  = zigzag, then 7 bits a byte, lowest first, the top bit set but in the last byte
- * string  = number bytes              ; how many, then they
+ * number  = zigzag-encoded, then LEB128
+ * string  = number bytes              ; the length, then the bytes
  * </pre>
  *
  * All fixed-width numbers are big-endian. The content comes from {@code MetadataState.snapshot}:

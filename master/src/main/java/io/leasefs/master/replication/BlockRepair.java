@@ -21,7 +21,7 @@ import java.util.Objects;
  * damaged, as long as the damage is in different blocks.
  */
 final class BlockRepair {
-  /** A whole new replica is made if block repair takes longer than this many lease TTLs. */
+  /** The replica is replaced if block repair takes longer than this many lease TTLs. */
   private static final int PATIENCE_TTLS = 3;
 
   private static final long RESEND_NANOS = 1_000_000_000;

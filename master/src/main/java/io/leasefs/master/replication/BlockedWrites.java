@@ -148,24 +148,24 @@ final class BlockedWrites {
     boolean blocked =
         entry.pending().isPresent()
             ? changes.driver().waitsForReplicas(entry)
-            : standing(entry) < changes.driver().settings(entry).minReplicas();
+            : writableMembers(entry) < changes.driver().settings(entry).minReplicas();
     return blocked
         && hasAuthoritativeReplica(entry)
         && entry.active().members().stream().anyMatch(member -> health.isUsable(entry, member));
   }
 
   /** The number of members that the primary can write to. */
-  private int standing(ChunkEntry entry) {
+  private int writableMembers(ChunkEntry entry) {
     Set<ServerId> blamed = changes.failures().blamed(entry);
-    int standing = 0;
+    int writableMembers = 0;
     for (Member member : entry.active().members()) {
       if (!context.suspect(member.server())
           && !blamed.contains(member.server())
           && !facts.isReportedBad(entry, member)) {
-        standing++;
+        writableMembers++;
       }
     }
-    return standing;
+    return writableMembers;
   }
 
   /**

@@ -96,8 +96,9 @@ final class LearnerTracker {
     ServerId server = learner.member().server();
     ChunkHandle chunk = entry.handle();
     Optional<ReplicaReport> report = context.replicas.find(chunk, server);
-    boolean mine = report.isPresent() && report.get().replica().equals(learner.member().replica());
-    if (mine
+    boolean isLearnerReplica =
+        report.isPresent() && report.get().replica().equals(learner.member().replica());
+    if (isLearnerReplica
         && report.get().state() == ReplicaState.SEALED
         && ReplicaFacts.isWhole(entry, report.get())) {
       membership.promote(chunk, learner, entry.seal().orElseThrow());
@@ -110,7 +111,9 @@ final class LearnerTracker {
         && joins.tryAttempt(chunk, now)) {
       changes.requests().want(chunk, ChangeReason.MEMBER_JOINS, false, false, Set.of());
     }
-    if (report.isPresent() && !mine && blockedWrites.clearObstacle(entry, server, report.get())) {
+    if (report.isPresent()
+        && !isLearnerReplica
+        && blockedWrites.clearObstacle(entry, server, report.get())) {
       return Optional.empty();
     }
     return source(entry, server, now)

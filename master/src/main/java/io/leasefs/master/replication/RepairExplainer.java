@@ -47,8 +47,9 @@ final class RepairExplainer {
     Facts facts = scheduler.facts(entry, now);
     List<ServerId> intact =
         facts.members().stream()
-            .filter(copy -> copy.health() == Health.GOOD || copy.health() == Health.DRAINING)
-            .map(copy -> copy.member().server())
+            .filter(
+                replica -> replica.health() == Health.GOOD || replica.health() == Health.DRAINING)
+            .map(replica -> replica.member().server())
             .toList();
     int good = Math.min(count.good(), intact.size());
     if (good < count.goal()) {
@@ -112,8 +113,8 @@ final class RepairExplainer {
 
   private static Optional<ServerId> first(List<Copy> replicas, Health health) {
     return replicas.stream()
-        .filter(copy -> copy.health() == health)
-        .map(copy -> copy.member().server())
+        .filter(replica -> replica.health() == health)
+        .map(replica -> replica.member().server())
         .findFirst();
   }
 }

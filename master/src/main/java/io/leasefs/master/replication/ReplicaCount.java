@@ -3,8 +3,8 @@ package io.leasefs.master.replication;
 /**
  * The replicas of one chunk, by condition.
  *
- * @param requested the file's replication goal
- * @param goal the same, or less if the cluster has too few servers
+ * @param requested the file's replication factor
+ * @param goal the replication factor, or less if the cluster has too few servers
  * @param repairable those of the damaged replicas that still serve their intact blocks
  * @param stale replicas that are neither members nor learners
  */

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Judges the members of a chunk by comparing their reports with the log. */
+/** Determines the health of a chunk's members by comparing their reports with the log. */
 final class ReplicaHealth {
   /** Beyond this, as after the loss of a disk, the oldest grace periods end early. */
   private static final int MAX_TIMED_CHUNKS = 50_000;
@@ -73,7 +73,7 @@ final class ReplicaHealth {
     return !entry.isSealed() || entry.pending().isPresent() || !entry.learners().isEmpty();
   }
 
-  /** The file's replication goal, limited by the number of servers; zero if the file is gone. */
+  /** The file's replication factor, limited by the number of servers; zero if the file is gone. */
   int goal(ChunkEntry entry) {
     return attainable(entry, requested(entry));
   }
@@ -82,7 +82,7 @@ final class ReplicaHealth {
     return context.file(entry).map(FileEntry::replication).orElse(0);
   }
 
-  /** Counts the servers anew each time, since an outdated limit would remove a needed replica. */
+  /** Recounts the servers each time, since an outdated limit would remove a needed replica. */
   private int attainable(ChunkEntry entry, int requested) {
     long staying =
         entry.active().members().stream().filter(one -> !context.draining(one.server())).count();
@@ -100,10 +100,10 @@ final class ReplicaHealth {
   void observe(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, long now) {
     Map<Member, Long> since = new HashMap<>();
     for (Member member : entry.active().members()) {
-      Optional<ReplicaReport> mine =
+      Optional<ReplicaReport> memberReport =
           Optional.ofNullable(reports.get(member.server()))
               .filter(report -> report.replica().equals(member.replica()));
-      if (context.session(member.server()).isPresent() && lacks(entry, member, mine)) {
+      if (context.session(member.server()).isPresent() && lacks(entry, member, memberReport)) {
         since.put(member, timers(entry).getOrDefault(member, now));
       }
     }
@@ -149,10 +149,11 @@ final class ReplicaHealth {
         || any.filter(report -> report.replica().equals(ReplicaReport.UNKNOWN)).isPresent()) {
       return Health.DAMAGED;
     }
-    Optional<ReplicaReport> mine = any.filter(report -> report.replica().equals(member.replica()));
+    Optional<ReplicaReport> memberReport =
+        any.filter(report -> report.replica().equals(member.replica()));
     boolean damaged =
-        mine.isPresent()
-            ? mine.get().state() == ReplicaState.DAMAGED
+        memberReport.isPresent()
+            ? memberReport.get().state() == ReplicaState.DAMAGED
                 || changes.driver().needsCopy(entry.handle(), member)
             : changes.driver().lacks(entry.handle(), member);
     if (damaged) {
@@ -161,12 +162,12 @@ final class ReplicaHealth {
       }
       return blockRepair.isInProgress(entry, member, now) ? Health.REPAIRING : Health.CORRUPT;
     }
-    if (lacks(entry, member, mine)
+    if (lacks(entry, member, memberReport)
         && lagNanos(entry, member, now) > context.settings.terms().ttlNanos()) {
       // A replica that has the version start may only have missed the commit of its seal.
       boolean started =
           context.replicas.accepted(entry.handle(), member) >= entry.active().version();
-      return mine.isPresent() && started ? Health.BEHIND : Health.DAMAGED;
+      return memberReport.isPresent() && started ? Health.BEHIND : Health.DAMAGED;
     }
     return context.draining(server) ? Health.DRAINING : Health.GOOD;
   }
@@ -221,21 +222,22 @@ final class ReplicaHealth {
    * Whether the member has not confirmed the logged version or seal, as after a disk replacement or
    * power loss. Version 1 of an open chunk needs no confirmation.
    */
-  private boolean lacks(ChunkEntry entry, Member member, Optional<ReplicaReport> mine) {
+  private boolean lacks(ChunkEntry entry, Member member, Optional<ReplicaReport> memberReport) {
     Server known = context.servers.find(member.server());
     if (known == null || !known.reportedInFull()) {
       return false;
     }
-    if (entry.seal().isPresent() && mine.isEmpty()) {
+    if (entry.seal().isPresent() && memberReport.isEmpty()) {
       return true;
     }
     if (entry.pending().isPresent()) {
       return false; // the change itself asks each member
     }
-    if (entry.seal().isPresent() && !mine.flatMap(ReplicaReport::seal).equals(entry.seal())) {
+    if (entry.seal().isPresent()
+        && !memberReport.flatMap(ReplicaReport::seal).equals(entry.seal())) {
       return true;
     }
-    // A seal can be older than the logged version, without which a member is no recovery source.
+    // The seal may predate the logged version, which a member needs to be a recovery source.
     long version = entry.active().version();
     return version > 1 && context.replicas.accepted(entry.handle(), member) < version;
   }

@@ -59,9 +59,12 @@ final class ReplicaMoves {
     if (move != null
         && entry.isSealed()
         && Stream.concat(members.stream(), learners.stream())
-            .anyMatch(copy -> isGoodAt(copy, move.target()))) {
+            .anyMatch(replica -> isGoodAt(replica, move.target()))) {
       members.replaceAll(
-          copy -> isGoodAt(copy, move.source()) ? new Copy(copy.member(), Health.DRAINING) : copy);
+          replica ->
+              isGoodAt(replica, move.source())
+                  ? new Copy(replica.member(), Health.DRAINING)
+                  : replica);
     }
   }
 
@@ -115,7 +118,7 @@ final class ReplicaMoves {
     return pending;
   }
 
-  private static boolean isGoodAt(Copy copy, ServerId server) {
-    return copy.health() == Health.GOOD && copy.member().server().equals(server);
+  private static boolean isGoodAt(Copy replica, ServerId server) {
+    return replica.health() == Health.GOOD && replica.member().server().equals(server);
   }
 }

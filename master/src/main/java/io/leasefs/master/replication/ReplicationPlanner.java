@@ -11,13 +11,15 @@ import java.util.TreeSet;
 
 /**
  * Decides which replicas of a chunk to add or remove. Pure. It never removes a good replica that
- * the replication goal needs.
+ * the replication factor needs.
  */
 public final class ReplicationPlanner {
   /** Longer than a chunkserver's back-off after a failed copy, so that every source is tried. */
   private static final long SOURCE_TURN_NANOS = 15_000_000_000L;
 
-  /** A drain lowers no goal below this, even if the cluster's default is lower. */
+  /**
+   * Draining never lowers a replication target below this, even if the cluster's default is lower.
+   */
   private static final int DRAIN_FLOOR = 3;
 
   /** The condition of one replica. */
@@ -89,10 +91,10 @@ public final class ReplicationPlanner {
     int staying = count(facts.members(), Health.GOOD);
     int draining = count(facts.members(), Health.DRAINING);
     int away = count(facts.members(), Health.AWAY) + count(facts.members(), Health.REPAIRING);
-    int coming = count(facts.learners(), Health.GOOD);
+    int copying = count(facts.learners(), Health.GOOD);
     int good = staying + draining;
     // Wait for briefly absent replicas, unless writes are already blocked.
-    int expected = staying + coming + (good + coming >= facts.least() ? away : 0);
+    int expected = staying + copying + (good + copying >= facts.least() ? away : 0);
     if (good > 0 && expected < facts.goal()) {
       steps.add(new AddCopy(facts.chunk(), good, servers(facts)));
     }
@@ -108,7 +110,7 @@ public final class ReplicationPlanner {
       }
     }
     if (facts.sealed() && !facts.moving()) {
-      dropMember(facts, staying, good, coming, steps);
+      dropMember(facts, staying, good, copying, steps);
     }
     if (!facts.sealed() && !facts.moving()) {
       leaveOut(facts, staying, good, steps);
@@ -117,7 +119,7 @@ public final class ReplicationPlanner {
   }
 
   /**
-   * The highest replication goal that a cluster works towards: one replica on each server. Dead
+   * The highest replication factor that a cluster works towards: one replica on each server. Dead
    * servers count until they are drained or removed. Draining servers count as far as they are
    * needed for three replicas, or for the default if that is higher, so that such a drain waits.
    */
@@ -133,7 +135,8 @@ public final class ReplicationPlanner {
         : Optional.of(bestFirst.get(Math.floorMod(turn, bestFirst.size())));
   }
 
-  private static void dropMember(Facts facts, int staying, int good, int coming, List<Step> steps) {
+  private static void dropMember(
+      Facts facts, int staying, int good, int copying, List<Step> steps) {
     boolean roomElsewhere = !servers(facts).containsAll(facts.takers());
     for (Copy member : facts.members()) {
       // Prefer to replace a damaged replica before removing it, since most of it may be intact. If
@@ -142,12 +145,12 @@ public final class ReplicationPlanner {
       boolean makesRoom = !roomElsewhere && facts.takers().contains(member.member().server());
       if (member.health() == Health.DAMAGED
           && good >= 1
-          && coming == 0
+          && copying == 0
           && (replaced || makesRoom)) {
         steps.add(new DropCopy(facts.chunk(), member.member(), "damaged"));
         return;
       }
-      if (member.health() == Health.BEHIND && good >= facts.least() && coming == 0) {
+      if (member.health() == Health.BEHIND && good >= facts.least() && copying == 0) {
         steps.add(new DropCopy(facts.chunk(), member.member(), "it lacks what was stored"));
         return;
       }
@@ -192,10 +195,10 @@ public final class ReplicationPlanner {
     }
   }
 
-  private static int count(List<Copy> copies, Health health) {
+  private static int count(List<Copy> replicas, Health health) {
     int count = 0;
-    for (Copy copy : copies) {
-      if (copy.health() == health) {
+    for (Copy replica : replicas) {
+      if (replica.health() == health) {
         count++;
       }
     }
@@ -204,8 +207,8 @@ public final class ReplicationPlanner {
 
   private static Set<ServerId> servers(Facts facts) {
     Set<ServerId> servers = new TreeSet<>();
-    facts.members().forEach(copy -> servers.add(copy.member().server()));
-    facts.learners().forEach(copy -> servers.add(copy.member().server()));
+    facts.members().forEach(replica -> servers.add(replica.member().server()));
+    facts.learners().forEach(replica -> servers.add(replica.member().server()));
     return servers;
   }
 }

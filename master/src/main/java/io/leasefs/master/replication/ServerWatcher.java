@@ -6,7 +6,7 @@ import io.leasefs.master.term.LeaderContext;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Queues the affected chunks when a server goes down, returns, drains, or is given up as lost. */
+/** Queues the affected chunks when a server goes down, returns, drains, or is declared lost. */
 final class ServerWatcher {
   /** Replicas are recreated elsewhere after this many lease TTLs without a session. */
   private static final int LOST_AFTER_TTLS = 3;

@@ -71,7 +71,7 @@ import java.util.function.LongSupplier;
  * non-blocking.
  */
 public final class ClientService implements MasterApi {
-  /** A waiting look-up is answered at the latest after this. */
+  /** The longest that a lookup may wait. */
   private static final long MAX_WAIT_NANOS = 60_000_000_000L;
 
   /** The limit for new requests; older files may have more replicas. */
@@ -92,7 +92,9 @@ public final class ClientService implements MasterApi {
   private final Ownership ownership;
 
   /**
-   * @param side which of a server's two addresses the clients of this listener are told
+   * Creates the service of one listener.
+   *
+   * @param side selects which of a server's two addresses its clients receive
    * @param staleOk whether lookups use the local state even if it may be out of date
    */
   public ClientService(
@@ -152,7 +154,7 @@ public final class ClientService implements MasterApi {
       return invalid(notAGoal(goal));
     }
     if (capacity < ChunkSpec.MIN_CAPACITY || capacity > ChunkSpec.MAX_CAPACITY) {
-      return invalid("a chunk has 1 MiB to 1 GiB: " + capacity);
+      return invalid("the chunk size must be 1 MiB to 1 GiB: " + capacity);
     }
     return loop.mutate(
         id,
@@ -275,7 +277,7 @@ public final class ClientService implements MasterApi {
     return new LeaseFsException(
         ErrorCode.BUSY,
         path + ": writers with a smaller token than " + token + " are not fenced yet",
-        "ask again");
+        "try again");
   }
 
   private static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
@@ -841,7 +843,7 @@ public final class ClientService implements MasterApi {
     return loop.later((leader, reply) -> leader.locks().list(after, limit, reply));
   }
 
-  // ------------------------------------------------------------------ small parts
+  // ------------------------------------------------------------------ helpers
 
   /** Not for layouts: strict reads and writes must not depend on clocks. */
   private <T> CompletableFuture<T> lookUpUnderLease(Function<StateView, T> reads) {

@@ -26,9 +26,7 @@ import java.util.function.Function;
 public final class Layouts {
   private final Function<Endpoints, ServerAddress> side;
 
-  /**
-   * @param side which of a server's two addresses the clients of the listener are told
-   */
+  /** {@code side} selects which of a server's two addresses the listener's clients receive. */
   public Layouts(Function<Endpoints, ServerAddress> side) {
     this.side = side;
   }

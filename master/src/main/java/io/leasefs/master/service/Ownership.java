@@ -71,7 +71,7 @@ final class Ownership {
     if (caller == null) {
       return;
     }
-    // Ids are ordinals. This one could be given to somebody else before the request runs.
+    // Ids are ordinals, so this future one could be given to another user before the request runs.
     if (createdAt > state.read(StateView::lastApplied)) {
       throw new LeaseFsException(
           ErrorCode.NOT_LEADER, "this master does not know the " + what + " yet");
@@ -96,7 +96,7 @@ final class Ownership {
       return Optional.of("a chunkserver");
     }
     // Like a file, a session that was created without TLS belongs to the administrators.
-    boolean lives = session.isPresent() || view.locks().session(id).isPresent();
-    return lives && !caller.isSuperuser() ? Optional.of("the administrators") : Optional.empty();
+    boolean alive = session.isPresent() || view.locks().session(id).isPresent();
+    return alive && !caller.isSuperuser() ? Optional.of("the administrators") : Optional.empty();
   }
 }

@@ -60,9 +60,9 @@ record TokenPolicy(StateView view, Identity caller) {
       return owns(session);
     }
     // A writer that has lost its session or lease still asks what became of its earlier frames.
-    boolean lives =
+    boolean alive =
         view.session(session).isPresent() || view.identities().owner(session).isPresent();
-    return lives ? owns(session) : session.value() <= view.lastApplied();
+    return alive ? owns(session) : session.value() <= view.lastApplied();
   }
 
   private boolean owns(SessionId session) {

@@ -8,8 +8,9 @@ import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The children of one folder, sorted by name: blocks of references, so that a folder of a million
- * costs little more than four bytes a child and an insertion moves at most one block.
+ * The children of one directory, sorted by name. They are stored in blocks of references, so a
+ * large directory costs little more than four bytes per child and an insertion moves at most one
+ * block.
  */
 final class Children implements Iterable<Inode> {
   private static final int MAX_BLOCK = 256;
@@ -44,7 +45,7 @@ final class Children implements Iterable<Inode> {
     return at >= 0 ? block.items[at] : null;
   }
 
-  /** Adds; there is none of this name. */
+  /** Adds a child, whose name must not be in use. */
   void add(Inode child) {
     if (blocks.isEmpty()) {
       blocks.add(new Block());
@@ -78,7 +79,7 @@ final class Children implements Iterable<Inode> {
     size++;
   }
 
-  /** Removes; it is there. */
+  /** Removes a child, which must be present. */
   void remove(Inode child) {
     int which = size == 0 ? 0 : blockFor(child.name);
     int at = size == 0 ? -1 : find(blocks.get(which), child.name);
@@ -95,7 +96,7 @@ final class Children implements Iterable<Inode> {
     size--;
   }
 
-  /** At most {@code limit} whose name is above {@code after}. */
+  /** Up to {@code limit} children whose names sort after {@code after}. */
   List<Inode> above(byte[] after, int limit) {
     List<Inode> found = new ArrayList<>(Math.min(limit, 1000));
     if (size == 0) {

@@ -43,8 +43,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What operations do to chunks: birth, the four steps of a change, seals, leases, replicas
- * (protocol, sections 4 and 8). Each method checks everything, then changes; a thrown {@link
+ * Applies the operations on chunks: creation, reconfiguration, seals, leases and replicas
+ * (protocol, sections 4 and 8). Each method validates before it modifies, so a thrown {@link
  * LeaseFsException} is a rejection that has changed nothing.
  */
 final class ChunkChanges {
@@ -76,9 +76,9 @@ final class ChunkChanges {
     };
   }
 
-  // ---------------------------------------------------------------- birth
+  // ---------------------------------------------------------------- creation
 
-  /** Throws BUSY where a placement is out of date: the request may be asked again. */
+  /** Throws BUSY if a placement is out of date, so that the request is retried. */
   void checkPlacements(List<Placement> placements) {
     Set<ServerId> servers = new HashSet<>();
     for (Placement place : placements) {
@@ -96,12 +96,12 @@ final class ChunkChanges {
         || server.incarnation() != place.incarnation()
         || !server.session().equals(Optional.of(place.session()))) {
       throw new LeaseFsException(
-          ErrorCode.BUSY, place.server() + ": not in the session that was chosen; choose again");
+          ErrorCode.BUSY, place.server() + ": its session changed after it was chosen; try again");
     }
   }
 
-  /** Version 1 with its primary's lease, one entry; the first placement is the primary. */
-  ChunkHandle birth(Inode.File file, List<Placement> placements, long ordinal) {
+  /** Creates a chunk at version 1 and grants its lease to the first placement. */
+  ChunkHandle create(Inode.File file, List<Placement> placements, long ordinal) {
     ChunkHandle handle = new ChunkHandle(ordinal);
     List<Member> members = new ArrayList<>();
     List<Participant> birth = new ArrayList<>();
@@ -203,9 +203,9 @@ final class ChunkChanges {
 
   private void checkSeed(ChunkEntry chunk, Seed seed) {
     if (chunk.active().memberAt(seed.server()).isEmpty()) {
-      throw stale(chunk, "seed " + seed.server() + " is no member");
+      throw stale(chunk, "seed " + seed.server() + " is not a member");
     }
-    if (!sessions.lives(seed.server(), seed.incarnation())) {
+    if (!sessions.isAlive(seed.server(), seed.incarnation())) {
       throw stale(chunk, "seed " + seed.server() + " is not in incarnation " + seed.incarnation());
     }
   }
@@ -282,8 +282,8 @@ final class ChunkChanges {
     if (pending.isEmpty() || pending.get().version() != operation.version()) {
       throw stale(chunk, "version " + operation.version() + " is not pending");
     }
-    // A seed may have started it; of a deleted file that is sealed nobody needs to know.
-    boolean dropped = chunk.isSealed() && isDoomed(chunk);
+    // A seed may already have started the version, which only a deleted, sealed chunk can ignore.
+    boolean dropped = chunk.isSealed() && isPermanentlyDeleted(chunk);
     if (pending.get().step() != Step.BEGUN && !dropped) {
       throw stale(chunk, "version " + operation.version() + " has a seed already");
     }
@@ -298,7 +298,10 @@ final class ChunkChanges {
         .orElseThrow(() -> stale(chunk, "version " + version + " is not pending"));
   }
 
-  /** Only replicas of the seed's history, in the incarnation that is registered, and enough. */
+  /**
+   * Checks that there are enough participants, and that each is the seed or one of its targets and
+   * is still in its registered incarnation.
+   */
   private List<Member> checkMembers(
       ChunkEntry chunk, Pending pending, List<Participant> participants, int minReplicas) {
     Optional<Seed> seed = pending.seed();
@@ -319,7 +322,7 @@ final class ChunkChanges {
               && participant.incarnation() == seed.get().incarnation()
               && chunk.active().members().contains(member);
       if (!isSeed && !pending.targets().contains(participant)) {
-        throw stale(chunk, member + " is not of version " + pending.version());
+        throw stale(chunk, member + " is not a participant of version " + pending.version());
       }
       if (!servers.add(member.server())) {
         throw stale(chunk, member + " is named twice");
@@ -331,7 +334,7 @@ final class ChunkChanges {
   }
 
   private void checkIncarnation(ChunkEntry chunk, Participant participant) {
-    if (!sessions.lives(participant.member().server(), participant.incarnation())) {
+    if (!sessions.isAlive(participant.member().server(), participant.incarnation())) {
       throw stale(
           chunk,
           participant.member().server() + " is not in incarnation " + participant.incarnation());
@@ -375,7 +378,7 @@ final class ChunkChanges {
           ErrorCode.CORRUPT,
           "chunk " + chunk.handle() + ": sealed at " + chunk.seal().get() + ", now " + seal);
     }
-    boolean forEver = pending.reason() == ChangeReason.DELETE || isDoomed(chunk);
+    boolean permanently = pending.reason() == ChangeReason.DELETE || isPermanentlyDeleted(chunk);
     ChunkEntry sealed =
         revoked(withoutLearners(chunk, members))
             .withActive(
@@ -383,7 +386,7 @@ final class ChunkChanges {
                     operation.version(), Optional.empty(), members, operation.firstSerial()),
                 List.of())
             .withPending(Optional.empty())
-            .withSeal(Optional.of(seal), forEver);
+            .withSeal(Optional.of(seal), permanently);
     chunks.put(sealed);
     touchFile(chunk, seal, operation.wallMillis());
   }
@@ -407,17 +410,17 @@ final class ChunkChanges {
     if (seal.lengthBytes() < chunk.fixedLength()
         || seal.lengthBytes() > chunk.spec().capacityBytes()) {
       throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "chunk " + chunk.handle() + ": no such length: " + seal);
+          ErrorCode.INVALID_ARGUMENT, "chunk " + chunk.handle() + ": invalid seal length: " + seal);
     }
   }
 
   /**
-   * Logs a committed seal of the active version: its lease and a pending change end with it.
+   * Logs a committed seal of the active version, ending its lease and any pending change.
    *
-   * <p>No gate is needed, for the holder has acknowledged that seal itself: the active version's
-   * primary alone commits it, once its own copy and all others have it, and leads no more from then
-   * on. A seal that came with a version start ({@link #sealPending}) may be unknown to the holder:
-   * there the lease is revoked, and whoever reopens the chunk waits at the gate.
+   * <p>There is no need to wait for the lease, because its holder committed the seal itself, once
+   * every replica had it, and stopped acting as primary. In contrast, the holder may not know of a
+   * seal that came with a version start ({@link #sealPending}). That lease is revoked, and a
+   * reopening must wait for it to end.
    */
   void logSeal(ChunkEntry chunk, ChunkSeal seal, long wallMillis) {
     if (chunk.isSealed()) {
@@ -426,16 +429,16 @@ final class ChunkChanges {
     chunks.put(
         chunk
             .withPending(Optional.empty())
-            .withSeal(Optional.of(seal), isDoomed(chunk))
+            .withSeal(Optional.of(seal), isPermanentlyDeleted(chunk))
             .withLease(Optional.empty()));
     touchFile(chunk, seal, wallMillis);
   }
 
-  private boolean isDoomed(ChunkEntry chunk) {
+  private boolean isPermanentlyDeleted(ChunkEntry chunk) {
     return namespace.placeOf(namespace.requireFile(chunk.spec().file())) == Place.DOOMED;
   }
 
-  /** Sealing again, as a repair does, or sealing an empty chunk is no modification. */
+  /** Sealing again, as a repair does, or sealing an empty chunk does not modify the file. */
   private void touchFile(ChunkEntry before, ChunkSeal seal, long wallMillis) {
     if (!before.isSealed()) {
       times.sealed(before.spec().file(), seal.lengthBytes() > 0, wallMillis);
@@ -446,7 +449,7 @@ final class ChunkChanges {
 
   Value revoke(RevokeLease operation) {
     ChunkEntry chunk = require(operation.lease().chunk());
-    if (!names(chunk, operation.lease())) {
+    if (!hasLease(chunk, operation.lease())) {
       throw stale(chunk, "no such lease: " + operation.lease());
     }
     chunks.put(revoked(chunk));
@@ -457,7 +460,7 @@ final class ChunkChanges {
     SessionChanges.checkTerm(operation.term(), entryTerm);
     for (LeaseId lease : operation.leases()) {
       ChunkEntry chunk = chunks.find(lease.chunk());
-      if (chunk != null && names(chunk, lease)) {
+      if (chunk != null && hasLease(chunk, lease)) {
         chunks.put(chunk.withLease(Optional.empty()));
       }
     }
@@ -467,21 +470,21 @@ final class ChunkChanges {
   Value expire(ExpireRevocation operation, long entryTerm) {
     SessionChanges.checkTerm(operation.term(), entryTerm);
     ChunkEntry chunk = require(operation.lease().chunk());
-    if (!names(chunk, operation.lease()) || !chunk.lease().get().revoked()) {
+    if (!hasLease(chunk, operation.lease()) || !chunk.lease().get().revoked()) {
       throw stale(chunk, "no such revocation: " + operation.lease());
     }
     chunks.put(chunk.withLease(Optional.empty()));
     return Done.DONE;
   }
 
-  /** All rights of a session that has ended, in the same entry. */
+  /** Ends all leases of a session, in the entry that ends the session. */
   void endSession(SessionId session) {
     for (ChunkHandle handle : List.copyOf(chunks.leasesOf(session))) {
       chunks.put(chunks.get(handle).withLease(Optional.empty()));
     }
   }
 
-  private static boolean names(ChunkEntry chunk, LeaseId id) {
+  private static boolean hasLease(ChunkEntry chunk, LeaseId id) {
     return chunk
         .lease()
         .filter(l -> l.version() == id.version() && l.session().equals(id.session()))
@@ -509,7 +512,7 @@ final class ChunkChanges {
         && ((chunk.isSealed() && !operation.sealed())
             || chunk.pending().flatMap(Pending::seed).isPresent()
             || chunk.pending().isEmpty())) {
-      throw stale(chunk, "the copy at " + server + " may yet be needed");
+      throw stale(chunk, "the replica at " + server + " may still be needed");
     }
     ReplicaId replica = new ReplicaId(ordinal);
     List<Learner> learners = new ArrayList<>(chunk.learners());
@@ -518,7 +521,7 @@ final class ChunkChanges {
             new Member(server, operation.place().disk(), replica),
             operation.place().incarnation(),
             chunk.active().version()));
-    // Who is given up is never born again: what it has promised is gone with its copy.
+    // A replaced member must never recreate the chunk: its promises are lost with its replica.
     List<Participant> birth = new ArrayList<>(chunk.birth());
     birth.removeIf(one -> one.member().server().equals(server));
     chunks.put(chunk.withActive(chunk.active(), birth).withLearners(learners));
@@ -531,8 +534,8 @@ final class ChunkChanges {
         chunk
             .learner(operation.server(), operation.replica())
             .orElseThrow(() -> stale(chunk, "no such learner at " + operation.server()));
-    if (!sessions.lives(operation.server(), operation.incarnation())) {
-      throw stale(chunk, operation.server() + " has registered anew");
+    if (!sessions.isAlive(operation.server(), operation.incarnation())) {
+      throw stale(chunk, operation.server() + " has registered again");
     }
     boolean matches =
         chunk.seal().isPresent()
@@ -540,7 +543,7 @@ final class ChunkChanges {
             && chunk.seal().get().lengthBytes() == operation.lengthBytes()
             && chunk.seal().get().checksum() == operation.checksum();
     if (!matches) {
-      throw stale(chunk, "the copy at " + operation.server() + " is not what is sealed");
+      throw stale(chunk, "the replica at " + operation.server() + " does not match the seal");
     }
     List<Member> members = new ArrayList<>(chunk.active().members());
     members.removeIf(member -> member.server().equals(operation.server())); // it was replaced
@@ -562,17 +565,17 @@ final class ChunkChanges {
       return Done.DONE;
     }
     List<Member> members = new ArrayList<>(chunk.active().members());
-    boolean was =
+    boolean removed =
         members.removeIf(
             m -> m.server().equals(operation.server()) && m.replica().equals(operation.replica()));
-    if (!was) {
+    if (!removed) {
       throw stale(chunk, "no such replica at " + operation.server());
     }
     if (!chunk.isSealed() || chunk.pending().isPresent()) {
-      throw stale(chunk, "a member of an open chunk leaves by a new version");
+      throw stale(chunk, "removing a member of an open chunk needs a new version");
     }
     if (members.isEmpty()) {
-      throw stale(chunk, operation.server() + " has the last copy");
+      throw stale(chunk, operation.server() + " has the last replica");
     }
     chunks.put(chunk.withActive(withMembers(chunk.active(), members), chunk.birth()));
     return Done.DONE;
@@ -592,7 +595,9 @@ final class ChunkChanges {
     }
   }
 
-  /** The generation is raised: what this log says of versions is not all that there was. */
+  /**
+   * Moves all chunks to a new generation, because lost entries may have allocated more versions.
+   */
   void raise(int generation) {
     chunks.forEach(chunk -> chunks.put(chunk.inGeneration(generation)));
   }
@@ -611,7 +616,7 @@ final class ChunkChanges {
     return new LeaseFsException(ErrorCode.STALE_VERSION, "chunk " + chunk.handle() + ": " + why);
   }
 
-  /** What must hold of every entry by itself. */
+  /** Checks the invariants of a single entry. */
   static void check(ChunkEntry chunk) {
     Configuration active = chunk.active();
     require(!active.members().isEmpty(), chunk, "has no member");

@@ -18,21 +18,21 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * What the log says of a chunk (protocol, section 3).
+ * The logged state of a chunk (protocol, section 3).
  *
- * @param spec its constants
- * @param index position in its file, from 0
- * @param lastVersion the last one allocated, to whatever became of it; led by the generation where
- *     the chunk is from an earlier one
+ * @param spec its immutable properties
+ * @param index its position in the file, from 0
+ * @param lastVersion the last version allocated, whether or not it was activated; prefixed by the
+ *     current generation if the chunk is from an earlier one
  * @param active the newest active configuration
- * @param birth while the active version is 1: the members with their incarnations at the birth, but
- *     those that were given up since
- * @param pending the change under way
- * @param lease the last primary's right, until it is known to have ended
+ * @param birth while the active version is 1, the initial members and their incarnations at
+ *     creation, except those replaced since
+ * @param pending the change in progress
+ * @param lease the last primary's lease, until it is known to have ended
  * @param seal the logged committed seal
- * @param sealedForEver never reopened: its file is being deleted
- * @param learners ordered copies that are no members yet
- * @param references files that hold it; 1 until snapshots
+ * @param sealedForEver it cannot be reopened, because its file is being deleted
+ * @param learners new replicas that are not yet members
+ * @param references the number of files that contain it; currently always 1
  * @param fixedLength the length while an inner chunk is reopened or a truncated one is not trimmed
  *     yet; otherwise 0
  */
@@ -85,19 +85,19 @@ public record ChunkEntry(
         0);
   }
 
-  /** How far a change has come. */
+  /** The phase of a change. */
   public enum Step {
     BEGUN,
     RECOVERING
   }
 
   /**
-   * A change under way.
+   * A change in progress.
    *
-   * @param seal a SEAL follows the version start
-   * @param seed named with Begin, or by RecoverChange
-   * @param targets set by RecoverChange: whom the seed brings to its history (itself left out)
-   * @param since ordinal of its Begin
+   * @param seal whether the version start also seals the chunk
+   * @param seed set by BeginChange or RecoverChange
+   * @param targets the replicas that the seed recovers, excluding itself; set by RecoverChange
+   * @param since the ordinal of its BeginChange
    */
   public record Pending(
       long version,
@@ -113,20 +113,20 @@ public record ChunkEntry(
   }
 
   /**
-   * A primary's right.
+   * A primary's lease.
    *
    * @param version the newest version that it was granted for
-   * @param token constant for the tenure
-   * @param revoked asked back, not yet known to have ended
+   * @param token the fencing token, constant while this primary holds the lease
+   * @param revoked it has been revoked but is not yet known to have ended
    */
   public record Lease(
       SessionId session, ServerId server, long version, long token, boolean revoked) {}
 
   /**
-   * A copy on its way.
+   * A replica that is being copied.
    *
-   * @param incarnation of the server when it was ordered
-   * @param version the chunk's active version then
+   * @param incarnation the server's incarnation when the learner was added
+   * @param version the chunk's active version at that time
    */
   public record Learner(Member member, long incarnation, long version) {}
 
@@ -165,14 +165,14 @@ public record ChunkEntry(
     return Optional.empty();
   }
 
-  /** True where the copy of this member is given up: another is on its way to its server. */
+  /** Whether this member's replica is being replaced by a learner on the same server. */
   public boolean isReplaced(Member member) {
     return learnerAt(member.server()).isPresent();
   }
 
   /**
-   * True where the member may give birth to the chunk when it is asked to promise: of a chunk that
-   * was sealed once every member has had a copy.
+   * Whether the member may create an empty replica when it is asked to promise. That is never so
+   * once the chunk has been sealed, because every member had a replica then.
    */
   public boolean mayBeBorn(Member member) {
     return active.version() == 1
@@ -213,8 +213,8 @@ public record ChunkEntry(
   }
 
   /**
-   * All later versions lead those of earlier generations; whatever change was under way is not gone
-   * on with, for the part of the log that is missing may have done so, with another seed.
+   * Makes later versions higher than all of earlier generations. A pending change is dropped,
+   * because the lost log entries may have continued it with another seed.
    */
   ChunkEntry inGeneration(int generation) {
     return new ChunkEntry(

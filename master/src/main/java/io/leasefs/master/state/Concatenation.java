@@ -59,7 +59,8 @@ public final class Concatenation {
         joined[index++] = handle;
       }
       namespace.edit(source).chunks = new long[0];
-      namespace.edit(Objects.requireNonNull(source.parent)).modifiedMillis = operation.wallMillis();
+      Inode.Directory parent = Objects.requireNonNull(source.parent);
+      namespace.edit(parent).modifiedMillis = operation.wallMillis();
       // At once, so that a reader of the source gets an error instead of an empty file.
       namespace.purge(source);
     }

@@ -59,21 +59,21 @@ public final class FileAccess {
   }
 
   public void checkList(FilePath path) {
-    if (!unrestricted && resolve(path).inode() instanceof Inode.Folder directory) {
+    if (!unrestricted && resolve(path).inode() instanceof Inode.Directory directory) {
       require(path, directory, LIST);
     }
   }
 
   /** Totals are shown only to a caller who could add them up from listings. */
   public void checkUsage(FilePath path) {
-    if (!unrestricted && resolve(path).inode() instanceof Inode.Folder top) {
+    if (!unrestricted && resolve(path).inode() instanceof Inode.Directory top) {
       forEachDirectory(top, directory -> require(path, directory, LIST));
     }
   }
 
   /** Users who share a quota may see its use, even if they cannot list each other's directories. */
   public void checkQuotaUsage(FilePath path) {
-    if (resolve(path).inode() instanceof Inode.Folder directory
+    if (resolve(path).inode() instanceof Inode.Directory directory
         && directory.quota.equals(Quota.NONE)) {
       checkUsage(path);
     } else {
@@ -116,14 +116,14 @@ public final class FileAccess {
    * @param inode null if the path does not exist
    * @param directory the parent, or else the last ancestor that exists
    */
-  record Resolved(@Nullable Inode inode, Inode.Folder directory) {}
+  record Resolved(@Nullable Inode inode, Inode.Directory directory) {}
 
   /** Follows a path as far as it exists, requiring search permission on the way. */
   Resolved resolve(FilePath path) {
-    Inode.Folder directory = namespace.root();
+    Inode.Directory directory = namespace.root();
     Inode inode = directory;
     for (String name : path.names()) {
-      if (!(inode instanceof Inode.Folder next)) {
+      if (!(inode instanceof Inode.Directory next)) {
         return new Resolved(null, directory);
       }
       directory = next;
@@ -135,14 +135,14 @@ public final class FileAccess {
 
   /**
    * Like {@link #check}, from the inode upwards. A deleted file has lost the ancestors that
-   * protected it, so only its owner and whoever deleted it still reach it.
+   * protected it, so only its owner and the user who deleted it still reach it.
    */
   boolean mayAccess(@Nullable Inode inode, int bits) {
     if (inode == null || !permits(inode, bits)) {
       return false;
     }
     Inode top = inode;
-    for (Inode.Folder at = inode.parent; at != null; at = at.parent) {
+    for (Inode.Directory at = inode.parent; at != null; at = at.parent) {
       if (!permits(at, FileMode.EXECUTE)) {
         return false;
       }
@@ -156,12 +156,12 @@ public final class FileAccess {
   }
 
   /** Visits a directory before its subdirectories, and no files. */
-  static void forEachDirectory(Inode.Folder top, Consumer<Inode.Folder> visitor) {
-    Deque<Inode.Folder> todo = new ArrayDeque<>(List.of(top));
+  static void forEachDirectory(Inode.Directory top, Consumer<Inode.Directory> visitor) {
+    Deque<Inode.Directory> todo = new ArrayDeque<>(List.of(top));
     while (!todo.isEmpty()) {
-      Inode.Folder directory = todo.removeLast();
+      Inode.Directory directory = todo.removeLast();
       visitor.accept(directory);
-      directory.subdirectories().forEach(child -> todo.add((Inode.Folder) child));
+      directory.subdirectories().forEach(child -> todo.add((Inode.Directory) child));
     }
   }
 

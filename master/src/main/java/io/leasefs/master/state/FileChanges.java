@@ -35,14 +35,13 @@ import io.leasefs.master.state.FileEntry.Place;
 import java.util.Optional;
 
 /**
- * What operations do to files and folders (protocol, section 8). Each method checks everything,
- * then changes; a thrown {@link LeaseFsException} is a rejection that has changed nothing.
+ * Applies the operations on files and directories (protocol, section 8). Each method validates
+ * before it modifies, so a thrown {@link LeaseFsException} is a rejection that has changed nothing.
  */
 final class FileChanges {
-  /** The most copies that a file may ask for. */
   private static final int MAX_REPLICATION = 64;
 
-  /** The last chunk, in the closes of format 1. */
+  /** Stands for the last chunk in a close of format 1. */
   private static final ChunkHandle UNNAMED = new ChunkHandle(0);
 
   private final Namespace namespace;
@@ -125,7 +124,7 @@ final class FileChanges {
     namespace.writers().open(file, new Opening(session, ordinal, 0));
     Optional<ChunkHandle> chunk = Optional.empty();
     if (!operation.firstChunk().isEmpty()) {
-      chunk = Optional.of(chunkChanges.birth(file, operation.firstChunk(), ordinal));
+      chunk = Optional.of(chunkChanges.create(file, operation.firstChunk(), ordinal));
     }
     return new Opened(
         new FileId(file.id), session, ordinal, chunk, chunk.isPresent(), touched(file).status());
@@ -202,7 +201,7 @@ final class FileChanges {
     if (last.isPresent() && chunks.get(last.get()).fixedLength() == 0) {
       sealBeforeSuccessor(file, index, seal, operation.wallMillis());
     }
-    ChunkHandle chunk = chunkChanges.birth(file, operation.placements(), ordinal);
+    ChunkHandle chunk = chunkChanges.create(file, operation.placements(), ordinal);
     return new Added(chunk, index + 1, true);
   }
 
@@ -226,11 +225,11 @@ final class FileChanges {
           ErrorCode.STALE_VERSION, "chunk " + last.handle() + ": its length is not known yet");
     }
     if (last.isSealed() && last.pending().isPresent()) {
-      // The start of an earlier version of this change may have opened it at a member already.
+      // An earlier attempt of this change may already have reopened the chunk at some member.
       boolean begunAgain = last.pending().get().version() > last.active().version() + 1;
       if (begunAgain || last.pending().get().step() == Step.RECOVERING) {
         throw new LeaseFsException(
-            ErrorCode.BUSY, "chunk " + last.handle() + ": is just being reopened");
+            ErrorCode.BUSY, "chunk " + last.handle() + ": is being reopened");
       }
       chunks.put(last.withPending(Optional.empty()));
     } else if (seal.isPresent()) {
@@ -293,7 +292,7 @@ final class FileChanges {
     return touched(file);
   }
 
-  /** Checks everything, then renames: nothing after it can fail. */
+  /** Validates, then renames. No later step of the close can fail. */
   private void publish(
       Inode.File file, Publication publication, String user, long ordinal, long wallMillis) {
     FilePath from = namespace.pathOf(file);
@@ -346,14 +345,14 @@ final class FileChanges {
 
   Value mkdir(Mkdir operation, long ordinal) {
     if (operation.parents()
-        && namespace.findOrNull(operation.path()) instanceof Inode.Folder there) {
-      return touched(there);
+        && namespace.findOrNull(operation.path()) instanceof Inode.Directory existing) {
+      return touched(existing);
     }
     Namespace.Slot slot = namespace.slotFor(operation.path(), operation.parents());
-    Inode.Folder folder =
-        namespace.createFolder(
+    Inode.Directory directory =
+        namespace.createDirectory(
             slot, operation.mode(), operation.call().user(), ordinal, operation.wallMillis());
-    return touched(folder);
+    return touched(directory);
   }
 
   Value rename(Rename operation, long ordinal) {
@@ -394,7 +393,7 @@ final class FileChanges {
       checkReplication(operation.replication().get());
       if (!(inode instanceof Inode.File)) {
         throw new LeaseFsException(
-            ErrorCode.IS_A_DIRECTORY, operation.path() + ": a folder has no replication");
+            ErrorCode.IS_A_DIRECTORY, operation.path() + ": a directory has no replication factor");
       }
     }
     if (inode instanceof Inode.File file) {
@@ -433,7 +432,7 @@ final class FileChanges {
             FileAccess.trashOwner(operation.call().flatMap(Operation.ClientCall::caller))));
   }
 
-  // ---------------------------------------------------------------- real deletion
+  // ---------------------------------------------------------------- purging
 
   Value purge(PurgeFiles operation) {
     long purged = 0;
@@ -445,7 +444,7 @@ final class FileChanges {
       boolean free =
           switch (inode) {
             case Inode.File file -> isFree(file);
-            case Inode.Folder folder -> folder.children.size() == 0;
+            case Inode.Directory directory -> directory.children.size() == 0;
           };
       if (free) {
         if (inode instanceof Inode.File file) {
@@ -460,7 +459,7 @@ final class FileChanges {
     return new Counted(purged);
   }
 
-  /** All chunks sealed, and no one holds a right to any or changes it. */
+  /** Whether all the file's chunks are sealed, with no lease and no pending change. */
   boolean isFree(Inode.File file) {
     for (long handle : file.chunks) {
       ChunkEntry chunk = chunks.get(new ChunkHandle(handle));

@@ -7,12 +7,11 @@ import io.leasefs.common.model.SessionId;
 import java.util.List;
 
 /**
- * A file by identity, wherever it lies.
+ * A file looked up by id, whether or not it has been deleted.
  *
- * @param place among the visible, in the trash, or doomed
- * @param replication goal
+ * @param replication the replication factor
  * @param chunks in order
- * @param openings for writing, in order of their number
+ * @param openings the openings for writing, ordered by number
  * @param fenceFloor frames with a smaller token are refused; 0 = none
  */
 public record FileEntry(
@@ -29,11 +28,11 @@ public record FileEntry(
     openings = List.copyOf(openings);
   }
 
-  /** Where a file or folder lies. */
+  /** Whether a file or directory is visible, in the trash or permanently deleted. */
   public enum Place {
     VISIBLE,
     TRASH,
-    /** Deleted for good; its chunks are dropped as soon as they may be. */
+    /** Permanently deleted; its chunks are purged as soon as they are no longer in use. */
     DOOMED
   }
 

@@ -42,7 +42,7 @@ final class FileReads {
   FileStatus status(FilePath path, Inode inode) {
     FileId id = new FileId(inode.id);
     return switch (inode) {
-      case Inode.Folder folder ->
+      case Inode.Directory directory ->
           new FileStatus(
               path,
               id,
@@ -55,7 +55,7 @@ final class FileReads {
               inode.modifiedMillis,
               inode.createdMillis,
               0,
-              namespace.visibleChildren(folder),
+              namespace.visibleChildren(directory),
               inode.attributes.owner(),
               inode.attributes.group());
       case Inode.File file ->
@@ -94,7 +94,7 @@ final class FileReads {
   boolean isCacheable(FilePath path) {
     return switch (find(path)) {
       case null -> true;
-      case Inode.Folder _ -> true;
+      case Inode.Directory _ -> true;
       case Inode.File file ->
           !Namespace.startsHidden(file.name)
               && namespace.writers().openings(new FileId(file.id)).isEmpty()
@@ -147,9 +147,9 @@ final class FileReads {
   List<FileStatus> list(FilePath path, String after, int limit) {
     return switch (namespace.require(path)) {
       case Inode.File file -> after.isEmpty() ? List.of(status(path, file)) : List.of();
-      case Inode.Folder folder -> {
+      case Inode.Directory directory -> {
         List<FileStatus> found = new ArrayList<>();
-        for (Inode child : namespace.list(folder, after, limit)) {
+        for (Inode child : namespace.list(directory, after, limit)) {
           found.add(status(path.child(child.nameText()), child));
         }
         yield found;
@@ -197,7 +197,8 @@ final class FileReads {
   /** A chunk that can grow reserves bytes in its ancestors, so most directories need no search. */
   private Collection<ChunkHandle> openChunkCandidates(Inode top) {
     return switch (top) {
-      case Inode.Folder directory -> directory.reservedBytes == 0 ? List.of() : chunks.unsealed();
+      case Inode.Directory directory ->
+          directory.reservedBytes == 0 ? List.of() : chunks.unsealed();
       case Inode.File file ->
           file.chunks.length == 0
               ? List.of()
@@ -238,10 +239,11 @@ final class FileReads {
         return new TrashPage(found, entry.ordinal() + 1);
       }
       Inode inode = namespace.known(entry.inode());
-      boolean folder = inode instanceof Inode.Folder;
-      long length = folder ? 0 : namespace.usage(inode).lengthBytes();
+      boolean directory = inode instanceof Inode.Directory;
+      long length = directory ? 0 : namespace.usage(inode).lengthBytes();
       found.add(
-          new Trashed(entry.path(), new FileId(inode.id), folder, entry.deletedMillis(), length));
+          new Trashed(
+              entry.path(), new FileId(inode.id), directory, entry.deletedMillis(), length));
     }
     return new TrashPage(found, 0);
   }

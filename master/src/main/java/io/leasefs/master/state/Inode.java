@@ -19,7 +19,7 @@ abstract sealed class Inode {
   long modifiedMillis;
   byte[] name;
   InodeAttributes attributes;
-  @Nullable Folder parent;
+  @Nullable Directory parent;
 
   private Inode(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
     this.id = id;
@@ -41,11 +41,11 @@ abstract sealed class Inode {
   Inode copy() {
     Inode copy =
         switch (this) {
-          case Folder folder -> {
-            Folder other = new Folder(id, name, attributes, createdMillis);
-            other.usage = folder.usage;
-            other.quota = folder.quota;
-            other.pathBytesBelow = folder.pathBytesBelow;
+          case Directory directory -> {
+            Directory other = new Directory(id, name, attributes, createdMillis);
+            other.usage = directory.usage;
+            other.quota = directory.quota;
+            other.pathBytesBelow = directory.pathBytesBelow;
             yield other;
           }
           case File file -> {
@@ -60,7 +60,7 @@ abstract sealed class Inode {
   }
 
   /** Holds children, ordered by name as unsigned bytes. */
-  static final class Folder extends Inode {
+  static final class Directory extends Inode {
     static final Usage EMPTY = new Usage(0, 1, 0, 0, 0);
 
     final Children children = new Children();
@@ -79,13 +79,13 @@ abstract sealed class Inode {
     /** Lets a recursive permission check skip the files. */
     private @Nullable Children subdirectories;
 
-    Folder(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
+    Directory(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
       super(id, name, attributes, wallMillis);
     }
 
     void add(Inode child) {
       children.add(child);
-      if (child instanceof Folder) {
+      if (child instanceof Directory) {
         if (subdirectories == null) {
           subdirectories = new Children();
         }
@@ -95,7 +95,7 @@ abstract sealed class Inode {
 
     void remove(Inode child) {
       children.remove(child);
-      if (child instanceof Folder && subdirectories != null) {
+      if (child instanceof Directory && subdirectories != null) {
         subdirectories.remove(child);
       }
     }

@@ -42,17 +42,17 @@ final class InodeCodec {
       sink.flag(attributes.durability() == Durability.SYNCED);
       sink.number(attributes.chunkBytes());
     }
-    sink.flag(inode instanceof Inode.Folder);
+    sink.flag(inode instanceof Inode.Directory);
     switch (inode) {
-      case Inode.Folder folder -> {
-        sink.number(folder.usage.files());
-        sink.number(folder.usage.folders());
-        sink.number(folder.usage.lengthBytes());
-        sink.number(folder.usage.storedBytes());
-        sink.number(folder.usage.chunks());
-        sink.number(folder.pathBytesBelow);
-        sink.number(folder.quota.maxBytes());
-        sink.number(folder.quota.maxFiles());
+      case Inode.Directory directory -> {
+        sink.number(directory.usage.files());
+        sink.number(directory.usage.folders());
+        sink.number(directory.usage.lengthBytes());
+        sink.number(directory.usage.storedBytes());
+        sink.number(directory.usage.chunks());
+        sink.number(directory.pathBytesBelow);
+        sink.number(directory.quota.maxBytes());
+        sink.number(directory.quota.maxFiles());
       }
       case Inode.File file -> {
         sink.number(file.chunks.length);
@@ -71,7 +71,7 @@ final class InodeCodec {
     }
     // An inode that was moved into a newer directory comes before its parent.
     Map<Long, List<Inode>> early = new TreeMap<>();
-    Inode.Folder parent = null;
+    Inode.Directory parent = null;
     for (long left = source.number(); left > 0; left--) {
       Inode inode = read(source, inodes);
       inodes.add(inode);
@@ -89,7 +89,7 @@ final class InodeCodec {
   }
 
   /** Links without updating totals, which the checkpoint stores. */
-  private static void adopt(Inode.Folder parent, Inode child) {
+  private static void adopt(Inode.Directory parent, Inode child) {
     parent.add(child);
     child.parent = parent;
   }
@@ -113,15 +113,15 @@ final class InodeCodec {
     }
     Inode inode;
     if (source.flag()) {
-      Inode.Folder folder = new Inode.Folder(id, name, attributes, createdMillis);
-      folder.usage =
+      Inode.Directory directory = new Inode.Directory(id, name, attributes, createdMillis);
+      directory.usage =
           new Usage(
               source.number(), source.number(), source.number(), source.number(), source.number());
-      folder.pathBytesBelow = (int) source.number();
+      directory.pathBytesBelow = (int) source.number();
       if (source.format() >= 5) {
-        folder.quota = readQuota(source);
+        directory.quota = readQuota(source);
       }
-      inode = folder;
+      inode = directory;
     } else {
       inode = readChunks(source, new Inode.File(id, name, attributes, createdMillis));
     }
@@ -133,7 +133,7 @@ final class InodeCodec {
   private static void readFormat2(StateSource source, InodeTable inodes, InodeTree tree) {
     long rootModified = source.number();
     Inode root =
-        new Inode.Folder(0, new byte[0], InodeAttributes.ofDirectory((int) source.number()), 0);
+        new Inode.Directory(0, new byte[0], InodeAttributes.ofDirectory((int) source.number()), 0);
     root.modifiedMillis = rootModified;
     inodes.add(root);
     for (long left = source.number(); left > 0; left--) {
@@ -146,7 +146,7 @@ final class InodeCodec {
       Inode inode;
       if (source.flag()) {
         inode =
-            new Inode.Folder(id, name, inodes.share(InodeAttributes.ofDirectory(mode)), created);
+            new Inode.Directory(id, name, inodes.share(InodeAttributes.ofDirectory(mode)), created);
       } else {
         InodeAttributes attributes =
             InodeAttributes.ofFile(
@@ -193,9 +193,9 @@ final class InodeCodec {
     return file;
   }
 
-  static Inode.Folder directory(InodeTable inodes, long id) {
-    if (inodes.get(id) instanceof Inode.Folder folder) {
-      return folder;
+  static Inode.Directory directory(InodeTable inodes, long id) {
+    if (inodes.get(id) instanceof Inode.Directory directory) {
+      return directory;
     }
     throw new IllegalStateException("no directory with id " + id);
   }

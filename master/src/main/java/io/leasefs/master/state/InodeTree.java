@@ -25,12 +25,12 @@ final class InodeTree {
     chunks.onReservationChange((file, change) -> reserveInAncestors(fileOfChunk(file), change));
   }
 
-  void link(Inode.Folder parent, Inode child) {
+  void link(Inode.Directory parent, Inode child) {
     parent.add(child);
     inodes.edit(child).parent = parent;
     addToAncestors(child, usage(child), 1);
     reserveInAncestors(child, reservedBytes(child));
-    int below = child instanceof Inode.Folder folder ? folder.pathBytesBelow : 0;
+    int below = child instanceof Inode.Directory directory ? directory.pathBytesBelow : 0;
     for (Inode at = child; at.parent != null; at = at.parent) {
       below = Math.min(FilePath.MAX_PATH_BYTES, below + 1 + at.name.length);
       if (below <= at.parent.pathBytesBelow) {
@@ -41,8 +41,8 @@ final class InodeTree {
   }
 
   /** Returns the former parent. */
-  Inode.Folder unlink(Inode child) {
-    Inode.Folder parent = Objects.requireNonNull(child.parent);
+  Inode.Directory unlink(Inode child) {
+    Inode.Directory parent = Objects.requireNonNull(child.parent);
     addToAncestors(child, usage(child), -1);
     reserveInAncestors(child, -reservedBytes(child));
     parent.remove(child);
@@ -52,7 +52,7 @@ final class InodeTree {
 
   Usage usage(Inode inode) {
     return switch (inode) {
-      case Inode.Folder folder -> folder.usage;
+      case Inode.Directory directory -> directory.usage;
       case Inode.File file -> {
         Usage total = EMPTY_FILE;
         for (long handle : file.chunks) {
@@ -66,7 +66,7 @@ final class InodeTree {
   /** Only a file's last chunk can grow. */
   long reservedBytes(Inode inode) {
     return switch (inode) {
-      case Inode.Folder folder -> folder.reservedBytes;
+      case Inode.Directory directory -> directory.reservedBytes;
       case Inode.File file ->
           file.chunks.length == 0
               ? 0
@@ -75,20 +75,20 @@ final class InodeTree {
   }
 
   /** Whether all paths below the directory stay legal if its own path has this many bytes. */
-  static boolean pathsFit(Inode.Folder top, int pathBytes) {
-    record Below(Inode.Folder folder, int length) {}
+  static boolean pathsFit(Inode.Directory top, int pathBytes) {
+    record Below(Inode.Directory directory, int length) {}
     Deque<Below> todo = new ArrayDeque<>(List.of(new Below(top, pathBytes)));
     while (!todo.isEmpty()) {
       Below below = todo.removeLast();
-      if (below.length + below.folder.pathBytesBelow <= FilePath.MAX_PATH_BYTES) {
+      if (below.length + below.directory.pathBytesBelow <= FilePath.MAX_PATH_BYTES) {
         continue;
       }
-      for (Inode child : below.folder.children) {
+      for (Inode child : below.directory.children) {
         int length = below.length + 1 + child.name.length;
         if (length > FilePath.MAX_PATH_BYTES) {
           return false;
         }
-        if (child instanceof Inode.Folder next) {
+        if (child instanceof Inode.Directory next) {
           todo.addLast(new Below(next, length));
         }
       }
@@ -119,13 +119,13 @@ final class InodeTree {
   }
 
   private static void reserveInAncestors(Inode inode, long bytes) {
-    for (Inode.Folder at = inode.parent; at != null && bytes != 0; at = at.parent) {
+    for (Inode.Directory at = inode.parent; at != null && bytes != 0; at = at.parent) {
       at.reservedBytes += bytes;
     }
   }
 
   private void addToAncestors(Inode inode, Usage change, int sign) {
-    for (Inode.Folder at = inode.parent; at != null; at = at.parent) {
+    for (Inode.Directory at = inode.parent; at != null; at = at.parent) {
       inodes.edit(at).usage = sum(at.usage, change, sign);
     }
   }
@@ -135,20 +135,20 @@ final class InodeTree {
     check(inodes.get(top.id) == top, "index entry", top);
     if (top instanceof Inode.File file) {
       visitor.accept(file);
-    } else if (top instanceof Inode.Folder folder) {
-      Usage total = Inode.Folder.EMPTY;
+    } else if (top instanceof Inode.Directory directory) {
+      Usage total = Inode.Directory.EMPTY;
       long reserved = 0;
       byte[] previous = {};
-      for (Inode child : folder.children) {
-        check(child.parent == folder, "parent", child);
-        check(Arrays.compareUnsigned(previous, child.name) < 0, "order of names", folder);
+      for (Inode child : directory.children) {
+        check(child.parent == directory, "parent", child);
+        check(Arrays.compareUnsigned(previous, child.name) < 0, "order of names", directory);
         previous = child.name;
         invariant(child, visitor);
         total = sum(total, usage(child), 1);
         reserved += reservedBytes(child);
       }
-      check(total.equals(folder.usage), "totals", folder);
-      check(reserved == folder.reservedBytes, "reserved bytes", folder);
+      check(total.equals(directory.usage), "totals", directory);
+      check(reserved == directory.reservedBytes, "reserved bytes", directory);
     }
   }
 

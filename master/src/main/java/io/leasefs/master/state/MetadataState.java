@@ -47,8 +47,8 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * All hard state of the master. {@link #apply} is its only way to change: pure and deterministic,
- * the same for a live entry, for catching up and for a restart.
+ * All replicated state of the master. It changes only through {@link #apply}, which is
+ * deterministic and the same for live entries, catch-up and restart.
  */
 public final class MetadataState implements StateView {
   /** More than a cluster issues on average, and few enough to last beyond the year 2100. */
@@ -110,7 +110,8 @@ public final class MetadataState implements StateView {
   /**
    * Applies one entry. A rejection is a result; an exception is a bug, and the process must stop.
    *
-   * @param ordinal of the entry: of the present generation, above that of every entry before
+   * @param ordinal the entry's ordinal, which is in the current generation and above all earlier
+   *     ones
    * @param entryTerm the Raft term of the entry
    */
   public OperationResult apply(long ordinal, long entryTerm, Operation operation) {
@@ -141,7 +142,7 @@ public final class MetadataState implements StateView {
     return first;
   }
 
-  /** An entry without an operation (Raft's own) moves the position only. */
+  /** Advances the position past one of Raft's own entries, which has no operation. */
   public void skip(long ordinal) {
     lastApplied = Math.max(lastApplied, ordinal);
   }
@@ -201,7 +202,7 @@ public final class MetadataState implements StateView {
   private Value found(FoundCluster operation) {
     if (!clusterId.isEmpty()) {
       throw new LeaseFsException(
-          ErrorCode.ALREADY_EXISTS, "this log is of cluster " + clusterId + " already");
+          ErrorCode.ALREADY_EXISTS, "this log already belongs to cluster " + clusterId);
     }
     clusterId = operation.clusterId();
     return Done.DONE;
@@ -212,10 +213,10 @@ public final class MetadataState implements StateView {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, "the generation is " + generation + " already");
     }
-    // All that was heard of the log as it was before is below from here on.
+    // Every later ordinal is above all that the previous generation issued.
     lastApplied = Ordinal.of(operation.generation(), Ordinal.index(lastApplied));
     generation = operation.generation();
-    // Servers' sessions and leases may have gone on in what is missing: they begin anew.
+    // The lost entries may have changed chunkserver sessions and leases, so end them all.
     for (ServerEntry server : servers()) {
       server.session().ifPresent(session -> sessionChanges.end(session, ordinal, 0));
     }
@@ -229,7 +230,8 @@ public final class MetadataState implements StateView {
   }
 
   private void resume(long ordinal, long wallMillis) {
-    // An earlier restore of this backup may have used the generation unknown to the chunkservers.
+    // An earlier restore of this backup may have used this generation without any chunkserver
+    // seeing it.
     long byClock = Math.min(wallMillis, Ordinal.MAX_INDEX / 2 / ORDINALS_PER_MILLI);
     lastApplied = Math.max(lastApplied, Ordinal.of(generation, byClock * ORDINALS_PER_MILLI));
     // The lost entries may have closed or published the files that these sessions have open.
@@ -309,7 +311,7 @@ public final class MetadataState implements StateView {
     return state;
   }
 
-  /** Throws IllegalStateException where tables or indexes disagree. */
+  /** Throws IllegalStateException if tables or indexes disagree. */
   public void invariant() {
     sessions.invariant();
     history.invariant(sessions);

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class Namespace {
   static final FileId ROOT = new FileId(0);
   private static final byte[] HIDDEN = FilePath.HIDDEN_PREFIX.getBytes(StandardCharsets.UTF_8);
-  private static final int FOLDER_MODE = 0755;
+  private static final int DIRECTORY_MODE = 0755;
 
   private final InodeTable inodes = new InodeTable();
   private final Trash trash = new Trash();
@@ -43,14 +43,16 @@ final class Namespace {
       new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
   private final InodeTree tree;
   private final Quotas quotas;
-  private final Inode.Folder root;
+  private final Inode.Directory root;
   private long lastIndex;
 
   /** An empty namespace. */
   Namespace(ChunkTable chunks) {
     tree = new InodeTree(inodes, chunks);
     quotas = new Quotas(tree, this::pathOf);
-    root = new Inode.Folder(ROOT.value(), new byte[0], InodeAttributes.ofDirectory(FOLDER_MODE), 0);
+    root =
+        new Inode.Directory(
+            ROOT.value(), new byte[0], InodeAttributes.ofDirectory(DIRECTORY_MODE), 0);
     inodes.add(root);
   }
 
@@ -90,14 +92,14 @@ final class Namespace {
     return inode;
   }
 
-  /** What lies at this path, or null; throws where a part of it is a file. */
+  /** The inode at this path, or null. Throws if an ancestor is a file. */
   @Nullable Inode findOrNull(FilePath path) {
     Inode inode = root;
     for (String name : path.names()) {
-      if (!(inode instanceof Inode.Folder folder)) {
-        throw notAFolder(pathOf(inode));
+      if (!(inode instanceof Inode.Directory directory)) {
+        throw notADirectory(pathOf(inode));
       }
-      inode = folder.children.get(bytes(name));
+      inode = directory.children.get(bytes(name));
       if (inode == null) {
         return null;
       }
@@ -105,17 +107,17 @@ final class Namespace {
     return inode;
   }
 
-  Inode.Folder requireDirectory(FilePath path) {
-    if (require(path) instanceof Inode.Folder folder) {
-      return folder;
+  Inode.Directory requireDirectory(FilePath path) {
+    if (require(path) instanceof Inode.Directory directory) {
+      return directory;
     }
-    throw notAFolder(path);
+    throw notADirectory(path);
   }
 
   Inode.File requireFile(FilePath path) {
     return switch (require(path)) {
       case Inode.File file -> file;
-      case Inode.Folder folder ->
+      case Inode.Directory directory ->
           throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     };
   }
@@ -129,7 +131,7 @@ final class Namespace {
 
   Place placeOf(Inode inode) {
     Inode top = inode;
-    for (Inode.Folder parent = top.parent; parent != null; parent = parent.parent) {
+    for (Inode.Directory parent = top.parent; parent != null; parent = parent.parent) {
       top = parent;
     }
     if (top == root) {
@@ -138,11 +140,11 @@ final class Namespace {
     return pendingDeletion.contains(top) ? Place.DOOMED : Place.TRASH;
   }
 
-  /** The visible path, or where it lay before it was deleted. */
+  /** The inode's path, or the path that it had before it was deleted. */
   FilePath pathOf(Inode inode) {
     Deque<String> names = new ArrayDeque<>();
     Inode top = inode;
-    for (Inode.Folder parent = top.parent; parent != null; parent = parent.parent) {
+    for (Inode.Directory parent = top.parent; parent != null; parent = parent.parent) {
       names.addFirst(top.nameText());
       top = parent;
     }
@@ -165,7 +167,7 @@ final class Namespace {
     return restores;
   }
 
-  Inode.Folder root() {
+  Inode.Directory root() {
     return root;
   }
 
@@ -178,23 +180,23 @@ final class Namespace {
   }
 
   /** Children that a listing shows. */
-  int visibleChildren(Inode.Folder folder) {
-    int count = folder.children.size();
+  int visibleChildren(Inode.Directory directory) {
+    int count = directory.children.size();
     for (long id : writers.unfinishedPuts()) {
       Inode inode = inodes.get(id);
-      if (inode != null && inode.parent == folder) {
+      if (inode != null && inode.parent == directory) {
         count--;
       }
     }
     return count;
   }
 
-  /** Children by name above {@code after}, without unfinished puts. */
-  List<Inode> list(Inode.Folder folder, String after, int limit) {
+  /** The children whose names sort after {@code after}, without unfinished puts. */
+  List<Inode> list(Inode.Directory directory, String after, int limit) {
     List<Inode> found = new ArrayList<>();
     byte[] from = bytes(after);
     while (found.size() < limit) {
-      List<Inode> page = folder.children.above(from, limit - found.size());
+      List<Inode> page = directory.children.above(from, limit - found.size());
       if (page.isEmpty()) {
         break;
       }
@@ -227,26 +229,26 @@ final class Namespace {
 
   // ---------------------------------------------------------------- creating
 
-  /** Where a new entry goes, once {@link #make} has made the folders that are missing. */
-  record Slot(Inode.Folder existing, List<String> missing, String name) {}
+  /** The position of a new entry, once {@link #make} has created the missing directories. */
+  record Slot(Inode.Directory existing, List<String> missing, String name) {}
 
-  /** Checks that something new may come to this path. */
+  /** Checks that an entry can be created at this path. */
   Slot slotFor(FilePath path, boolean parents) {
     if (path.isRoot()) {
       throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, "/: exists already");
     }
     List<String> names = path.names();
-    Inode.Folder folder = root;
+    Inode.Directory directory = root;
     int at = 0;
     while (at < names.size() - 1) {
-      Inode next = folder.children.get(bytes(names.get(at)));
+      Inode next = directory.children.get(bytes(names.get(at)));
       if (next == null) {
         break;
       }
-      if (!(next instanceof Inode.Folder nextFolder)) {
-        throw notAFolder(pathOf(next));
+      if (!(next instanceof Inode.Directory nextDirectory)) {
+        throw notADirectory(pathOf(next));
       }
-      folder = nextFolder;
+      directory = nextDirectory;
       at++;
     }
     List<String> missing = names.subList(at, names.size() - 1);
@@ -254,27 +256,27 @@ final class Namespace {
       throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": parent directory does not exist");
     }
     if (missing.isEmpty()) {
-      Inode there = folder.children.get(bytes(path.name()));
-      if (there != null) {
+      Inode existing = directory.children.get(bytes(path.name()));
+      if (existing != null) {
         throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, path + ": exists already");
       }
     }
-    return new Slot(folder, List.copyOf(missing), path.name());
+    return new Slot(directory, List.copyOf(missing), path.name());
   }
 
-  private Inode.Folder make(Slot slot, String user, long ordinal, long wallMillis) {
-    Inode.Folder folder = slot.existing();
+  private Inode.Directory make(Slot slot, String user, long ordinal, long wallMillis) {
+    Inode.Directory directory = slot.existing();
     slot.missing().forEach(Namespace::checkNotReserved);
     for (String name : slot.missing()) {
-      folder = addFolder(folder, name, FOLDER_MODE, user, ordinal, wallMillis);
+      directory = addDirectory(directory, name, DIRECTORY_MODE, user, ordinal, wallMillis);
     }
-    return folder;
+    return directory;
   }
 
-  Inode.Folder createFolder(Slot slot, int mode, String user, long ordinal, long wallMillis) {
+  Inode.Directory createDirectory(Slot slot, int mode, String user, long ordinal, long wallMillis) {
     checkNotReserved(slot.name());
     checkQuota(slot, 0);
-    return addFolder(
+    return addDirectory(
         make(slot, user, ordinal, wallMillis), slot.name(), mode, user, ordinal, wallMillis);
   }
 
@@ -284,18 +286,18 @@ final class Namespace {
   }
 
   /** A new inode belongs to its creator and to the group of its directory. */
-  private InodeAttributes owned(InodeAttributes attributes, String user, Inode.Folder parent) {
+  private InodeAttributes owned(InodeAttributes attributes, String user, Inode.Directory parent) {
     return inodes.share(attributes.withOwner(user, parent.attributes.group()));
   }
 
-  private Inode.Folder addFolder(
-      Inode.Folder parent, String name, int mode, String user, long ordinal, long wallMillis) {
+  private Inode.Directory addDirectory(
+      Inode.Directory parent, String name, int mode, String user, long ordinal, long wallMillis) {
     InodeAttributes attributes = owned(InodeAttributes.ofDirectory(mode), user, parent);
-    Inode.Folder folder =
-        new Inode.Folder(reserveIds(1, ordinal), bytes(name), attributes, wallMillis);
-    inodes.add(folder);
-    attach(parent, folder, wallMillis);
-    return folder;
+    Inode.Directory directory =
+        new Inode.Directory(reserveIds(1, ordinal), bytes(name), attributes, wallMillis);
+    inodes.add(directory);
+    attach(parent, directory, wallMillis);
+    return directory;
   }
 
   Inode.File createFile(
@@ -308,7 +310,7 @@ final class Namespace {
       String user,
       long ordinal,
       long wallMillis) {
-    Inode.Folder parent = make(slot, user, ordinal, wallMillis);
+    Inode.Directory parent = make(slot, user, ordinal, wallMillis);
     InodeAttributes attributes =
         owned(InodeAttributes.ofFile(mode, replication, durability, chunkBytes), user, parent);
     Inode.File file = addFile(parent, reserveIds(1, ordinal), slot.name(), attributes, wallMillis);
@@ -334,7 +336,7 @@ final class Namespace {
       long wallMillis) {
     checkNotReserved(path.name());
     Inode existing = findOrNull(path);
-    if (existing instanceof Inode.Folder) {
+    if (existing instanceof Inode.Directory) {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     }
     if (existing != null && replace) {
@@ -346,14 +348,14 @@ final class Namespace {
     if (existing == null) {
       checkQuota(slot, lengthBytes);
     }
-    Inode.Folder parent = make(slot, user, ordinal, wallMillis);
+    Inode.Directory parent = make(slot, user, ordinal, wallMillis);
     InodeAttributes attributes =
         owned(InodeAttributes.ofFile(mode, replication, durability, chunkBytes), user, parent);
     return addFile(parent, id, path.name(), attributes, wallMillis);
   }
 
   private Inode.File addFile(
-      Inode.Folder parent, long id, String name, InodeAttributes attributes, long wallMillis) {
+      Inode.Directory parent, long id, String name, InodeAttributes attributes, long wallMillis) {
     Inode.File file = new Inode.File(id, bytes(name), attributes, wallMillis);
     inodes.add(file);
     attach(parent, file, wallMillis);
@@ -369,7 +371,7 @@ final class Namespace {
 
   // ---------------------------------------------------------------- moving
 
-  /** Checks and moves; a file at the target goes into the trash if {@code replace}. */
+  /** Validates and renames. With {@code replace}, a file at the target moves to the trash. */
   Inode rename(
       FilePath from, FilePath to, boolean replace, String user, long ordinal, long wallMillis) {
     return rename(from, to, replace ? IfExists.TRASH : IfExists.FAIL, user, ordinal, wallMillis);
@@ -382,31 +384,31 @@ final class Namespace {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be moved");
     }
     checkNotReserved(to.name());
-    Inode there = findOrNull(to);
-    if (there == moved) {
+    Inode existing = findOrNull(to);
+    if (existing == moved) {
       return moved;
     }
     if (to.isWithin(from)) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, from + ": cannot be moved into itself (" + to + ")");
     }
-    if (there != null) {
-      checkReplaceable(moved, there, to, ifExists);
+    if (existing != null) {
+      checkReplaceable(moved, existing, to, ifExists);
     }
-    Inode.Folder target =
-        there == null ? slotFor(to, false).existing() : Objects.requireNonNull(there.parent);
-    if (moved instanceof Inode.Folder folder
-        && !InodeTree.pathsFit(folder, bytes(to.text()).length)) {
+    Inode.Directory target =
+        existing == null ? slotFor(to, false).existing() : Objects.requireNonNull(existing.parent);
+    if (moved instanceof Inode.Directory directory
+        && !InodeTree.pathsFit(directory, bytes(to.text()).length)) {
       throw new LeaseFsException(
           ErrorCode.INVALID_PATH, to + ": a path below it would exceed 4096 bytes");
     }
-    quotas.checkMove(moved, 0, target, there);
-    if (there != null) {
-      writers.checkReplace(to, there.id, moved.id);
+    quotas.checkMove(moved, 0, target, existing);
+    if (existing != null) {
+      writers.checkReplace(to, existing.id, moved.id);
       if (ifExists == IfExists.DELETE) {
-        deletePermanently(there, wallMillis);
+        deletePermanently(existing, wallMillis);
       } else {
-        moveToTrash(there, to, user, ordinal, wallMillis);
+        moveToTrash(existing, to, user, ordinal, wallMillis);
       }
     }
     detach(moved, wallMillis);
@@ -426,7 +428,7 @@ final class Namespace {
   FilePath moveTarget(FilePath from, FilePath to, RenameMode mode) {
     return mode == RenameMode.INTO_DIRECTORY
             && !from.isRoot()
-            && findOrNull(to) instanceof Inode.Folder
+            && findOrNull(to) instanceof Inode.Directory
         ? to.child(from.name())
         : to;
   }
@@ -438,17 +440,18 @@ final class Namespace {
     DELETE
   }
 
-  private static void checkReplaceable(Inode moved, Inode there, FilePath to, IfExists ifExists) {
-    if (ifExists == IfExists.DELETE && moved instanceof Inode.Folder) {
-      if (!(there instanceof Inode.Folder folder)) {
-        throw notAFolder(to);
+  private static void checkReplaceable(
+      Inode moved, Inode existing, FilePath to, IfExists ifExists) {
+    if (ifExists == IfExists.DELETE && moved instanceof Inode.Directory) {
+      if (!(existing instanceof Inode.Directory directory)) {
+        throw notADirectory(to);
       }
-      if (folder.children.size() > 0) {
+      if (directory.children.size() > 0) {
         throw new LeaseFsException(ErrorCode.NOT_EMPTY, to + ": directory is not empty");
       }
-    } else if (there instanceof Inode.Folder) {
+    } else if (existing instanceof Inode.Directory) {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, to + ": is a directory");
-    } else if (ifExists == IfExists.FAIL || moved instanceof Inode.Folder) {
+    } else if (ifExists == IfExists.FAIL || moved instanceof Inode.Directory) {
       throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
     }
   }
@@ -466,8 +469,8 @@ final class Namespace {
     if (inode == root) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be deleted");
     }
-    if (inode instanceof Inode.Folder folder && folder.children.size() > 0 && !recursive) {
-      throw new LeaseFsException(ErrorCode.NOT_EMPTY, path + ": folder is not empty");
+    if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {
+      throw new LeaseFsException(ErrorCode.NOT_EMPTY, path + ": directory is not empty");
     }
     if (skipTrash) {
       deletePermanently(inode, wallMillis);
@@ -538,8 +541,8 @@ final class Namespace {
         continue;
       }
       Inode inode = stack.getLast().next();
-      if (inode instanceof Inode.Folder folder && folder.children.size() > 0) {
-        stack.addLast(folder.children.iterator());
+      if (inode instanceof Inode.Directory directory && directory.children.size() > 0) {
+        stack.addLast(directory.children.iterator());
       } else if (!(inode instanceof Inode.File file) || free.test(file)) {
         found.add(new FileId(inode.id));
       }
@@ -564,7 +567,7 @@ final class Namespace {
 
   // ---------------------------------------------------------------- links and names
 
-  private void attach(Inode.Folder parent, Inode child, long wallMillis) {
+  private void attach(Inode.Directory parent, Inode child, long wallMillis) {
     tree.link(parent, child);
     edit(parent).modifiedMillis = wallMillis;
   }
@@ -573,7 +576,7 @@ final class Namespace {
     edit(tree.unlink(child)).modifiedMillis = wallMillis;
   }
 
-  /** What has such a name goes with a session: only an unfinished put may. */
+  /** Only an unfinished put may have such a name, because it is deleted with its session. */
   private static void checkNotReserved(String name) {
     if (name.startsWith(FilePath.HIDDEN_PREFIX)) {
       throw new LeaseFsException(
@@ -591,7 +594,7 @@ final class Namespace {
     return name.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static LeaseFsException notAFolder(FilePath path) {
+  private static LeaseFsException notADirectory(FilePath path) {
     return new LeaseFsException(ErrorCode.NOT_A_DIRECTORY, path + ": is a file, not a directory");
   }
 

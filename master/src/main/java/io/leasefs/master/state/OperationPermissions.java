@@ -126,12 +126,12 @@ final class OperationPermissions {
     if (isStickyForCaller(found.directory())) {
       checkStickyEntry(path, inode);
     }
-    if (recursive && inode instanceof Inode.Folder top) {
+    if (recursive && inode instanceof Inode.Directory top) {
       FileAccess.forEachDirectory(top, directory -> checkDeleteEntries(path, directory));
     }
   }
 
-  private void checkDeleteEntries(FilePath requested, Inode.Folder directory) {
+  private void checkDeleteEntries(FilePath requested, Inode.Directory directory) {
     if (directory.children.size() > 0) {
       access.require(requested, directory, FileMode.ALL);
     }
@@ -140,7 +140,7 @@ final class OperationPermissions {
     }
   }
 
-  private boolean isStickyForCaller(Inode.Folder directory) {
+  private boolean isStickyForCaller(Inode.Directory directory) {
     return (directory.modeBits() & FileMode.STICKY) != 0 && !access.owns(directory);
   }
 

@@ -22,28 +22,29 @@ final class Quotas {
     this.paths = paths;
   }
 
-  QuotaUsage usage(Inode.Folder directory) {
+  QuotaUsage usage(Inode.Directory directory) {
     return new QuotaUsage(directory.quota, bytes(directory), inodes(directory) - 1);
   }
 
   /** Checks adding bytes and inodes below a directory, less the entry that they replace. */
   void checkAdd(
-      Inode.@Nullable Folder directory, long bytes, long inodes, @Nullable Inode replaced) {
-    for (Inode.Folder at = limited(directory); at != null; at = limited(at.parent)) {
+      Inode.@Nullable Directory directory, long bytes, long inodes, @Nullable Inode replaced) {
+    for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
       check(at, bytes - bytes(replaced), inodes - inodes(replaced), "");
     }
   }
 
   /** Checks the bytes that a chunk reserves when it is created or reopened. */
-  void checkOpenChunk(Inode.@Nullable Folder directory, long bytes) {
-    for (Inode.Folder at = limited(directory); at != null; at = limited(at.parent)) {
+  void checkOpenChunk(Inode.@Nullable Directory directory, long bytes) {
+    for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
       check(at, bytes, 0, " (a chunk counts at its full size while it is open)");
     }
   }
 
   /** Checks moving an inode, which gains {@code extraBytes} in the same step, into a directory. */
-  void checkMove(Inode moved, long extraBytes, Inode.Folder directory, @Nullable Inode replaced) {
-    for (Inode.Folder at = limited(directory); at != null; at = limited(at.parent)) {
+  void checkMove(
+      Inode moved, long extraBytes, Inode.Directory directory, @Nullable Inode replaced) {
+    for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
       Inode added = contains(at, moved) ? null : moved;
       check(at, bytes(added) + extraBytes - bytes(replaced), inodes(added) - inodes(replaced), "");
     }
@@ -51,7 +52,7 @@ final class Quotas {
 
   /** Checks moving the content of the sources into the target. */
   void checkConcat(Inode.File target, Iterable<Inode.File> sources) {
-    for (Inode.Folder at = limited(target.parent); at != null; at = limited(at.parent)) {
+    for (Inode.Directory at = limited(target.parent); at != null; at = limited(at.parent)) {
       long added = 0;
       for (Inode.File source : sources) {
         added += contains(at, source) ? 0 : bytes(source);
@@ -60,7 +61,7 @@ final class Quotas {
     }
   }
 
-  private void check(Inode.Folder directory, long bytes, long inodes, String note) {
+  private void check(Inode.Directory directory, long bytes, long inodes, String note) {
     QuotaUsage usage = usage(directory);
     checkLimit(directory, "files", usage.quota().maxFiles(), usage.usedFiles(), inodes, note);
     checkLimit(directory, "bytes", usage.quota().maxBytes(), usage.usedBytes(), bytes, note);
@@ -76,16 +77,16 @@ final class Quotas {
   }
 
   /** The nearest directory with a quota, starting at this one. */
-  private static Inode.@Nullable Folder limited(Inode.@Nullable Folder first) {
-    Inode.Folder at = first;
+  private static Inode.@Nullable Directory limited(Inode.@Nullable Directory first) {
+    Inode.Directory at = first;
     while (at != null && at.quota.equals(Quota.NONE)) {
       at = at.parent;
     }
     return at;
   }
 
-  private static boolean contains(Inode.Folder directory, Inode inode) {
-    Inode.Folder at = inode.parent;
+  private static boolean contains(Inode.Directory directory, Inode inode) {
+    Inode.Directory at = inode.parent;
     while (at != null && at != directory) {
       at = at.parent;
     }
@@ -100,7 +101,7 @@ final class Quotas {
     return switch (inode) {
       case null -> 0;
       case Inode.File _ -> 1;
-      case Inode.Folder folder -> folder.usage.files() + folder.usage.folders();
+      case Inode.Directory directory -> directory.usage.files() + directory.usage.folders();
     };
   }
 }

@@ -83,7 +83,7 @@ final class RequestHistory {
     clients.values().removeIf(c -> c.session.isEmpty() && c.endedAt <= endedThrough);
   }
 
-  /** The stored result, or why there can be none any more; null for a request that is new. */
+  /** The stored result, a rejection if it has been discarded, or null for a new request. */
   @Nullable OperationResult find(RequestId id) {
     Client client = clients.get(id.client());
     if (client == null) {
@@ -97,7 +97,7 @@ final class RequestHistory {
     return result;
   }
 
-  /** Moves the floor; false where the sequence lies beyond the window. */
+  /** Advances the client's floor. Returns false if the sequence is beyond the window. */
   boolean admit(RequestId id) {
     Client client = clients.get(id.client());
     if (client == null) {

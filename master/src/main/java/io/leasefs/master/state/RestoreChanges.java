@@ -56,7 +56,7 @@ final class RestoreChanges {
     ChunkEntry chunk = requireRestored(operation.chunk());
     checkMembers(chunk, operation.members());
     if (operation.version() < chunk.active().version() || !restores.isOld(operation.version())) {
-      throw stale(chunk, "version " + operation.version() + " is not of the lost entries");
+      throw stale(chunk, "version " + operation.version() + " is not from the lost entries");
     }
     boolean sameVersion = operation.version() == chunk.active().version();
     ChunkEntry adopted =

@@ -10,8 +10,8 @@ import java.util.Optional;
 /**
  * A chunkserver, as last registered.
  *
- * @param session of this incarnation, while it has not ended
- * @param draining an operator wants it empty
+ * @param session this incarnation's session, unless it has ended
+ * @param draining whether an operator is draining it
  */
 public record ServerEntry(
     ServerId server,

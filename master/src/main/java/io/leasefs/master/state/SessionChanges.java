@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** What operations do to servers, sessions and clients (protocol, section 1). */
+/** Applies the operations on servers, sessions and clients (protocol, section 1). */
 final class SessionChanges {
   private final SessionTable sessions;
   private final RequestHistory history;
@@ -47,16 +47,16 @@ final class SessionChanges {
   }
 
   /**
-   * A decision that rests on what only the leader knows, such as a clock, or who is well, holds in
-   * the term in which it was made, and in no other.
+   * Rejects an entry from another term. A decision based on what only the leader knows, such as its
+   * clock or the health of servers, is valid only in the term in which it was made.
    *
-   * @param decidedIn 0 in entries of older programs, which did not say
+   * @param decidedIn 0 in entries of older releases, which did not record it
    */
   static void checkTerm(long decidedIn, long entryTerm) {
     if (decidedIn != 0 && decidedIn != entryTerm) {
       throw new LeaseFsException(
           ErrorCode.NOT_LEADER,
-          "it was decided in term " + decidedIn + ", the entry is of term " + entryTerm);
+          "it was decided in term " + decidedIn + ", but logged in term " + entryTerm);
     }
   }
 
@@ -116,21 +116,21 @@ final class SessionChanges {
     return new Registered(session);
   }
 
-  /** The logged registration once more, or a later one. */
+  /** Whether this is a retry of the logged registration, or a later one. */
   private static boolean follows(RegisterServer operation, ServerEntry old) {
     return operation.incarnation() == old.incarnation()
         ? operation.nonce() == old.nonce()
         : operation.incarnation() > old.incarnation();
   }
 
-  /** An old image takes itself for certain of what it lacks: it must have given that up. */
+  /** An old image believes its outdated replicas to be certain, so it must have abandoned them. */
   private static void checkRestored(RegisterServer operation) {
     if (!operation.lineage().restored()) {
       throw new LeaseFsException(
           ErrorCode.OLD_IMAGE,
           operation.server()
-              + ": its data folder is an old image or a clone: a later state of it has registered,"
-              + " and may have acknowledged what this one lacks");
+              + ": its data directory is an old image or a clone: a newer copy has registered,"
+              + " and may have acknowledged writes that this one lacks");
     }
   }
 
@@ -139,9 +139,10 @@ final class SessionChanges {
   }
 
   /**
-   * A server whose disk was replaced or restored counts its incarnations from further back. That is
-   * no proof that the process with the old disk is dead: two folders can be in use at once. So it
-   * waits for the end of that session, and then raises its own count until it is above.
+   * A server whose disk was replaced or restored has a lower incarnation count. Its registration
+   * does not prove that the process with the old disk is dead, because both directories can be in
+   * use at once. It must therefore wait for the old session to end, and then raise its incarnation
+   * above the logged one.
    */
   private static void checkReplacement(RegisterServer operation, ServerEntry old) {
     if (old.session().isPresent()) {
@@ -156,9 +157,9 @@ final class SessionChanges {
       throw new LeaseFsException(
           ErrorCode.UNKNOWN_SESSION,
           operation.server()
-              + ": its disk is another one, and incarnation "
+              + ": its disk has changed, and incarnation "
               + operation.incarnation()
-              + " not above the logged "
+              + " is not above the logged "
               + old.incarnation());
     }
   }
@@ -213,7 +214,7 @@ final class SessionChanges {
     return entry;
   }
 
-  // ---------------------------------------------------------------- ends
+  // ---------------------------------------------------------------- ending sessions
 
   Value end(EndSessions operation, long ordinal, long entryTerm) {
     checkTerm(operation.term(), entryTerm);
@@ -223,7 +224,7 @@ final class SessionChanges {
     return Done.DONE;
   }
 
-  /** Ends a session and everything that hangs on it, in every table; unknown ones are skipped. */
+  /** Ends a session and removes everything that depends on it. Does nothing if it is unknown. */
   void end(SessionId session, long ordinal, long wallMillis) {
     SessionEntry entry = sessions.session(session);
     if (entry == null) {
@@ -247,8 +248,8 @@ final class SessionChanges {
   // ---------------------------------------------------------------- clients
 
   /**
-   * Once: a repeated request gets the result of the first time. Makes the client's session where it
-   * has none. A rejection that the client may overcome by asking again is not kept.
+   * Executes a request at most once: a retry gets the original result. Creates the client's session
+   * if it has none. A rejection that a retry may overcome is not stored.
    */
   OperationResult once(
       ClientCall call, long forgotten, long ordinal, Function<SessionId, Value> body) {
@@ -263,7 +264,8 @@ final class SessionChanges {
     }
     if (!history.admit(call.id())) {
       return new Rejected(
-          ErrorCode.BUSY, "request " + call.id() + ": too far above the oldest that is awaited");
+          ErrorCode.BUSY,
+          "request " + call.id() + ": too far ahead of the oldest unanswered request");
     }
     if (client == null && call.id().newestForgetting() < forgotten) {
       return new Rejected(

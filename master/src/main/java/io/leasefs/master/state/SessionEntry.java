@@ -6,10 +6,10 @@ import io.leasefs.common.model.SessionId;
 import java.util.Optional;
 
 /**
- * A session that has not ended in the log; of a server or of a client.
+ * A server or client session that has not ended in the log.
  *
- * @param ttlNanos recorded at its creation, never changed
- * @param incarnation of a server; 0 for a client
+ * @param ttlNanos fixed when the session is created
+ * @param incarnation the server's incarnation; 0 for a client
  */
 public record SessionEntry(
     SessionId session,

@@ -17,12 +17,12 @@ final class SessionTable {
   private final NavigableMap<ServerId, ServerEntry> servers = new TreeMap<>();
   private final NavigableMap<SessionId, SessionEntry> sessions = new TreeMap<>();
 
-  /** Of each disk that has ever shown a lineage, also when another has taken its place. */
-  private final NavigableMap<DiskId, LastLife> disks = new TreeMap<>();
+  /** The last registration of every disk that has reported a lineage, including replaced disks. */
+  private final NavigableMap<DiskId, LastRegistration> disks = new TreeMap<>();
 
   private final Reservations reservations = new Reservations();
 
-  private record LastLife(long incarnation, long mark) {}
+  private record LastRegistration(long incarnation, long mark) {}
 
   Reservations reservations() {
     return reservations;
@@ -61,21 +61,21 @@ final class SessionTable {
     reservations.endSession(session);
   }
 
-  /** The disk has been registered with this incarnation. */
+  /** Records that the disk was registered with this incarnation. */
   void registered(DiskId disk, long incarnation, Lineage lineage) {
     if (!lineage.equals(Lineage.UNKNOWN)) {
-      disks.put(disk, new LastLife(incarnation, lineage.mark()));
+      disks.put(disk, new LastRegistration(incarnation, lineage.mark()));
     }
   }
 
-  /** True where a disk of this lineage has missed the last registration that was made with it. */
+  /** Whether this lineage lacks the disk's last registration. */
   boolean isOldImage(DiskId disk, Lineage lineage) {
-    LastLife last = disks.get(disk);
+    LastRegistration last = disks.get(disk);
     return last != null && !lineage.includes(last.incarnation, last.mark);
   }
 
-  /** True where this incarnation is the registered one and its session lives. */
-  boolean lives(ServerId server, long incarnation) {
+  /** Whether this incarnation is the registered one and its session is alive. */
+  boolean isAlive(ServerId server, long incarnation) {
     ServerEntry entry = servers.get(server);
     return entry != null && entry.incarnation() == incarnation && entry.session().isPresent();
   }
@@ -156,7 +156,8 @@ final class SessionTable {
                   source, from -> new ClientId(from.number(), from.number()))));
     }
     for (long left = source.format() >= 2 ? source.number() : 0; left > 0; left--) {
-      table.disks.put(new DiskId(source.text()), new LastLife(source.number(), source.number()));
+      table.disks.put(
+          new DiskId(source.text()), new LastRegistration(source.number(), source.number()));
     }
     if (source.format() >= 3) {
       table.reservations.readFrom(source);
@@ -177,7 +178,7 @@ final class SessionTable {
       }
     }
     for (SessionEntry session : sessions.values()) {
-      check(session.server().isPresent() != session.client().isPresent(), "session of whom");
+      check(session.server().isPresent() != session.client().isPresent(), "owner of a session");
       if (session.server().isPresent()) {
         ServerEntry server = servers.get(session.server().get());
         check(

@@ -174,7 +174,7 @@ final class SmallFileChanges {
   private void checkQuota(Inode.File file, long bytes, Optional<Publication> publication) {
     if (publication.isPresent()
         && namespace.findOrNull(publication.get().target().parent())
-            instanceof Inode.Folder target) {
+            instanceof Inode.Directory target) {
       Inode replaced = namespace.findOrNull(publication.get().target());
       namespace.quotas().checkMove(file, bytes, target, replaced);
     } else {

@@ -2,9 +2,9 @@ package io.leasefs.master.state;
 
 import java.nio.charset.StandardCharsets;
 
-/** Where the state reads itself from: the parts that a {@link StateSink} was given, in order. */
+/** Reads checkpoint content: the values that were written to a {@link StateSink}, in order. */
 public interface StateSource {
-  /** In which format of checkpoints the parts were written. */
+  /** The checkpoint's format version. */
   int format();
 
   long number();

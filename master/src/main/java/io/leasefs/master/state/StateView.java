@@ -20,9 +20,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Reads of the hard state. Valid only inside {@code ReplicatedState.read}, what they return may be
- * kept. Look-ups by path throw NOT_FOUND or NOT_A_DIRECTORY. Lists are in ascending order unless
- * said otherwise.
+ * A read-only view of the replicated state. It is valid only inside {@code ReplicatedState.read},
+ * but the values that it returns may be kept. Lookups by path throw NOT_FOUND or NOT_A_DIRECTORY.
+ * Lists are in ascending order unless stated otherwise.
  */
 public interface StateView {
   /** Ordinal of the last applied entry; 0 = none. */
@@ -31,7 +31,7 @@ public interface StateView {
   /** Empty before FoundCluster. */
   Optional<String> clusterId();
 
-  /** The cluster generation: of the ordinals of the entries to come. */
+  /** The cluster generation, which prefixes the ordinals of new entries. */
   int generation();
 
   /** The state of the latest restore from a backup. */
@@ -81,13 +81,15 @@ public interface StateView {
 
   Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk);
 
-  /** Chunks with a member or learner there. Scans all chunks: not for a request or a tick. */
+  /**
+   * Chunks with a member or learner on the server. Scans all chunks: not for a request or a tick.
+   */
   List<ChunkHandle> chunksAt(ServerId server);
 
-  /** How many these are, without a scan. */
+  /** The size of {@link #chunksAt}, without a scan. */
   int chunkCountAt(ServerId server);
 
-  /** The total length of the sealed chunks among them. */
+  /** The total length of the sealed chunks in {@link #chunksAt}. */
   long bytesAt(ServerId server);
 
   /** Chunks whose lease, revoked or not, is this session's. */
@@ -108,13 +110,13 @@ public interface StateView {
   /** Whether a truncation has ever removed a chunk of the file. */
   boolean wasTruncated(FileId file);
 
-  /** All chunks with a change under way. */
+  /** All chunks with a pending change. */
   List<ChunkHandle> pendingChanges();
 
   /** All chunks with learners. */
   List<ChunkHandle> chunksWithLearners();
 
-  /** Unsealed last chunks of files that nobody has open for writing: to be sealed. */
+  /** The unsealed last chunks of files that have no writer; the leader must seal them. */
   List<ChunkHandle> chunksToClose();
 
   /** At most {@code limit} chunks above {@code after}, for scans. */
@@ -122,12 +124,12 @@ public interface StateView {
 
   long chunkCount();
 
-  /** Members of all chunks, learners not counted. */
+  /** The total number of members of all chunks, excluding learners. */
   long memberCount();
 
   // ---------------------------------------------------------------- files
 
-  /** The id of what lies at this path. */
+  /** The id of the file or directory at this path. */
   FileId lookUp(FilePath path);
 
   /** Whether a file or directory has this path. Never throws. */
@@ -138,19 +140,19 @@ public interface StateView {
 
   FileStatus stat(FilePath path);
 
-  /** The same by identity; the path of what is not visible is where it lay before. */
+  /** The status by id. A deleted file has the path that it had before deletion. */
   Optional<FileStatus> stat(FileId file);
 
-  /** A file (not a folder) by identity, wherever it lies. */
+  /** A file, but not a directory, by id, even if it has been deleted. */
   Optional<FileEntry> file(FileId file);
 
-  /** Where a file or folder lies; empty unless it is visible. */
+  /** The path of a file or directory; empty unless it is visible. */
   Optional<FilePath> path(FileId file);
 
-  /** Byte at which a chunk of a file begins: the sum of the logged lengths before it. */
+  /** The offset of a chunk in its file: the sum of the logged lengths before it. */
   long fileOffset(FileId file, int index);
 
-  /** Children by name (as unsigned UTF-8) above {@code after}; of a file: itself. */
+  /** The children whose names sort after {@code after} as unsigned UTF-8; for a file, the file. */
   List<FileStatus> list(FilePath path, String after, int limit);
 
   Usage usage(FilePath path);
@@ -169,7 +171,7 @@ public interface StateView {
   /** Files that this session has open for writing. */
   List<FileId> openFiles(SessionId session);
 
-  /** Files and folders, without the root and what is in the trash or doomed. */
+  /** The number of visible files, which excludes the trash and permanently deleted files. */
   long fileCount();
 
   long folderCount();
@@ -188,9 +190,9 @@ public interface StateView {
 
   int trashCount();
 
-  /** Doomed files and folders that a PurgeFiles may remove next, children before parents. */
+  /** Permanently deleted files and directories that are ready to purge, children before parents. */
   List<FileId> purgeable(int limit);
 
-  /** Chunks of doomed files that are not sealed, or have a lease or a change, which keeps them. */
+  /** The chunks that keep deleted files from being purged: unsealed, leased or changing ones. */
   List<ChunkHandle> doomedChunksInUse(int limit);
 }

@@ -104,7 +104,7 @@ final class WriterTable {
     }
   }
 
-  /** Ends one opening; false where it is not there. */
+  /** Ends one opening. Returns false if it does not exist. */
   boolean close(FileId file, SessionId session, long openNumber) {
     List<Opening> left = new ArrayList<>(openings(file));
     if (!left.removeIf(o -> o.session().equals(session) && o.openNumber() == openNumber)) {

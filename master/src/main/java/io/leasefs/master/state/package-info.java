@@ -1,7 +1,7 @@
 /**
- * The hard state of the master and its one way to change: {@code apply}. Pure and deterministic: no
- * clock, no random, no I/O, no lock. Written by the one thread that applies, read under the lock of
- * whoever wraps it; the records handed out are immutable and may be kept.
+ * The master's replicated state, which changes only through {@code apply}. It is deterministic and
+ * uses no clock, randomness, I/O or locks. Only the apply thread writes it, and readers rely on the
+ * lock in {@code ReplicatedState}. The records that it returns are immutable and may be kept.
  */
 @NullMarked
 package io.leasefs.master.state;

@@ -7,15 +7,15 @@ import io.leasefs.common.model.ServerId;
  * Settings of the control loop.
  *
  * @param self this master
- * @param clusterId empty until the first master founds the cluster
- * @param version of the program
- * @param terms of server sessions
- * @param clientTtlNanos of client sessions
- * @param chunkBytes default capacity of a chunk
- * @param replication default goal
- * @param trashExpiryMillis what lies longer in the trash is dropped
- * @param quarantineNanos copies of chunks that the log does not know are kept so long
- * @param maxPending most client requests under way; more are answered BUSY
+ * @param clusterId empty until the first master initializes the cluster
+ * @param version the program's version
+ * @param terms the lease parameters of chunkserver sessions
+ * @param clientTtlNanos the TTL of client sessions
+ * @param chunkBytes the default capacity of a chunk
+ * @param replication the default replication factor
+ * @param trashExpiryMillis how long entries stay in the trash
+ * @param quarantineNanos how long replicas of chunks that are not in the log are kept
+ * @param maxPending the maximum number of client requests in progress; further ones get BUSY
  */
 public record ControlSettings(
     ServerId self,
@@ -31,10 +31,10 @@ public record ControlSettings(
   /** Time to live of a client's session. */
   public static final long CLIENT_TTL_NANOS = 60_000_000_000L;
 
-  /** Most open chunks that move at once per server. */
+  /** The maximum number of concurrent reconfigurations per server. */
   public static final int MOVES_PER_SERVER = 16;
 
-  /** Fewest members of an active configuration, for a goal. */
+  /** The minimum number of members of an active configuration, for this replication factor. */
   public static int minReplicas(int goal) {
     return Math.min(goal, 2);
   }

@@ -11,7 +11,7 @@ import java.util.Set;
 /** Deduplicates readers' reports of corrupt blocks, which are repeated on every retry. */
 public final class CorruptionReports {
   /** The oldest reports are forgotten beyond this number. */
-  static final int MOST = 4_096;
+  static final int MAX_REPORTS = 4_096;
 
   /** A corrupt block; {@code replica} is 0 if its server has not reported the replica. */
   private record Damage(ChunkHandle chunk, ServerId server, long replica, long block) {}
@@ -26,7 +26,7 @@ public final class CorruptionReports {
     }
     long replica = known.map(report -> report.replica().value()).orElse(0L);
     boolean added = seen.add(new Damage(chunk, server, replica, block));
-    if (seen.size() > MOST) {
+    if (seen.size() > MAX_REPORTS) {
       seen.remove(seen.iterator().next());
     }
     return added;

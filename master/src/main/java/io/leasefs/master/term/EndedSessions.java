@@ -5,12 +5,12 @@ import io.leasefs.master.state.SessionEntry;
 import io.leasefs.master.state.StateView;
 import java.util.List;
 
-/** Tells chunkservers which sessions have ended: all up to a watermark, except the living. */
+/** Tells chunkservers which sessions have ended: all up to a watermark, except listed live ones. */
 public final class EndedSessions {
   /** With more live sessions, the watermark stops at the oldest one that does not fit. */
   static final int MAX_LIVING = 8192;
 
-  /** Sessions below the watermark have ended, except the living. */
+  /** Sessions below the watermark have ended, except those in {@code living}. */
   public record Notice(long watermark, List<SessionId> living) {
     static final Notice NONE = new Notice(0, List.of());
   }

@@ -3,9 +3,9 @@ package io.leasefs.master.term;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Delays a reply that no new log entry backs until a quorum has confirmed this leader. A deposed
- * leader then fails the request with NOT_LEADER instead of answering from old state. Control loop
- * only.
+ * Delays a reply that does not involve a new log entry until a quorum has confirmed this leader. A
+ * deposed leader then fails the request with NOT_LEADER instead of answering from old state.
+ * Control loop only.
  */
 public final class LeaderCheck {
   private LeaderCheck() {}

@@ -324,6 +324,6 @@ public final class LeaderContext implements Reconfiguration.Servers {
 
   private static LeaseFsException outcomeUnknown() {
     return new LeaseFsException(
-        ErrorCode.OUTCOME_UNKNOWN, "this master stopped leading", "ask again with the same id");
+        ErrorCode.OUTCOME_UNKNOWN, "this master stopped leading", "retry with the same request id");
   }
 }

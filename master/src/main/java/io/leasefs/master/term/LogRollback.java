@@ -6,7 +6,7 @@ import io.leasefs.common.model.Ordinal;
 import io.leasefs.master.cluster.LogWitness.Heard;
 
 /**
- * The reason why the log counts as having lost its tail.
+ * Why the log is believed to have lost its newest entries.
  *
  * @param sinceNanos no lease was granted or renewed after this time
  */
@@ -23,7 +23,7 @@ public record LogRollback(String reason, long sinceNanos) {
    * @param term the leader's term, prefixed by the generation
    */
   public static LogRollback witnessed(Heard heard, long lastApplied, long term, long now) {
-    String witness = heard.server() + " has heard of ";
+    String witness = heard.server() + " has seen ";
     String reason;
     if (heard.ordinal() > lastApplied) {
       reason = "it ends at " + entry(lastApplied) + ", and " + witness + entry(heard.ordinal());

@@ -3,8 +3,8 @@ package io.leasefs.master.term;
 import io.leasefs.master.state.StateView;
 import java.util.function.Function;
 
-/** Reads of the hard state under its read lock: short, without waiting for anything else. */
+/** Reads the replicated state under its read lock. Reads must be short and must not block. */
 public interface StateReads {
-  /** What the function answers; the view is valid only inside. */
+  /** Returns the function's result. The view is valid only during the call. */
   <T> T read(Function<StateView, T> reads);
 }

@@ -79,7 +79,7 @@ class ShortLogTest {
         .isEqualTo(ErrorCode.LOG_SHORT);
     assertThat(world.refusal(world.operator.status())).isEqualTo(ErrorCode.LOG_SHORT);
     assertThat(world.loop.rollback().orElseThrow())
-        .contains("it ends at entry " + end, " has heard of entry ");
+        .contains("it ends at entry " + end, " has seen entry ");
     first.start(); // registers anew
     world.pass(10 * SECOND);
 
@@ -93,7 +93,7 @@ class ShortLogTest {
     World world = World.with("cs1", "cs2", "cs3");
     world.server("cs2").highestTerm = 100;
     world.pass(2 * SECOND);
-    assertThat(world.loop.rollback().orElseThrow()).contains("cs2 has heard of term 100");
+    assertThat(world.loop.rollback().orElseThrow()).contains("cs2 has seen term 100");
   }
 
   @Test

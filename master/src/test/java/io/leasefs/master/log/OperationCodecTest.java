@@ -62,7 +62,7 @@ class OperationCodecTest {
     byte[] tagOfTheFuture = {(byte) 0xca, 0x3e, 0x00};
     assertThatThrownBy(() -> OperationCodec.decode(tagOfTheFuture))
         .isInstanceOf(LeaseFsException.class)
-        .hasMessageContaining("of a kind that this version does not know");
+        .hasMessageContaining("its type is unknown to this version");
   }
 
   @Test

@@ -34,7 +34,9 @@ final class Checkpointer {
   private final long intervalOrdinals;
   private final LogPurger log;
 
-  /** The position of the state. Null while the state changes, and for good if a change failed. */
+  /**
+   * The position of the state. Null while the state changes, and permanently if a change failed.
+   */
   private @Nullable TermIndex position;
 
   private @Nullable Thread writer;

@@ -26,14 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What Ratis calls: applies entries to the {@link ReplicatedState}, writes and loads checkpoints.
- * The updater thread applies; nothing is skipped: a gap, an unknown entry or a failing apply is
- * fatal.
+ * The Ratis state machine: applies entries to the {@link ReplicatedState} on the updater thread,
+ * and writes and loads checkpoints. No entry is ever skipped: a gap, an unknown entry or a failure
+ * to apply is fatal.
  */
 final class LogStateMachine extends BaseStateMachine {
   private static final Logger logger = LoggerFactory.getLogger(LogStateMachine.class);
 
-  /** Told of leadership, on threads of Ratis. */
+  /** Notified of leadership changes, on Ratis' threads. */
   interface Leadership {
     void leaderChanged(@Nullable RaftPeerId leader);
 

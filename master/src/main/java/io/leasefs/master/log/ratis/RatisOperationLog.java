@@ -49,8 +49,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A master's log on Ratis. Operations go straight to the local server, in the order of the calls,
- * without a network client; every entry is fsynced before it commits, many with one fsync.
+ * A master's log, implemented with Ratis. Operations go directly to the local server in call order,
+ * without a network client. Every entry is fsynced before it commits, and one fsync covers many
+ * operations.
  */
 public final class RatisOperationLog implements OperationLog {
   private static final Logger logger = LoggerFactory.getLogger(RatisOperationLog.class);
@@ -74,9 +75,9 @@ public final class RatisOperationLog implements OperationLog {
   private final MasterGroup group;
 
   /**
-   * Opens the log and replays it into the state; returns before that is done and before there is a
-   * leader: see {@link #onRole}. Throws CORRUPT where log or checkpoint are damaged. Without a log,
-   * waits for its peers first.
+   * Opens the log and starts replaying it into the state. Returns before the replay ends and before
+   * there is a leader; see {@link #onRole}. Throws CORRUPT if the log or checkpoint is corrupt.
+   * Without a log, waits for its peers first.
    */
   public static RatisOperationLog open(
       RatisSettings settings, ReplicatedState state, FatalListener fatal) {
@@ -137,8 +138,8 @@ public final class RatisOperationLog implements OperationLog {
   }
 
   /**
-   * Before {@link #open}, by the only user of the folder: cuts a torn append off, unless more than
-   * that is missing. Throws CORRUPT then, and has changed nothing.
+   * Truncates a torn append at the end of the log. Call it before {@link #open}, with exclusive use
+   * of the directory. Throws CORRUPT, having changed nothing, if more than that is missing.
    */
   public static void cutTornTail(RatisSettings settings) throws IOException {
     try {
@@ -168,9 +169,10 @@ public final class RatisOperationLog implements OperationLog {
     this.self = member.division.getId();
     this.raft = raft;
     this.division = raft.getDivision(GROUP);
-    // The proxy in front would hand requests to a pool of threads and lose their order.
+    // Ratis' proxy would pass requests to a thread pool, which reorders them.
     if (!(division instanceof RaftClientAsynchronousProtocol direct)) {
-      throw new IllegalStateException("this Ratis takes no direct requests: " + division);
+      throw new IllegalStateException(
+          "this Ratis version does not accept direct requests: " + division);
     }
     this.requests = direct;
     this.roles = roles;
@@ -208,9 +210,9 @@ public final class RatisOperationLog implements OperationLog {
         to, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
     // Ratis would take snapshots on the thread that applies entries; see Checkpointer.
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(to, false);
-    // Repeated requests are recognised by the state itself, for as long as the protocol says.
+    // The replicated state deduplicates retries itself, for as long as the protocol requires.
     RaftServerConfigKeys.RetryCache.setExpiryTime(to, seconds(1));
-    // A long pause of this process must not stop it for good: it loses its term, if anything.
+    // A long pause of this process may cost it the leadership, but must not shut Ratis down.
     RaftServerConfigKeys.setCloseThreshold(to, TimeDuration.valueOf(365, TimeUnit.DAYS));
     long election = settings.electionTimeout().toMillis();
     RaftServerConfigKeys.Rpc.setTimeoutMin(to, millis(election));
@@ -284,7 +286,9 @@ public final class RatisOperationLog implements OperationLog {
     }
   }
 
-  /** The answer of an applied entry was given by the one who applied it; here come failures. */
+  /**
+   * Reports failures only; the apply thread has already delivered the results of an applied entry.
+   */
   private void finish(
       Submission submission, @Nullable RaftClientReply reply, @Nullable Throwable failure) {
     Throwable cause = failure != null ? failure : reply == null ? null : reply.getException();
@@ -301,23 +305,25 @@ public final class RatisOperationLog implements OperationLog {
     String why = cause == null ? "the log gave no result" : String.valueOf(cause.getMessage());
     if (submission.mayBeInLog()) {
       return new LeaseFsException(
-          ErrorCode.OUTCOME_UNKNOWN, "the entry may yet be applied: " + why, null, cause);
+          ErrorCode.OUTCOME_UNKNOWN, "the entry may still be applied: " + why, null, cause);
     }
     if (cause instanceof NotLeaderException notLeader) {
       RaftPeer leader = notLeader.getSuggestedLeader();
       String hint =
           leader == null || leader.getId().equals(self) ? null : leader.getId().toString();
-      return new LeaseFsException(ErrorCode.NOT_LEADER, "this master does not lead", hint, cause);
+      return new LeaseFsException(
+          ErrorCode.NOT_LEADER, "this master is not the leader", hint, cause);
     }
     if (cause instanceof LeaderNotReadyException) {
       return new LeaseFsException(
-          ErrorCode.STARTING, "this master leads but is not ready yet", null, cause);
+          ErrorCode.STARTING, "this master is the leader but is not ready yet", null, cause);
     }
     if (cause instanceof ResourceUnavailableException) {
-      return new LeaseFsException(ErrorCode.BUSY, "too many entries wait for the log", null, cause);
+      return new LeaseFsException(
+          ErrorCode.BUSY, "too many entries are waiting for the log", null, cause);
     }
     return new LeaseFsException(
-        ErrorCode.NOT_LEADER, "the log takes no entries: " + why, null, cause);
+        ErrorCode.NOT_LEADER, "the log is not accepting entries: " + why, null, cause);
   }
 
   @Override
@@ -341,7 +347,7 @@ public final class RatisOperationLog implements OperationLog {
     return group;
   }
 
-  // ---------------------------------------------------------------- what it is
+  // ---------------------------------------------------------------- status
 
   @Override
   public Role role() {
@@ -376,7 +382,7 @@ public final class RatisOperationLog implements OperationLog {
     return division;
   }
 
-  /** The name of a peer as a server. */
+  /** Converts a Raft peer id to a server id. */
   static Optional<ServerId> server(@Nullable RaftPeerId peer) {
     return peer == null || peer.toString().isEmpty()
         ? Optional.empty()

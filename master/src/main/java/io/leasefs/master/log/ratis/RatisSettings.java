@@ -13,12 +13,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How a master's log is kept.
+ * The settings of a master's log.
  *
  * @param self this master
- * @param folder where log and checkpoints lie; made where it is missing
- * @param peers all masters, this one included, and where their logs talk to one another; alone,
- *     port 0 is fine, for nobody else needs to find it
+ * @param folder the directory for the log and checkpoints; created if it is missing
+ * @param peers the Raft addresses of all masters, including this one; a single master may use port
+ *     0, because no peer connects to it
  * @param checkpointEvery ordinals between two checkpoints of a small state
  * @param listen where the Raft port is bound
  * @param electionTimeout the shortest silence of the leader after which an election starts
@@ -67,7 +67,7 @@ public record RatisSettings(
         Optional.empty());
   }
 
-  /** A group of one, on a free port of the loopback. */
+  /** A single-master group on a free loopback port. */
   public static RatisSettings alone(ServerId self, Path folder) {
     TreeMap<ServerId, ServerAddress> peers = new TreeMap<>();
     peers.put(self, ANY_PORT);

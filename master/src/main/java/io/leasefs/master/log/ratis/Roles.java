@@ -10,7 +10,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.jspecify.annotations.Nullable;
 
-/** The present role, and those who want to hear of changes, in order. Thread-safe. */
+/** Tracks the current role and notifies listeners of changes, in order. Thread-safe. */
 final class Roles implements LogStateMachine.Leadership {
   private final ServerId self;
   private final List<RoleListener> listeners = new ArrayList<>();

@@ -54,10 +54,11 @@ final class StartupChecks {
   }
 
   /**
-   * The checkpoint must reach up to where the log begins. Ratis itself would look for the entries
-   * in between for ever. And the log of a master that is alone must reach up to its checkpoint,
-   * which was made of fsynced entries: else its end is lost, with whatever was acknowledged there.
-   * One of several may have its checkpoint from the leader.
+   * Checks that no entries are missing. The checkpoint must reach the start of the log, or Ratis
+   * would look for the entries in between forever. A single master's log must also reach its
+   * checkpoint, which was made from fsynced entries; otherwise its tail, with any acknowledged
+   * changes, has been lost. A member of a group is exempt, because its checkpoint may have come
+   * from the leader.
    *
    * @return whether there is any entry or checkpoint
    */
@@ -82,12 +83,15 @@ final class StartupChecks {
     if (begins != Long.MAX_VALUE && begins > covered + 1) {
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
-          "it begins at entry " + begins + ", and no checkpoint reaches up to there");
+          "it begins at entry " + begins + ", and no checkpoint covers the earlier entries");
     }
     if (settings.isAlone() && begins != Long.MAX_VALUE && ends < covered) {
       throw new LeaseFsException(
           ErrorCode.CORRUPT,
-          "it is cut off before entry " + (ends + 1) + ", and its checkpoint is of " + covered);
+          "it is cut off before entry "
+              + (ends + 1)
+              + ", and its checkpoint is at entry "
+              + covered);
     }
     return ends >= 0 || covered >= 0;
   }
@@ -103,12 +107,12 @@ final class StartupChecks {
   static String repairHint(RatisSettings settings) {
     return "nothing was changed; "
         + (settings.isAlone()
-            ? "restore this folder from a backup"
+            ? "restore this directory from a backup"
             : "if the other masters have a leader, start this one with an empty data directory;"
                 + " otherwise restore from a backup");
   }
 
-  /** A damaged segment may reach anywhere: it is refused for its damage. */
+  /** A corrupt segment is assumed to be long enough; it is rejected later as corrupt. */
   private static long lastEntry(Path segment, Matcher name) throws IOException {
     if (name.group(2) != null) {
       return Long.parseLong(name.group(2));
@@ -119,7 +123,7 @@ final class StartupChecks {
         : Long.parseLong(name.group(1)) + entries.getAsInt() - 1;
   }
 
-  /** One clear line for what kept the log from opening. */
+  /** Converts a failure to open the log into a one-line error with a hint. */
   static LeaseFsException refusal(RatisSettings settings, Exception failure) {
     if (failure instanceof LeaseFsException explained
         && explained.code() == ErrorCode.INVALID_ARGUMENT) {
@@ -135,7 +139,7 @@ final class StartupChecks {
     String why =
         Objects.requireNonNullElse(
             root.getMessage(),
-            root instanceof EOFException ? "a file of it ends too early" : root.toString());
+            root instanceof EOFException ? "one of its files ends too early" : root.toString());
     if (root instanceof BindException
         || root instanceof UnknownHostException
         || String.valueOf(failure.getMessage()).startsWith("Failed to bind")) {
@@ -165,14 +169,14 @@ final class StartupChecks {
       return new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           "operation log in " + settings.folder() + ": in use by another process: " + why,
-          "stop that process, or choose another folder",
+          "stop that process, or choose another directory",
           failure);
     }
     if (why.contains("NO_SPACE") || Errno.isDiskFull(failure)) {
       return new LeaseFsException(
           ErrorCode.NO_SPACE,
           "operation log in " + settings.folder() + ": no space left on its disk",
-          "free some space and start again: the log is whole, restore nothing",
+          "free some space and start again: the log is intact and needs no restore",
           failure);
     }
     return new LeaseFsException(

@@ -21,7 +21,7 @@ final class Submission implements Message {
     return content;
   }
 
-  /** From now on a failure says nothing about its fate. */
+  /** Marks the batch as appended: after this, a failure leaves its outcome unknown. */
   void appending() {
     appended = true;
   }

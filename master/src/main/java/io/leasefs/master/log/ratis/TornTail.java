@@ -16,25 +16,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cuts off an append that a power cut left in pieces at the end of the log. It was never fsynced,
- * so it was never acknowledged. Everything else that does not read is damage, and refused.
+ * Truncates a partial append that a power failure left at the end of the log. It was never fsynced,
+ * so it was never acknowledged. Any other unreadable data is reported as corruption.
  *
- * <p>Ratis has settings for all or nothing: with one, any damage ends the log silently there, with
- * the other a torn append stops the master for good. And where a damaged length points beyond the
- * end of the file, it takes valid entries for the rest of a torn one. So its open segment is looked
- * at before it is. Its form, of Ratis 3:
+ * <p>Neither of Ratis' policies does this: one silently ends the log at any corruption, and with
+ * the other a torn append keeps the master from starting. Ratis also mistakes valid entries for
+ * part of a torn one if a corrupt length points beyond the end of the file. The open segment is
+ * therefore checked before Ratis reads it. Its format in Ratis 3 is:
  *
  * <pre>
- * segment = "RaftLog1" frame* zero*      ; made larger with zeros ahead of what is written
- * frame   = length entry crc             ; length of the entry, 7 bits a byte, lowest first
+ * segment = "RaftLog1" frame* zero*      ; preallocated with zeros
+ * frame   = length entry crc             ; length of the entry, as a varint
  *                                        ; crc: u32, CRC32C of length and entry
  * entry   = 08 term 10 index ..          ; protobuf; the first one's index, 0, is left out
  * </pre>
  *
- * A frame that does not read is torn where none that reads comes after it, and a part of it was
- * never written: the file ends with what there is of it, or it is zero in all of a sector, the
- * least that a disk writes. A frame that is there in every sector, and wrong, is damaged: it may
- * have been acknowledged.
+ * An invalid frame is torn if no valid frame follows it and part of it was never written: the file
+ * ends inside it, or it is all zeros in some sector, the smallest unit that a disk writes. An
+ * invalid frame with data in every sector is corrupt, because it may have been acknowledged.
  */
 public final class TornTail {
   private static final Logger logger = LoggerFactory.getLogger(TornTail.class);
@@ -49,10 +48,10 @@ public final class TornTail {
   }
 
   /**
-   * Looks at the newest segment below the log's folder, and cuts it where its end is torn; nobody
-   * else may use the folder.
+   * Truncates the open segment in the log directory if its end is torn. The caller must have
+   * exclusive use of the directory.
    *
-   * @throws LeaseFsException CORRUPT for damage; nothing is changed then
+   * @throws LeaseFsException CORRUPT, having changed nothing, if the segment is corrupt
    */
   public static void cut(Path folder) throws IOException {
     for (Path file : LogDirectory.files(folder)) {
@@ -62,7 +61,7 @@ public final class TornTail {
     }
   }
 
-  /** How many whole entries an open segment has; empty where it is damaged, as cutting tells. */
+  /** The number of complete entries in an open segment; empty if it is corrupt. */
   static OptionalInt entries(byte[] segment) {
     TornTail tail = new TornTail(segment);
     try {
@@ -97,17 +96,17 @@ public final class TornTail {
       file.force(true);
     }
     logger.warn(
-        "an append that was never acknowledged is cut off the log's end file={} at={} bytes={}",
+        "truncated an unacknowledged partial append at the end of the log file={} at={} bytes={}",
         segment,
         end.getAsInt(),
         bytes.length - end.getAsInt());
   }
 
   /**
-   * Where the torn frame begins; empty where the segment ends as it should, or before its header
-   * does, which Ratis itself makes good.
+   * The offset of the torn frame. Empty if the segment is intact, or ends inside its header, which
+   * Ratis repairs itself.
    *
-   * @throws LeaseFsException CORRUPT for damage
+   * @throws LeaseFsException CORRUPT if the segment is corrupt
    */
   static OptionalInt tornAt(byte[] segment) {
     return new TornTail(segment).torn();
@@ -130,7 +129,7 @@ public final class TornTail {
         throw damaged(at, "valid entries follow at byte " + later);
       }
     }
-    if (!lacksAPart(at)) {
+    if (!isPartlyWritten(at)) {
       throw damaged(at, "it is the last one, and all of it was written");
     }
     return OptionalInt.of(at);
@@ -141,7 +140,7 @@ public final class TornTail {
         ErrorCode.CORRUPT, "the entry at byte " + at + " is damaged: " + why);
   }
 
-  /** Where the frame ends that begins here; 0 where none does. */
+  /** The end of the valid frame that starts at this offset, or 0 if there is none. */
   private int frameEnd(int at) {
     int entry = numberEnd(at);
     if (entry == 0 || bytes[at] == 0) {
@@ -158,7 +157,9 @@ public final class TornTail {
         : 0;
   }
 
-  /** Cheaper than a checksum at each byte of a file; of an entry that is not the log's first. */
+  /**
+   * A cheap test that avoids computing a checksum at every offset. Not for the log's first entry.
+   */
   private boolean mayBeFrame(int at) {
     int entry = numberEnd(at);
     if (entry == 0 || entry >= bytes.length || bytes[entry] != 0x08) {
@@ -168,7 +169,7 @@ public final class TornTail {
     return index > 0 && index < bytes.length && bytes[index] == 0x10;
   }
 
-  /** Where the number ends that begins here; 0 where none does. */
+  /** The end of the varint that starts at this offset, or 0 if there is none. */
   private int numberEnd(int at) {
     for (int i = at; i < bytes.length && i < at + 10; i++) {
       if (bytes[i] >= 0) {
@@ -178,7 +179,9 @@ public final class TornTail {
     return 0;
   }
 
-  /** Of a length: more than four bytes of it are none, nor are some that do not end. */
+  /**
+   * Decodes a length. A varint that is unterminated or longer than four bytes is not a valid one.
+   */
   private long number(int at, int end) {
     long value = 0;
     for (int i = end - 1; i >= at; i--) {
@@ -187,15 +190,15 @@ public final class TornTail {
     return end == 0 || end - at > 4 ? Integer.MAX_VALUE : value;
   }
 
-  /** The frame does not read: whether a part of it is missing. */
-  private boolean lacksAPart(int at) {
+  /** Whether part of this invalid frame was never written. */
+  private boolean isPartlyWritten(int at) {
     int entry = numberEnd(at);
     long end = bytes[at] == 0 ? lastByte() + 1 : entry + number(at, entry) + CRC_BYTES;
     if (end > bytes.length) {
-      return lastByte() == bytes.length - 1; // zeros after it: its length is what is wrong
+      return lastByte() == bytes.length - 1; // if zeros follow, the length is corrupt
     }
     if (!isZero((int) end, bytes.length)) {
-      return false; // more was written, and it does not read either
+      return false; // more data follows, which is also invalid
     }
     for (int from = at; from < end; from = nextSector(from)) {
       if (isZero(from, (int) Math.min(end, nextSector(from)))) {

@@ -45,7 +45,7 @@ class LogDirectoryTest {
       assertThat(LogDirectory.files(log)).contains(checkpoint, segment);
     }
     Files.delete(checkpoint);
-    assertThatThrownBy(this::check).hasMessageContaining("no checkpoint reaches");
+    assertThatThrownBy(this::check).hasMessageContaining("no checkpoint covers");
   }
 
   @Test
@@ -63,6 +63,6 @@ class LogDirectoryTest {
   void unfinishedTransferDoesNotCountAsACheckpoint() throws IOException {
     Path transfer = Files.createDirectories(LogDirectory.staging(log).resolve("snapshot-1"));
     Files.move(checkpoint, transfer.resolve("snapshot.1_9"));
-    assertThatThrownBy(this::check).hasMessageContaining("no checkpoint reaches");
+    assertThatThrownBy(this::check).hasMessageContaining("no checkpoint covers");
   }
 }

@@ -110,7 +110,7 @@ class RatisOperationLogTest {
             new IOException(
                 new IOException("Failed to load Storage Directory " + folder + ": NO_SPACE")));
     assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
-    assertThat(refusal.hint()).contains("restore nothing");
+    assertThat(refusal.hint()).contains("needs no restore");
   }
 
   private Operation mkdir(String path) {
@@ -240,7 +240,7 @@ class RatisOperationLogTest {
               assertThat(e.code()).isEqualTo(ErrorCode.CORRUPT);
               assertThat(e).hasMessageContaining(folder.toString());
               assertThat(e).hasMessageContaining("checkpoint");
-              assertThat(e.hint()).contains("restore this folder from a backup");
+              assertThat(e.hint()).contains("restore this directory from a backup");
             });
   }
 
@@ -265,8 +265,8 @@ class RatisOperationLogTest {
             LeaseFsException.class,
             e -> {
               assertThat(e.code()).isEqualTo(ErrorCode.CORRUPT);
-              assertThat(e).hasMessageContaining("no checkpoint reaches up to there");
-              assertThat(e.hint()).contains("restore this folder from a backup");
+              assertThat(e).hasMessageContaining("no checkpoint covers the earlier entries");
+              assertThat(e.hint()).contains("restore this directory from a backup");
             });
   }
 
