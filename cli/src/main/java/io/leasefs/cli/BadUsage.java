@@ -18,16 +18,16 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * What is wrong with a command line, in the words of its help: what, and what to do. Pure.
+ * Describes an invalid command line in the terms of its help page. No I/O.
  *
  * @param message what is wrong
  * @param hint what to do
- * @param similar true where the hint only names what may have been meant
+ * @param similar whether the hint is only a suggested spelling
  */
 record BadUsage(String message, String hint, boolean similar) {
   private static final Pattern VALUE = Pattern.compile("'([^']*)' is not a|but was '([^']*)'");
 
-  /** Reads the parser's failure; {@code commands} are all there are, loaded or not. */
+  /** Converts a parser error. {@code commands} names all commands, whether loaded or not. */
   static BadUsage of(ParameterException error, Collection<String> commands) {
     CommandLine at = error.getCommandLine();
     CommandSpec spec = at.getCommandSpec();
@@ -143,7 +143,7 @@ record BadUsage(String message, String hint, boolean similar) {
     return message.lines().findFirst().orElse(message);
   }
 
-  /** The nearest, if only one letter is wrong, or two in a long word. */
+  /** The closest known words, if they differ by one letter, or by two in a long word. */
   static List<String> similar(String word, Collection<String> known) {
     List<String> near = new ArrayList<>();
     int nearest = word.length() < 3 ? 0 : word.length() < 8 ? 1 : 2;
@@ -163,7 +163,7 @@ record BadUsage(String message, String hint, boolean similar) {
     return near.size() > 3 ? List.of() : near;
   }
 
-  /** How many letters are to be changed, added, left out, or swapped with the next. */
+  /** The edit distance, counting substitutions, insertions, deletions and adjacent swaps. */
   private static int distance(String a, String b) {
     int[][] steps = new int[a.length() + 1][b.length() + 1];
     for (int i = 0; i <= a.length(); i++) {

@@ -37,7 +37,7 @@ public final class Cli {
     this.streams = streams;
   }
 
-  /** Runs; never throws. */
+  /** Runs a command line and returns its exit code. Never throws. */
   public int run(String... arguments) {
     CommandLine commandLine = commandLine(arguments);
     try {
@@ -127,7 +127,7 @@ public final class Cli {
     return ExitCode.USAGE;
   }
 
-  /** The command line could not be read, so that it is looked at word by word. */
+  /** Scans the raw arguments, because the command line could not be parsed. */
   private boolean wantsJson(String[] arguments) {
     String wanted = streams.environment().getOrDefault("LEASEFS_OUTPUT", "");
     for (int i = 0; i < arguments.length && !arguments[i].equals("--"); i++) {

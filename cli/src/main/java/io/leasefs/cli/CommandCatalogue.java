@@ -12,7 +12,7 @@ import picocli.CommandLine.Help;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/** All commands by name and group, each with the class that is loaded when it is used. */
+/** All commands by name and group. A command's class is loaded only when it is used. */
 public final class CommandCatalogue {
   /** The groups of the help page, in its order. */
   public enum Group {
@@ -30,7 +30,7 @@ public final class CommandCatalogue {
   /** The commands of this module. */
   public static CommandCatalogue ofClient() {
     CommandCatalogue catalogue = new CommandCatalogue();
-    catalogue.ours(
+    catalogue.addBuiltIn(
         Group.FILES,
         List.of(
             "namespace.Ls",
@@ -64,8 +64,9 @@ public final class CommandCatalogue {
             "content.Md5sum",
             "content.Sha256sum",
             "namespace.Test"));
-    catalogue.ours(Group.LEASES, List.of("chunk.Lease", "chunk.Why", "lock.Lock", "lock.Elect"));
-    catalogue.ours(
+    catalogue.addBuiltIn(
+        Group.LEASES, List.of("chunk.Lease", "chunk.Why", "lock.Lock", "lock.Elect"));
+    catalogue.addBuiltIn(
         Group.CLUSTER,
         List.of(
             "admin.Status",
@@ -81,21 +82,21 @@ public final class CommandCatalogue {
             "admin.Whoami",
             "namespace.Trash",
             "admin.Wait"));
-    catalogue.ours(
+    catalogue.addBuiltIn(
         Group.TOOLS,
         List.of("config.Context", "config.Config", "admin.Fault", "Completion", "Version"));
     return catalogue;
   }
 
   /** Adds classes by name: {@code namespace.Ls} is {@code namespace.LsCommand}, run as "ls". */
-  private void ours(Group group, List<String> classes) {
+  private void addBuiltIn(Group group, List<String> classes) {
     for (String name : classes) {
       String command = name.substring(name.indexOf('.') + 1).toLowerCase(Locale.ROOT);
       add(group, command, "io.leasefs.cli." + name + "Command");
     }
   }
 
-  /** Adds a command of another module; its class has a constructor without arguments. */
+  /** Adds a command of another module; its class has a no-argument constructor. */
   public CommandCatalogue add(Group group, String command, String className) {
     entries.put(command, new Entry(group, className));
     return this;
@@ -109,19 +110,19 @@ public final class CommandCatalogue {
     return entries.keySet();
   }
 
-  /** The command tree: whole, or with one command only. */
+  /** Builds the tree of all commands, or of one if {@code only} is given. */
   CommandLine tree(RootCommand root, @Nullable String only) {
     CommandLine tree = new CommandLine(root);
     for (Map.Entry<String, Entry> entry : entries.entrySet()) {
       if (only == null || only.equals(entry.getKey())) {
         CommandLine command = new CommandLine(load(entry.getValue().className()));
-        dress(command.getCommandSpec(), entry.getKey());
+        configureHelp(command.getCommandSpec(), entry.getKey());
         tree.addSubcommand(entry.getKey(), command);
       }
     }
     if (only == null) {
       CommandLine help = new CommandLine(new HelpCommand());
-      dress(help.getCommandSpec(), "help");
+      configureHelp(help.getCommandSpec(), "help");
       tree.addSubcommand("help", help);
       sections(tree);
     }
@@ -130,16 +131,16 @@ public final class CommandCatalogue {
     return tree;
   }
 
-  /** What all pages of help share. */
-  private static void dress(CommandSpec spec, String name) {
+  /** Applies the settings that all help pages share. */
+  private static void configureHelp(CommandSpec spec, String name) {
     spec.name(name);
     HelpOption.addTo(spec);
     UsageMessageSpec usage = spec.usageMessage();
     usage.sortOptions(false);
     exitCodes(usage);
-    HelpPage.dress(spec);
+    HelpPage.configureHelp(spec);
     for (Map.Entry<String, CommandLine> sub : spec.subcommands().entrySet()) {
-      dress(sub.getValue().getCommandSpec(), sub.getKey());
+      configureHelp(sub.getValue().getCommandSpec(), sub.getKey());
     }
   }
 
@@ -156,7 +157,7 @@ public final class CommandCatalogue {
     try {
       return CommandLine.defaultFactory().create(Class.forName(className));
     } catch (Exception e) {
-      throw new IllegalStateException("the command's class cannot be made: " + className, e);
+      throw new IllegalStateException("cannot instantiate the command class: " + className, e);
     }
   }
 

@@ -21,7 +21,6 @@ import picocli.CommandLine.Parameters;
           leasefs completion fish > leasefs.fish   # for ~/.config/fish/completions
         """)
 final class CompletionCommand extends BaseCommand {
-  /** Shells that are known. */
   enum Shell {
     BASH,
     ZSH,
@@ -35,7 +34,7 @@ final class CompletionCommand extends BaseCommand {
   protected int run() {
     CommandLine root = Objects.requireNonNull(spec).root().commandLine();
     if (root.getSubcommands().size() < 3) {
-      throw new LeaseFsException(ErrorCode.INTERNAL, "the command tree was not loaded whole");
+      throw new LeaseFsException(ErrorCode.INTERNAL, "the command tree was not fully loaded");
     }
     if (shell == Shell.FISH) {
       out().line(fish(root));

@@ -12,7 +12,6 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** {@code leasefs help}. */
 @Command(
     description = "Show the help of a command, or the list of commands.",
     footer =

@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
-/** The page of help of a command: its own options; a line for those that all commands share. */
+/** Renders a command's help: its own options, and a pointer to the global ones. */
 final class HelpPage {
   private static final int WIDTH = 80;
   private static final String INDENT = "        ";
@@ -19,8 +19,8 @@ final class HelpPage {
 
   private HelpPage() {}
 
-  /** Has the command's page look so. */
-  static void dress(CommandSpec spec) {
+  /** Installs this layout for the command's help. */
+  static void configureHelp(CommandSpec spec) {
     UsageMessageSpec usage = spec.usageMessage();
     usage.footer(reflow(usage.footer()).toArray(String[]::new));
     usage
@@ -47,7 +47,7 @@ final class HelpPage {
     return help.optionListExcludingGroups(
         own(help.commandSpec()),
         layout(help),
-        null, // as they are written down
+        null, // in declaration order
         help.parameterLabelRenderer());
   }
 

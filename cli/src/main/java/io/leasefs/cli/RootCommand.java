@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The command without a command: it holds what all commands share. */
+/** The top-level command, which holds the global options and the streams. */
 @Command(
     name = "leasefs",
     sortOptions = false,

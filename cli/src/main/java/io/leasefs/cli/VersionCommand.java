@@ -10,7 +10,6 @@ import java.util.Properties;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code leasefs version}. */
 @Command(
     description = "Show the version of this program and of the cluster.",
     footer =
@@ -24,12 +23,11 @@ public final class VersionCommand extends BaseCommand {
   @Option(names = "--check-cluster", description = "Ask the master for its version too.")
   private boolean checkCluster;
 
-  /** Version of this build. */
   static String version() {
     return property("version");
   }
 
-  /** The commit that this build was made of; "unknown" where the build was not told. */
+  /** The commit of this build, or "unknown" if it was not recorded. */
   public static String commit() {
     return property("commit");
   }
@@ -44,10 +42,10 @@ public final class VersionCommand extends BaseCommand {
       throw new UncheckedIOException(e);
     }
     String value = properties.getProperty(name, "unknown");
-    return value.startsWith("${") ? "unknown" : value; // a build without Maven fills in nothing
+    return value.startsWith("${") ? "unknown" : value; // only Maven fills in the placeholder
   }
 
-  /** This build in a line. */
+  /** A one-line description of this build. */
   static String line() {
     return "leasefs " + version() + " (Java " + Runtime.version() + ")";
   }

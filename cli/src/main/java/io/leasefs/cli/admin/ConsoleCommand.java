@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs console}. */
 @Command(
     description = "Print a link to the web console.",
     footer =

@@ -9,7 +9,6 @@ import io.leasefs.common.api.AdminApi;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code leasefs df}. */
 @Command(
     description = "Show the disk space of each chunkserver.",
     footer =

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code leasefs events}. */
 @Command(
     description = "Show recent events of leases, replicas and servers.",
     footer =

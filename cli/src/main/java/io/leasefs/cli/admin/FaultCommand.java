@@ -43,8 +43,8 @@ final class FaultCommand extends CommandGroup {
   private static final String PARTY = "Name of another node, or: master, clients.";
   private static final String WAY = "in, out or both, as the node sees it. Default: both.";
 
-  /** What all orders to one node share. */
-  abstract static class Order extends BaseCommand {
+  /** A subcommand that injects a fault into one node. */
+  abstract static class Injection extends BaseCommand {
     @Option(names = "--dry-run", description = "Only show what would be done.")
     private boolean dryRun;
 
@@ -60,17 +60,17 @@ final class FaultCommand extends CommandGroup {
     @Override
     protected int run() {
       NodeStatus node = NodeCommand.find(this, name);
-      String order = (command() + " " + String.join(" ", arguments())).strip();
+      String fault = (command() + " " + String.join(" ", arguments())).strip();
       if (dryRun) {
         out()
             .answer(
-                Json.object("node", name, "would", order),
-                "would inject into " + name + ": " + order);
+                Json.object("node", name, "would", fault),
+                "would inject into " + name + ": " + fault);
         return ExitCode.DONE;
       }
-      confirm("inject into " + name + ": " + order);
+      confirm("inject into " + name + ": " + fault);
       List<String> on = await(client().chunkServer(node.address()).fault(command(), arguments()));
-      out().answer(Json.object("node", name, "told", order, "faults", on), "");
+      out().answer(Json.object("node", name, "told", fault, "faults", on), "");
       return ExitCode.DONE;
     }
   }
@@ -85,7 +85,7 @@ final class FaultCommand extends CommandGroup {
     return nodes;
   }
 
-  /** What a node says to the command, or why it says nothing. */
+  /** Returns a node's reply to the action, or the reason why there is none. */
   private static String answer(BaseCommand command, NodeStatus node, String action) {
     try {
       List<String> on =
@@ -167,7 +167,7 @@ final class FaultCommand extends CommandGroup {
             leasefs fault cut cs2 cs3 out --yes
             leasefs fault heal
           """)
-  static final class Cut extends Order {
+  static final class Cut extends Injection {
     @Parameters(index = "1", paramLabel = "PEER", description = PARTY)
     private String party = "";
 
@@ -196,7 +196,7 @@ final class FaultCommand extends CommandGroup {
             leasefs fault delay cs2 cs3 50ms out --yes
             leasefs fault heal cs2
           """)
-  static final class Delay extends Order {
+  static final class Delay extends Injection {
     @Parameters(index = "1", paramLabel = "PEER", description = PARTY)
     private String party = "";
 
@@ -234,15 +234,15 @@ final class FaultCommand extends CommandGroup {
             leasefs fault kill cs2 --dry-run
             leasefs fault kill cs2 --yes
           """)
-  static final class Kill extends Order {
+  static final class Kill extends Injection {
     @Override
     String command() {
       return "kill";
     }
   }
 
-  /** An order that takes a time. */
-  abstract static class Timed extends Order {
+  /** A fault with a duration. */
+  abstract static class Timed extends Injection {
     @Parameters(index = "1", paramLabel = "DURATION", description = "Such as 200ms or 12s.")
     private String duration = "";
 
@@ -296,7 +296,7 @@ final class FaultCommand extends CommandGroup {
             leasefs fault full-disk cs2 --yes
             leasefs fault heal cs2
           """)
-  static final class FullDisk extends Order {
+  static final class FullDisk extends Injection {
     @Override
     String command() {
       return "full-disk";

@@ -23,7 +23,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs masters backup}. */
 @Command(
     name = "backup",
     description = "Save the metadata of a running cluster to a local file.",

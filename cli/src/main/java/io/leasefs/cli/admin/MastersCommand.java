@@ -23,7 +23,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs masters}. */
 @Command(
     description = "List, add, remove and back up masters.",
     subcommands = {
@@ -244,7 +243,7 @@ final class MastersCommand extends CommandGroup {
     @Override
     protected int run() throws InterruptedException {
       if (dryRun) {
-        await(client().admin().status()); // of a log that is short the answer is the refusal
+        await(client().admin().status()); // fails if the log has lost entries
         out().answer(Json.object("wouldRaise", false), "no log rollback detected");
         return ExitCode.DONE;
       }

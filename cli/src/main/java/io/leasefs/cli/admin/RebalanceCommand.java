@@ -19,7 +19,6 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code leasefs rebalance}. */
 @Command(
     description = "Move replicas from fuller to emptier chunkservers.",
     footer =

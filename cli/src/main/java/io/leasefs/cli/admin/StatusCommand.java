@@ -19,7 +19,6 @@ import java.util.StringJoiner;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code leasefs status}. */
 @Command(
     description = "Show the health of the cluster.",
     footer =
@@ -73,7 +72,7 @@ final class StatusCommand extends BaseCommand {
     }
   }
 
-  /** One word, worst first. */
+  /** The worst applicable health state, as one word. */
   static String health(ClusterStatus status, List<MasterStatus> masters) {
     if (status.damaged() > 0 || status.unavailable() > 0) {
       return "damaged";
@@ -197,12 +196,12 @@ final class StatusCommand extends BaseCommand {
     return causes.toString();
   }
 
-  private static String quarantined(long copies) {
-    return copies == 0
+  private static String quarantined(long replicas) {
+    return replicas == 0
         ? ""
         : System.lineSeparator()
             + "quarantine "
-            + Quantities.count(copies, "replica", "replicas")
+            + Quantities.count(replicas, "replica", "replicas")
             + " unknown to the master: see 'leasefs quarantine ls'";
   }
 

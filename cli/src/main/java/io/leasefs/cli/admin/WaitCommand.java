@@ -13,7 +13,6 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code leasefs wait}. */
 @Command(
     description = "Wait for a condition: exit 0 when met, 10 on timeout.",
     footer =
@@ -35,15 +34,15 @@ final class WaitCommand extends BaseCommand {
 
   @Override
   protected int run() {
-    check(false); // a wrong condition is told at once
-    boolean so = waiting(what).within(() -> check(true));
+    check(false); // rejects an invalid condition before waiting
+    boolean reached = waiting(what).within(() -> check(true));
     if (out().isJson()) {
-      out().answer(Json.object("for", what, "reached", so), "");
+      out().answer(Json.object("for", what, "reached", reached), "");
     }
-    if (!so) {
+    if (!reached) {
       note("leasefs: wait: '" + what + "' was not reached in time: " + now);
     }
-    return so ? ExitCode.DONE : ExitCode.CHECK_FAILED;
+    return reached ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }
 
   private boolean check(boolean ask) {

@@ -6,7 +6,6 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.common.security.Identity;
 import picocli.CommandLine.Command;
 
-/** {@code leasefs whoami}. */
 @Command(
     description = "Show your name, role and groups as the cluster sees them.",
     footer =

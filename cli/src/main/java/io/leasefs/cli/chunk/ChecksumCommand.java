@@ -26,7 +26,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs checksum}. */
 @Command(
     description = "Print the stored CRC32C of files without reading them.",
     footer =
@@ -63,7 +62,7 @@ final class ChecksumCommand extends BaseCommand {
               FileLayout layout = settled(path);
               int crc = 0;
               long length = 0;
-              List<Copy> copies = new ArrayList<>();
+              List<Replica> inspected = new ArrayList<>();
               for (ChunkLayout chunk : layout.chunks()) {
                 ChunkSeal seal =
                     chunk
@@ -77,21 +76,25 @@ final class ChecksumCommand extends BaseCommand {
                 crc = Crc32c.combine(crc, seal.checksum(), seal.lengthBytes());
                 length += seal.lengthBytes();
                 if (replicas) {
-                  copies.addAll(read(path, chunk, seal));
+                  inspected.addAll(read(path, chunk, seal));
                 }
               }
               String text = String.format("%08x", crc);
               listing.add(
-                  text, json(path, text, length, copies), text, Long.toString(length), path.text());
+                  text,
+                  json(path, text, length, inspected),
+                  text,
+                  Long.toString(length),
+                  path.text());
               if (!out().isJson() && out().format() != OutputFormat.NAME) {
-                copies.forEach(copy -> listing.add("", Map.of(), copy.cells()));
+                inspected.forEach(replica -> listing.add("", Map.of(), replica.cells()));
               }
             });
     listing.finish();
     return damaged ? ExitCode.DAMAGED : exit;
   }
 
-  /** A closed file's last chunk may still be on its way to be sealed: that does not take long. */
+  /** Waits for the seal of a closed file's last chunk, which follows shortly after the close. */
   private FileLayout settled(FilePath path) {
     FileLayout[] layout = {client().layout(path.text())};
     if (!isSealed(layout[0]) && client().stat(path.text()).openWriters() == 0) {
@@ -110,9 +113,11 @@ final class ChecksumCommand extends BaseCommand {
     return layout.chunks().stream().allMatch(chunk -> chunk.seal().isPresent());
   }
 
-  /** A copy of a chunk, as it was read from its disk. */
-  record Copy(ChunkHandle chunk, ServerId server, ReplicaStatus status, ChunkSeal seal) {
-    /** Its sum is made of its blocks' checksums: those may agree while the blocks do not. */
+  /** A replica, as read from its disk. */
+  record Replica(ChunkHandle chunk, ServerId server, ReplicaStatus status, ChunkSeal seal) {
+    /**
+     * The checksum is derived from the stored block checksums, so it can match with corrupt blocks.
+     */
     boolean isGood() {
       return found() == seal.checksum() && status.badBlocks().isEmpty();
     }
@@ -136,36 +141,37 @@ final class ChecksumCommand extends BaseCommand {
     }
   }
 
-  private Map<String, Object> json(FilePath path, String crc, long length, List<Copy> copies) {
+  private Map<String, Object> json(
+      FilePath path, String crc, long length, List<Replica> inspected) {
     Map<String, Object> object =
         new LinkedHashMap<>(Json.object("path", path.text(), "crc32c", crc, "lengthBytes", length));
     if (replicas) {
-      object.put("replicas", copies.stream().map(Copy::json).toList());
+      object.put("replicas", inspected.stream().map(Replica::json).toList());
     }
     return object;
   }
 
-  private List<Copy> read(FilePath path, ChunkLayout chunk, ChunkSeal seal) {
-    List<Copy> copies = new ArrayList<>();
+  private List<Replica> read(FilePath path, ChunkLayout chunk, ChunkSeal seal) {
+    List<Replica> inspected = new ArrayList<>();
     for (Location location : chunk.locations()) {
       ReplicaStatus status = SettledReplica.read(this, chunk, location);
       ServerId server = location.member().server();
-      Copy copy = new Copy(chunk.handle(), server, status, seal);
-      copies.add(copy);
+      Replica replica = new Replica(chunk.handle(), server, status, seal);
+      inspected.add(replica);
       if (!status.badBlocks().isEmpty()) {
         damaged = true;
         warn(
             String.format(
                 "%s: chunk %s on %s has blocks of 64 KiB that do not match: %s",
                 path, chunk.handle(), server, status.badBlocks()));
-      } else if (!copy.isGood()) {
+      } else if (!replica.isGood()) {
         damaged = true;
         warn(
             String.format(
                 "%s: chunk %s on %s has %08x, not %08x",
-                path, chunk.handle(), server, copy.found(), seal.checksum()));
+                path, chunk.handle(), server, replica.found(), seal.checksum()));
       }
     }
-    return copies;
+    return inspected;
   }
 }

@@ -135,8 +135,8 @@ final class ChunkCommand extends CommandGroup {
     }
 
     /**
-     * A lease that was taken back, or whose holder is no member any more, makes nobody a primary;
-     * nobody else becomes one before it has run out.
+     * The holder of a lease is not the primary if the lease is revoked or it is no longer a member.
+     * The chunk then has no primary until the lease expires.
      */
     static String primary(ChunkStatus status) {
       if (status.lease().isEmpty()) {

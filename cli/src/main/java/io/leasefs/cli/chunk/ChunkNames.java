@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Finds chunks by what a user types: {@code 0x51c}, {@code /path#2} or {@code /path}. */
+/** Resolves a chunk argument: {@code 0x51c}, {@code /path#2} or {@code /path}. */
 final class ChunkNames {
   private ChunkNames() {}
 
-  /** The one chunk meant: of a path without index its last. */
+  /** Resolves one chunk. A path without an index means the file's last chunk. */
   static ChunkHandle one(LeaseFs client, String text) {
     if (!text.startsWith("/")) {
       return ChunkHandle.parse(text);
@@ -35,7 +35,7 @@ final class ChunkNames {
     return chunks.get(index);
   }
 
-  /** All chunks meant: of a path all of the file's. */
+  /** Resolves chunks. A path without an index means all of the file's chunks. */
   static List<ChunkHandle> all(LeaseFs client, String text) {
     if (text.startsWith("/") && indexMark(client, text) < 0) {
       return ofFile(client, text);

@@ -16,7 +16,6 @@ import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs fsck}. */
 @Command(
     description = "Report missing, corrupt and under-replicated chunks.",
     footer =
@@ -76,12 +75,15 @@ final class FsckCommand extends BaseCommand {
     return bad ? ExitCode.CHECK_FAILED : ExitCode.DONE;
   }
 
-  /** The chunk of a copy that is ahead is of a file here, and the file has other copies of it. */
-  static List<String> quarantined(List<QuarantinedCopy> copies) {
-    long ahead = copies.stream().filter(copy -> copy.reason() == QuarantineReason.AHEAD).count();
+  /**
+   * Replicas that are AHEAD are counted separately: they belong to known files, which have others.
+   */
+  static List<String> quarantined(List<QuarantinedCopy> replicas) {
+    long ahead =
+        replicas.stream().filter(replica -> replica.reason() == QuarantineReason.AHEAD).count();
     List<String> lines = new ArrayList<>();
-    if (copies.size() > ahead) {
-      lines.add(quarantined(copies.size() - ahead, "belonging to no known file"));
+    if (replicas.size() > ahead) {
+      lines.add(quarantined(replicas.size() - ahead, "belonging to no known file"));
     }
     if (ahead > 0) {
       lines.add(quarantined(ahead, "newer than the master's record"));
@@ -89,8 +91,8 @@ final class FsckCommand extends BaseCommand {
     return lines;
   }
 
-  private static String quarantined(long copies, String why) {
-    return Quantities.count(copies, "replica is", "replicas are")
+  private static String quarantined(long replicas, String why) {
+    return Quantities.count(replicas, "replica is", "replicas are")
         + " in quarantine, "
         + why
         + ": see 'leasefs quarantine ls'";

@@ -41,8 +41,10 @@ final class LeaseTimeline {
   }
 
   /**
+   * Builds the timeline of these chunks.
+   *
    * @param chunks in the file's order
-   * @param events in their order; those of other chunks are passed over
+   * @param events in order; those of other chunks are ignored
    */
   static LeaseTimeline of(
       List<ChunkHandle> chunks, List<ClusterEvent> events, long nowMillis, long sinceMillis) {

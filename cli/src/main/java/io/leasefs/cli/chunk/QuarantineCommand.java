@@ -49,17 +49,17 @@ final class QuarantineCommand extends CommandGroup {
     return all;
   }
 
-  private static Map<String, Object> json(QuarantinedCopy copy) {
+  private static Map<String, Object> json(QuarantinedCopy replica) {
     return Json.object(
-        "node", copy.name().server().name(),
-        "chunk", copy.name().chunk().toString(),
-        "replica", copy.replica().toString(),
-        "file", copy.file().toString(),
-        "state", copy.state().name().toLowerCase(Locale.ROOT),
-        "version", copy.version(),
-        "lengthBytes", copy.lengthBytes(),
-        "reason", copy.reason().name().toLowerCase(Locale.ROOT),
-        "leftNanos", copy.leftNanos() < 0 ? null : copy.leftNanos());
+        "node", replica.name().server().name(),
+        "chunk", replica.name().chunk().toString(),
+        "replica", replica.replica().toString(),
+        "file", replica.file().toString(),
+        "state", replica.state().name().toLowerCase(Locale.ROOT),
+        "version", replica.version(),
+        "lengthBytes", replica.lengthBytes(),
+        "reason", replica.reason().name().toLowerCase(Locale.ROOT),
+        "leftNanos", replica.leftNanos() < 0 ? null : replica.leftNanos());
   }
 
   @Command(
@@ -84,18 +84,18 @@ final class QuarantineCommand extends CommandGroup {
           out()
               .listing(
                   "NODE", "CHUNK", "FILE", "STATE", ">VERSION", ">SIZE", "REASON", ">DELETED IN");
-      for (QuarantinedCopy copy : all(this)) {
+      for (QuarantinedCopy replica : all(this)) {
         listing.add(
-            copy.name().chunk() + " " + copy.name().server(),
-            json(copy),
-            copy.name().server().name(),
-            copy.name().chunk().toString(),
-            copy.file().toString(),
-            copy.state().name().toLowerCase(Locale.ROOT),
-            Long.toString(copy.version()),
-            Long.toString(copy.lengthBytes()),
-            copy.reason().name().toLowerCase(Locale.ROOT),
-            copy.leftNanos() < 0 ? "never" : Quantities.duration(copy.leftNanos()));
+            replica.name().chunk() + " " + replica.name().server(),
+            json(replica),
+            replica.name().server().name(),
+            replica.name().chunk().toString(),
+            replica.file().toString(),
+            replica.state().name().toLowerCase(Locale.ROOT),
+            Long.toString(replica.version()),
+            Long.toString(replica.lengthBytes()),
+            replica.reason().name().toLowerCase(Locale.ROOT),
+            replica.leftNanos() < 0 ? "never" : Quantities.duration(replica.leftNanos()));
       }
       listing.finish();
       return ExitCode.DONE;
@@ -137,11 +137,11 @@ final class QuarantineCommand extends CommandGroup {
       }
       List<QuarantinedCopy> chosen = new ArrayList<>();
       long bytes = 0;
-      for (QuarantinedCopy copy : all(this)) {
-        if ((all || copy.name().chunk().toString().equals(chunk))
-            && (node == null || copy.name().server().name().equals(node))) {
-          chosen.add(copy);
-          bytes += copy.lengthBytes();
+      for (QuarantinedCopy replica : all(this)) {
+        if ((all || replica.name().chunk().toString().equals(chunk))
+            && (node == null || replica.name().server().name().equals(node))) {
+          chosen.add(replica);
+          bytes += replica.lengthBytes();
         }
       }
       if (chosen.isEmpty()) {
@@ -162,8 +162,8 @@ final class QuarantineCommand extends CommandGroup {
         return ExitCode.DONE;
       }
       confirm("delete " + what + " permanently");
-      for (QuarantinedCopy copy : chosen) {
-        await(client().admin().deleteQuarantined(copy.name(), copy.replica()));
+      for (QuarantinedCopy replica : chosen) {
+        await(client().admin().deleteQuarantined(replica.name(), replica.replica()));
       }
       out()
           .answer(

@@ -9,8 +9,8 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Location;
 
 /**
- * Looks at one replica. A member learns with one of the next heartbeats that what it holds is
- * committed, so a copy that is behind its seal is looked at again before it is called bad.
+ * Inspects one replica. A member learns of a commit only with a later heartbeat, so a replica that
+ * is behind its seal is inspected again before it is reported as corrupt.
  */
 final class SettledReplica {
   private static final long LIMIT_NANOS = 5_000_000_000L;
@@ -22,7 +22,7 @@ final class SettledReplica {
     long wanted = chunk.seal().isPresent() ? chunk.seal().get().lengthBytes() : 0;
     ReplicaStatus[] found = new ReplicaStatus[1];
     var _ =
-        new Waiting("copy of " + handle + " at " + location.member().server(), LIMIT_NANOS)
+        new Waiting("the replica of " + handle + " at " + location.member().server(), LIMIT_NANOS)
             .within(
                 () -> {
                   found[0] =

@@ -16,7 +16,6 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs why}. */
 @Command(
     description = "Explain why a file or chunk is blocked or under-replicated.",
     footer =

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** What every command can do: print, ask, connect. A command is run once, on the main thread. */
+/**
+ * The base class of commands, with output, confirmation prompts and the client. A command runs
+ * once, on the main thread.
+ */
 public abstract class BaseCommand implements Callable<Integer> {
   /** Lets the client report its own timeout, which names the cause. */
   private static final long GRACE_NANOS = 100_000_000;
@@ -41,7 +44,7 @@ public abstract class BaseCommand implements Callable<Integer> {
   private long timeoutNanos;
   private @Nullable Cancellation cancellation;
 
-  /** Does the work; the answer is the exit code. */
+  /** Does the work and returns the exit code. */
   protected abstract int run() throws Exception;
 
   @Override
@@ -113,7 +116,7 @@ public abstract class BaseCommand implements Callable<Integer> {
     return Duration.ofSeconds(5);
   }
 
-  /** The failure as it is told: a command that cannot simply be run again adds what it has done. */
+  /** Lets a command that is not safe to repeat add its partial results to a failure. */
   protected LeaseFsException withOutcome(LeaseFsException failure) {
     return failure;
   }
@@ -171,7 +174,7 @@ public abstract class BaseCommand implements Callable<Integer> {
     return Objects.requireNonNull(spec).qualifiedName().replaceFirst("^leasefs ", "");
   }
 
-  /** Standard output in the wanted format. */
+  /** Standard output in the requested format. */
   public Output out() {
     return Objects.requireNonNull(output);
   }
@@ -192,7 +195,7 @@ public abstract class BaseCommand implements Callable<Integer> {
     return settings().output();
   }
 
-  /** Where each setting comes from. */
+  /** The settings of this run, with their sources. */
   protected Settings settings() {
     if (settings == null) {
       settings =
@@ -206,12 +209,12 @@ public abstract class BaseCommand implements Callable<Integer> {
     return timeoutNanos;
   }
 
-  /** True where the user wants no summaries. */
+  /** Whether {@code --quiet} was given. */
   protected boolean quiet() {
     return options().quiet;
   }
 
-  /** True where the user wants to see every step. */
+  /** Whether {@code --trace} was given. */
   protected boolean trace() {
     return options().trace;
   }
@@ -243,7 +246,7 @@ public abstract class BaseCommand implements Callable<Integer> {
     return client;
   }
 
-  /** Waits for an answer, at most the time limit. */
+  /** Waits for a result, up to the timeout. */
   public <T> T await(CompletableFuture<T> answer) {
     try {
       long limit = timeoutNanos();
@@ -266,19 +269,22 @@ public abstract class BaseCommand implements Callable<Integer> {
     }
   }
 
-  /** A wait for something of the cluster, bounded by the time limit. */
+  /** Creates a wait for a cluster condition, bounded by the timeout. */
   protected Waiting waiting(String what) {
     return new Waiting(what, timeoutNanos());
   }
 
-  /** A line for the person, not for the next program, nor beside JSON. */
+  /**
+   * Prints a note to standard error, unless quiet, or the output is JSON and standard error is not
+   * a terminal.
+   */
   protected void note(String line) {
     if (!quiet() && (!out().isJson() || streams().errIsTerminal())) {
       streams().err().println(Printable.of(line));
     }
   }
 
-  /** A line that is said even when quiet. */
+  /** Prints a warning, even when quiet. */
   protected void warn(String line) {
     streams().err().println("leasefs: " + commandName() + ": " + Printable.of(line));
   }
@@ -297,9 +303,9 @@ public abstract class BaseCommand implements Callable<Integer> {
   }
 
   /**
-   * Asks before something is destroyed. Off a terminal only {@code --yes} will do.
+   * Asks for confirmation of a destructive action. Without a terminal, {@code --yes} is required.
    *
-   * @throws LeaseFsException where the answer is no
+   * @throws LeaseFsException if it is not confirmed
    */
   protected void confirm(String what) {
     if (options().yes) {
@@ -320,23 +326,23 @@ public abstract class BaseCommand implements Callable<Integer> {
         return;
       }
     } catch (IOException e) {
-      // no answer is a no
+      // Treated as a refusal.
     }
     throw new LeaseFsException(ErrorCode.INTERNAL, what + ": not done");
   }
 
-  /** The error of one of several paths. */
+  /** Prints the error for one of several paths. */
   protected void report(LeaseFsException error) {
     new ErrorReport(error, commandName()).print(streams().err(), out().isJson());
   }
 
-  /** Says so where more copies are wanted than there are servers; nothing is refused for it. */
-  protected void warnOfTooFewServers(int copies) {
+  /** Warns if more replicas are requested than there are live servers. */
+  protected void warnOfTooFewServers(int replicas) {
     int live = await(client().admin().status()).nodesLive();
-    if (copies > live) {
+    if (replicas > live) {
       note(
           "leasefs: warning: "
-              + Quantities.count(copies, "replica is", "replicas are")
+              + Quantities.count(replicas, "replica is", "replicas are")
               + " requested, but only "
               + Quantities.count(live, "server is", "servers are")
               + " live");
@@ -349,9 +355,9 @@ public abstract class BaseCommand implements Callable<Integer> {
   }
 
   /**
-   * Does the work on each path; a failing one is reported and the others are done all the same.
+   * Does the work on each path, reporting failures and continuing with the rest.
    *
-   * @return 0, or the one path's exit code, or 1 where some of several failed
+   * @return 0, the exit code of a single path, or 1 if any of several paths failed
    */
   protected int each(List<String> paths, PathWork<FilePath> work) throws Exception {
     return eachArgument(paths, path -> work.on(FilePath.parse(path)));
@@ -364,7 +370,7 @@ public abstract class BaseCommand implements Callable<Integer> {
       return ExitCode.DONE;
     }
     int failed = 0;
-    var _ = settings().masters(); // no cluster: told once
+    var _ = settings().masters(); // reports a missing cluster once, not for each path
     for (String path : paths) {
       try {
         work.on(path);

@@ -2,7 +2,7 @@ package io.leasefs.cli.command;
 
 import java.util.List;
 
-/** Exit codes of the command line that do not come from an {@code ErrorCode}: a contract. */
+/** The exit codes that do not come from an {@code ErrorCode}. Scripts depend on them. */
 public final class ExitCode {
   public static final int DONE = 0;
 
@@ -15,7 +15,7 @@ public final class ExitCode {
   public static final int NOT_FOUND = 3;
   public static final int DAMAGED = 7;
 
-  /** A check says no. */
+  /** A test or check was negative. */
   public static final int CHECK_FAILED = 10;
 
   public static final int INTERRUPTED = 130;

@@ -12,11 +12,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 
-/** What went wrong with a local file, as one line with the exit code that it deserves. */
+/** Converts a local I/O error into a one-line message with the matching exit code. */
 public final class LocalFailure {
   private LocalFailure() {}
 
-  /** The one that stands where a directory should be: the path itself, or one above it. */
+  /** Finds the file that is in place of a directory: the path itself or one of its ancestors. */
   private static String fileOf(String path) {
     Path at = Path.of(path).toAbsolutePath();
     while (at.getParent() != null && !Files.exists(at)) {
@@ -25,7 +25,7 @@ public final class LocalFailure {
     return Files.isDirectory(at) ? path : at.toString();
   }
 
-  /** Local files are told apart from the cluster's by the word "local". */
+  /** The messages say "local", to distinguish these files from the cluster's. */
   public static LeaseFsException of(IOException error) {
     if (error instanceof NoSuchFileException missing) {
       return new LeaseFsException(

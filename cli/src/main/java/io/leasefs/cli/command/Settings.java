@@ -133,7 +133,7 @@ public final class Settings {
     return context;
   }
 
-  /** The cluster that must answer: known only where the masters are those of a context. */
+  /** The expected cluster id, which is known only if the masters come from a context. */
   private Optional<String> cluster() {
     return byContext() ? context(value(CONTEXT).text()).cluster() : Optional.empty();
   }
@@ -186,7 +186,7 @@ public final class Settings {
     return value(MASTER).source().startsWith("context ");
   }
 
-  /** What to do when the masters do not answer that a context named; empty where none did. */
+  /** A hint for when the masters of a context do not answer; empty if no context supplied them. */
   Optional<String> contextHint() {
     if (!byContext()) {
       return Optional.empty();
@@ -227,7 +227,7 @@ public final class Settings {
     return snapshot;
   }
 
-  /** The file of contexts as it is now. */
+  /** Reads the context file again. */
   public ContextFile contexts() {
     return ContextFile.read(ContextFile.locate(environment));
   }
@@ -266,7 +266,7 @@ public final class Settings {
         "one of: " + String.join(", ", names));
   }
 
-  /** The value as it is meant; a wrong one is told with where it came from. */
+  /** Parses a setting. The error for an invalid value names its source. */
   private <T> T read(String key, Function<String, T> reader) {
     Sourced value = value(key);
     try {

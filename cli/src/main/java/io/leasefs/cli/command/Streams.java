@@ -8,13 +8,13 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * What a command reads and writes: replaced as a whole in tests.
+ * A command's standard streams and environment, which tests replace.
  *
- * @param out carries only what was asked for; a failing write means that the reader has gone
- * @param err progress, warnings, summaries, errors
- * @param outIsTerminal true where a person reads {@code out}
- * @param errIsTerminal true where a person reads {@code err}
- * @param directory what relative local paths are resolved against
+ * @param out carries only the requested output; a failed write means that the reader has gone
+ * @param err progress, warnings, summaries and errors
+ * @param outIsTerminal whether {@code out} is a terminal
+ * @param errIsTerminal whether {@code err} is a terminal
+ * @param directory the base of relative local paths
  */
 public record Streams(
     InputStream in,
@@ -37,7 +37,7 @@ public record Streams(
     this(in, out, err, inIsTerminal, outIsTerminal, errIsTerminal, environment, Path.of(""));
   }
 
-  /** Those of this process; the launcher says in LEASEFS_TERMINAL which ones are terminals. */
+  /** The streams of this process. The launcher lists the terminals in LEASEFS_TERMINAL. */
   public static Streams ofProcess() {
     String terminals = System.getenv().getOrDefault("LEASEFS_TERMINAL", "");
     return new Streams(

@@ -5,7 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Asks again, at a gentle pace, until something is so or the time is over. */
+/** Polls with back-off until a condition holds or the time limit expires. */
 public final class Waiting {
   private static final long FIRST_PAUSE_MILLIS = 20;
   private static final long LONGEST_PAUSE_MILLIS = 500;
@@ -13,33 +13,33 @@ public final class Waiting {
   private final String what;
   private final long deadlineNanos;
 
-  /** {@code limitNanos} 0: no limit. */
+  /** A {@code limitNanos} of 0 means no limit. */
   public Waiting(String what, long limitNanos) {
     this.what = what;
     this.deadlineNanos = limitNanos == 0 ? 0 : System.nanoTime() + limitNanos;
   }
 
-  /** Returns when so; fails with TIMED_OUT, saying what it waited for. */
-  public void until(BooleanSupplier so) {
-    until(so, () -> "", "try again, or see 'leasefs status'");
+  /** Waits for the condition, or fails with TIMED_OUT and a description of it. */
+  public void until(BooleanSupplier condition) {
+    until(condition, () -> "", "try again, or see 'leasefs status'");
   }
 
   /**
-   * Likewise.
+   * Like {@link #until(BooleanSupplier)}, with a custom error.
    *
-   * @param soFar what the error adds: how far it has come
+   * @param soFar describes the progress so far
    */
-  public void until(BooleanSupplier so, Supplier<String> soFar, String hint) {
-    if (!within(so)) {
+  public void until(BooleanSupplier condition, Supplier<String> soFar, String hint) {
+    if (!within(condition)) {
       throw new LeaseFsException(
           ErrorCode.TIMED_OUT, "timed out waiting for " + what + soFar.get(), hint);
     }
   }
 
-  /** True when so; false when the time is over. */
-  public boolean within(BooleanSupplier so) {
+  /** Waits for the condition. Returns false if the time limit expires. */
+  public boolean within(BooleanSupplier condition) {
     long pause = FIRST_PAUSE_MILLIS;
-    while (!so.getAsBoolean()) {
+    while (!condition.getAsBoolean()) {
       if (deadlineNanos != 0 && System.nanoTime() - deadlineNanos > 0) {
         return false;
       }

@@ -9,7 +9,6 @@ import io.leasefs.cli.output.Listing;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code leasefs config view}. */
 @Command(
     description = "Show the settings of the command line.",
     subcommands = ConfigCommand.View.class,

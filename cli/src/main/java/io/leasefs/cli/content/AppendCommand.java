@@ -22,7 +22,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs append}. */
 @Command(
     description = "Append a local file or standard input to a file.",
     footer =
@@ -35,7 +34,7 @@ import picocli.CommandLine.Parameters;
           echo second > more.log && leasefs append more.log /web.log
         """)
 final class AppendCommand extends BaseCommand {
-  /** What a slow input has brought waits so long at most. */
+  /** The longest that data from a slow input stays unflushed. */
   private static final long FLUSH_GAP_NANOS = 100_000_000;
 
   @Option(names = "--create", description = "Create the file if it does not exist.")
@@ -86,7 +85,7 @@ final class AppendCommand extends BaseCommand {
     Fates fates = new Fates("bytes");
     fates.add(Fate.IN, opened.acknowledged());
     fates.add(Fate.UNKNOWN, opened.inDoubt());
-    return fates.toldWith(failure);
+    return fates.addTo(failure);
   }
 
   @Override

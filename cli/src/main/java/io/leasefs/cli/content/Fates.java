@@ -5,7 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import java.util.ArrayDeque;
 import java.util.StringJoiner;
 
-/** What has become of the records, or bytes, of an input, from its beginning on. One thread. */
+/** Tracks which records or bytes of an input were appended, in input order. Not thread-safe. */
 final class Fates {
   enum Fate {
     IN("in the file"),
@@ -29,11 +29,11 @@ final class Fates {
     this.units = units;
   }
 
-  /** The next so many have this fate. */
+  /** Records the outcome of the next {@code more} units. */
   void add(Fate fate, long more) {
     if (more > 0) {
-      boolean goesOn = !runs.isEmpty() && runs.getLast().fate() == fate;
-      long first = goesOn ? runs.removeLast().first() : count;
+      boolean continues = !runs.isEmpty() && runs.getLast().fate() == fate;
+      long first = continues ? runs.removeLast().first() : count;
       count += more;
       runs.add(new Run(fate, first, count - 1));
     }
@@ -44,24 +44,24 @@ final class Fates {
   }
 
   /**
-   * The failure with all fates. Where something may be in the file, neither hint nor exit code says
-   * that it is safe to try again: it ends as any command of which a part has failed.
+   * Adds the outcomes to a failure. If anything may have been appended, neither the hint nor the
+   * exit code suggests that a retry is safe: the command exits as a partial failure.
    */
-  LeaseFsException toldWith(LeaseFsException failure) {
+  LeaseFsException addTo(LeaseFsException failure) {
     if (runs.stream().allMatch(run -> run.fate() == Fate.NOT_IN)) {
       return failure.saying(failure.getMessage() + "; nothing was appended");
     }
-    StringJoiner told = new StringJoiner(", ", "; " + units + " of the input: ", "");
+    StringJoiner details = new StringJoiner(", ", "; " + units + " of the input: ", "");
     for (Run run : runs) {
       String last = run.last() == run.first() ? "" : ".." + run.last();
-      told.add(run.first() + last + " " + run.fate().text);
+      details.add(run.first() + last + " " + run.fate().text);
     }
-    told.add("any from " + count + " on " + Fate.NOT_IN.text);
+    details.add("any from " + count + " on " + Fate.NOT_IN.text);
     boolean unknown = runs.stream().anyMatch(run -> run.fate() == Fate.UNKNOWN);
     boolean invitesRetry = failure.code().exitCode() == ErrorCode.TIMED_OUT.exitCode();
     return new LeaseFsException(
         invitesRetry ? ErrorCode.INTERNAL : failure.code(),
-        String.valueOf(failure.getMessage()) + told,
+        String.valueOf(failure.getMessage()) + details,
         (unknown ? "check the file for the unknown part once the cluster is healthy; " : "")
             + "resend only what is missing, to avoid duplicates",
         failure);

@@ -6,7 +6,6 @@ import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** {@code leasefs head}. */
 @Command(
     description = "Print the beginning of files.",
     preprocessor = ExcerptCommand.ShortCount.class,

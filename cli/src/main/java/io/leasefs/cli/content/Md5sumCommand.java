@@ -2,7 +2,6 @@ package io.leasefs.cli.content;
 
 import picocli.CommandLine.Command;
 
-/** {@code leasefs md5sum}. */
 @Command(
     description = "Read files and print their MD5 digests.",
     footer =

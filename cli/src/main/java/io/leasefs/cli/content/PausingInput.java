@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.locks.LockSupport;
 
-/** An input that lets its reader finish what it has before it waits for more. One thread. */
+/** An input stream that runs a flush callback before it blocks for more data. Not thread-safe. */
 final class PausingInput extends InputStream {
-  private static final long LOOK_NANOS = 50_000;
+  private static final long POLL_NANOS = 50_000;
 
   private final InputStream in;
   private final long gapNanos;
@@ -15,9 +15,10 @@ final class PausingInput extends InputStream {
   private boolean unfinished;
 
   /**
-   * Reads {@code in}, which its owner closes.
+   * Wraps {@code in}, which the caller closes.
    *
-   * @param gapNanos least time between two runs of {@code finish}: a fast pipe is often empty, too
+   * @param gapNanos the minimum time between two runs of {@code finish}, because even a fast pipe
+   *     is often empty
    */
   PausingInput(InputStream in, long gapNanos, Runnable finish) {
     this.in = in;
@@ -43,12 +44,12 @@ final class PausingInput extends InputStream {
     try {
       return in.available();
     } catch (IOException e) {
-      return 0; // a named pipe may not know; what is really wrong, the read tells
+      return 0; // A named pipe cannot tell; a real error shows in the next read.
     }
   }
 
   private void beforeRead() {
-    for (long look = LOOK_NANOS; unfinished && available() == 0; look *= 2) {
+    for (long look = POLL_NANOS; unfinished && available() == 0; look *= 2) {
       long left = gapNanos - (System.nanoTime() - finishedNanos);
       if (left <= 0) {
         finish.run();

@@ -29,7 +29,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs record}. */
 @Command(
     description = "Append records atomically and print their offsets.",
     footer =
@@ -43,7 +42,7 @@ import picocli.CommandLine.Parameters;
           seq 3 | leasefs record --per-line - /events
         """)
 final class RecordCommand extends BaseCommand {
-  private static final int UNDER_WAY = 64;
+  private static final int MAX_PENDING = 64;
 
   @Option(names = "--per-line", description = "Append each line, with its newline, as a record.")
   private boolean perLine;
@@ -69,10 +68,10 @@ final class RecordCommand extends BaseCommand {
 
   private record Sent(int length, CompletableFuture<AppendResult> result) {}
 
-  private final ArrayDeque<Sent> underWay = new ArrayDeque<>();
+  private final ArrayDeque<Sent> pending = new ArrayDeque<>();
   private final Fates fates = new Fates("records");
 
-  /** Of the first record that has failed: no more are sent. */
+  /** The first record's failure, if any, after which no more records are sent. */
   private @Nullable LeaseFsException failure;
 
   @Override
@@ -96,8 +95,8 @@ final class RecordCommand extends BaseCommand {
 
   @Override
   protected LeaseFsException withOutcome(LeaseFsException why) {
-    fates.add(Fate.UNKNOWN, underWay.size()); // left where standard output has failed
-    return fates.count() == 0 ? why : fates.toldWith(why);
+    fates.add(Fate.UNKNOWN, pending.size()); // still pending if standard output failed
+    return fates.count() == 0 ? why : fates.addTo(why);
   }
 
   @Override
@@ -118,12 +117,12 @@ final class RecordCommand extends BaseCommand {
             "a record of more than 1 MiB",
             "split it, or use 'leasefs append'");
       }
-      while (underWay.size() >= UNDER_WAY
-          || (!underWay.isEmpty() && underWay.element().result().isDone())) {
-        tellFirst();
+      while (pending.size() >= MAX_PENDING
+          || (!pending.isEmpty() && pending.element().result().isDone())) {
+        reportOldest();
       }
       throwFailure();
-      underWay.add(new Sent(record.length, appender.appendAsync(ByteBuffer.wrap(record))));
+      pending.add(new Sent(record.length, appender.appendAsync(ByteBuffer.wrap(record))));
     }
   }
 
@@ -143,7 +142,7 @@ final class RecordCommand extends BaseCommand {
       return client().recordAppender(target, token.value());
     } catch (LeaseFsException e) {
       if (create && e.code() == ErrorCode.NOT_FOUND) {
-        // without a chunk: the first record makes it
+        // Creates no chunk; the first record does.
         var _ = client().touch(target, CreateOptions.DEFAULT, System.currentTimeMillis());
         return client().recordAppender(target, token.value());
       }
@@ -154,7 +153,7 @@ final class RecordCommand extends BaseCommand {
   /** The next record; null at the end. */
   private byte @Nullable [] next(InputStream in) throws IOException {
     if (!perLine) {
-      if (fates.count() > 0 || !underWay.isEmpty()) {
+      if (fates.count() > 0 || !pending.isEmpty()) {
         return null;
       }
       return in.readNBytes(RecordAppender.MAX_RECORD_BYTES + 1);
@@ -174,14 +173,17 @@ final class RecordCommand extends BaseCommand {
   }
 
   private void tellAll() {
-    while (!underWay.isEmpty()) {
-      tellFirst();
+    while (!pending.isEmpty()) {
+      reportOldest();
     }
   }
 
-  /** No time limit here: the library has one, and it alone knows the outcome when that is over. */
-  private void tellFirst() {
-    Sent sent = underWay.remove();
+  /**
+   * Reports the oldest pending record. It relies on the client's timeout, because only the client
+   * knows the outcome when that expires.
+   */
+  private void reportOldest() {
+    Sent sent = pending.remove();
     AppendResult result;
     try {
       result = sent.result().get();
@@ -189,7 +191,7 @@ final class RecordCommand extends BaseCommand {
       failed(Futures.failureOf(e));
       return;
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // the --deadline: no other is waited for either
+      Thread.currentThread().interrupt(); // --deadline passed: do not wait for the others either
       failed(new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "interrupted"));
       return;
     }

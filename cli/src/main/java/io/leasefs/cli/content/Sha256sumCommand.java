@@ -2,7 +2,6 @@ package io.leasefs.cli.content;
 
 import picocli.CommandLine.Command;
 
-/** {@code leasefs sha256sum}. */
 @Command(
     description = "Read files and print their SHA-256 digests.",
     footer =

@@ -14,7 +14,6 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code leasefs tail}. */
 @Command(
     description = "Print the end of files, and optionally follow them.",
     preprocessor = ExcerptCommand.ShortCount.class,
@@ -120,7 +119,7 @@ final class TailCommand extends ExcerptCommand {
     }
   }
 
-  /** A default read can end too early after a failover, which is no truncation. */
+  /** A default read can end too early after a failover, which is not a truncation. */
   private boolean isShorter(Position position) {
     try (FileReader strict = client().open(position.path.text(), ReadMode.STRICT)) {
       return strict.length() < position.offset;

@@ -22,7 +22,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs write}. */
 @Command(
     description = "Overwrite or extend a file at an offset.",
     footer =

@@ -17,9 +17,9 @@ import java.util.TreeMap;
 /**
  * The user's file of known clusters: {@code ~/.config/leasefs/config.yaml}, or LEASEFS_CONFIG.
  *
- * @param path where it is
- * @param current name of the context in use, if any
- * @param previous name of the one that was in use before, if any
+ * @param path the file's location
+ * @param current the name of the current context, if any
+ * @param previous the name of the previous context, if any
  * @param contexts by name
  * @param settings defaults for global options, by name
  */
@@ -35,9 +35,9 @@ public record ContextFile(
   /**
    * One cluster.
    *
-   * @param masters addresses
-   * @param folder of a mini-cluster: its data; empty else
-   * @param cluster id of the cluster, where known: another one at these addresses is refused
+   * @param masters the masters' addresses
+   * @param folder a mini-cluster's data directory; otherwise empty
+   * @param cluster the cluster's id, if known; any other cluster at these addresses is refused
    * @param credentials as written in the file; relative paths start at its directory
    */
   public record Context(
@@ -54,7 +54,7 @@ public record ContextFile(
     contexts = Collections.unmodifiableMap(new TreeMap<>(contexts));
   }
 
-  /** Where the file lies for this environment. */
+  /** The file's location in this environment. */
   public static Path locate(Map<String, String> environment) {
     String given = environment.get("LEASEFS_CONFIG");
     if (given != null && !given.isEmpty()) {
@@ -63,20 +63,20 @@ public record ContextFile(
           : Path.of(given);
     }
     String base = environment.get("XDG_CONFIG_HOME");
-    Path folder =
+    Path directory =
         base != null && !base.isEmpty()
             ? Path.of(base)
             : Path.of(environment.getOrDefault("HOME", "."), ".config");
-    return folder.resolve("leasefs").resolve("config.yaml");
+    return directory.resolve("leasefs").resolve("config.yaml");
   }
 
-  /** Reads; a missing file is an empty one, an unreadable one is refused in one line. */
+  /** Reads the file. A missing file counts as empty, and an unreadable one is an error. */
   public static ContextFile read(Path path) {
     ContextParser parser = new ContextParser(path);
     return parser.parse(parser.readText());
   }
 
-  /** The same with one context more, or another in its place. */
+  /** Returns a copy with a context added or replaced. */
   public ContextFile with(String name, Context context, boolean use) {
     Map<String, Context> changed = new TreeMap<>(contexts);
     changed.put(name, context);
@@ -84,7 +84,7 @@ public record ContextFile(
     return use ? more.using(name) : more;
   }
 
-  /** The one to use: that was chosen, or else the only one there is. */
+  /** The selected context, or else the only one. */
   public Optional<String> inUse() {
     return current
         .filter(contexts::containsKey)
@@ -95,7 +95,7 @@ public record ContextFile(
                     : Optional.empty());
   }
 
-  /** The same without it; if it was in use, then the one before it is again. */
+  /** Returns a copy without a context. If it was the current one, the previous one is selected. */
   public ContextFile without(String name) {
     Map<String, Context> changed = new TreeMap<>(contexts);
     changed.remove(name);
@@ -105,7 +105,7 @@ public record ContextFile(
         : new ContextFile(path, current, before, changed, settings);
   }
 
-  /** The same with another one in use. */
+  /** Returns a copy with another context selected. */
   public ContextFile using(String name) {
     if (!contexts.containsKey(name)) {
       throw new LeaseFsException(

@@ -74,7 +74,7 @@ abstract class AcquiringCommand extends BaseCommand {
     return lock.isPresent() ? work.run(lock.get()) : notAcquired();
   }
 
-  /** Says who is in the way, and returns the time to wait. */
+  /** Prints the current holder, and returns the time to wait. */
   final Duration announceWait() {
     long nanos = wait == null ? Long.MAX_VALUE : Quantities.parseDuration(wait);
     Optional<LockStatus> holder = client().locks().get(name);

@@ -17,7 +17,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs elect}. */
 @Command(
     description = "Campaign in a leader election, or observe one.",
     footer =

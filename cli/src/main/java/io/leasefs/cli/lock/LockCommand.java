@@ -19,7 +19,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs lock}. */
 @Command(
     description = "Acquire, release and list locks.",
     subcommands = {

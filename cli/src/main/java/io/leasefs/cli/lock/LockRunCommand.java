@@ -19,7 +19,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs lock run}. */
 @Command(
     name = "run",
     description = "Run a command while holding a lock.",

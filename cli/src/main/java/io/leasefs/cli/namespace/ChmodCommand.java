@@ -17,7 +17,6 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs chmod}. */
 @Command(
     description = "Change the permission bits of files and directories.",
     preprocessor = ChmodCommand.RemovingMode.class,

@@ -9,7 +9,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs chown}. */
 @Command(
     description = "Change the owner and group of files and directories.",
     footer =

@@ -26,7 +26,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs find}. */
 @Command(
     description = "Search for files and directories by name, size or age.",
     preprocessor = FindTerms.GnuWords.class,

@@ -10,7 +10,6 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs restore}. */
 @Command(
     description = "Restore the last removed version of a path from the trash.",
     footer =

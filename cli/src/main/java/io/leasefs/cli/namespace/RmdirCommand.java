@@ -9,7 +9,6 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs rmdir}. */
 @Command(
     description = "Remove empty directories.",
     footer =

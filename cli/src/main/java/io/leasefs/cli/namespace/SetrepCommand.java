@@ -17,7 +17,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs setrep}. */
 @Command(
     description = "Set the number of replicas of files.",
     footer =
@@ -38,7 +37,7 @@ final class SetrepCommand extends WalkingCommand {
   @Mixin private GlobOption glob = new GlobOption();
 
   @Parameters(index = "0", paramLabel = "N", description = "Number of replicas, 1 to 16.")
-  private int copies;
+  private int replicas;
 
   @Parameters(index = "1..*", paramLabel = "PATH", arity = "1..*", description = "Files.")
   private List<String> paths = new ArrayList<>();
@@ -60,8 +59,8 @@ final class SetrepCommand extends WalkingCommand {
               eachFile(top, file -> doOrSkip(() -> set(file)));
               changed.add(top);
             });
-    if (!changed.isEmpty() && copies > 1) {
-      warnOfTooFewServers(copies);
+    if (!changed.isEmpty() && replicas > 1) {
+      warnOfTooFewServers(replicas);
     }
     if (wait) {
       changed.forEach(
@@ -69,7 +68,7 @@ final class SetrepCommand extends WalkingCommand {
               eachFile(
                   top,
                   file -> {
-                    if (file.equals(top) || file.replication() == copies) {
+                    if (file.equals(top) || file.replication() == replicas) {
                       awaitCopies(file.path());
                     }
                   }));
@@ -94,16 +93,17 @@ final class SetrepCommand extends WalkingCommand {
         client()
             .setAttributes(
                 status.path().text(),
-                new MasterApi.Attributes(Optional.of(copies), Optional.empty(), Optional.empty()));
+                new MasterApi.Attributes(
+                    Optional.of(replicas), Optional.empty(), Optional.empty()));
 
     out().answer(FileRows.json(now), "");
   }
 
   private void awaitCopies(FilePath path) {
-    Waiting waiting = waiting(path + ": " + copies + " replicas of every chunk");
+    Waiting waiting = waiting(path + ": " + replicas + " replicas of every chunk");
     waiting.until(
         () ->
             client().layout(path.text()).chunks().stream()
-                .allMatch(chunk -> chunk.configuration().members().size() == copies));
+                .allMatch(chunk -> chunk.configuration().members().size() == replicas));
   }
 }

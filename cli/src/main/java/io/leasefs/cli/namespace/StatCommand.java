@@ -14,7 +14,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs stat}. */
 @Command(
     description = "Show the attributes of files and directories.",
     footer =

@@ -11,7 +11,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs test}. */
 @Command(
     description = "Test a path: exit 0 if true, 10 if false.",
     footer =
@@ -23,7 +22,7 @@ import picocli.CommandLine.Parameters;
           leasefs test -s /hello.txt
         """)
 final class TestCommand extends BaseCommand {
-  /** One question. */
+  /** The condition to test. */
   static final class Question {
     @Option(names = "-e", description = "It exists.")
     boolean exists;
@@ -32,7 +31,7 @@ final class TestCommand extends BaseCommand {
     boolean file;
 
     @Option(names = "-d", description = "It is a directory.")
-    boolean folder;
+    boolean directory;
 
     @Option(names = "-s", description = "It is a file that is not empty.")
     boolean notEmpty;
@@ -74,7 +73,7 @@ final class TestCommand extends BaseCommand {
     if (question.exists) {
       return true;
     }
-    if (question.folder) {
+    if (question.directory) {
       return status.folder();
     }
     if (status.folder()) {

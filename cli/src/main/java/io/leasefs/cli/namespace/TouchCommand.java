@@ -9,7 +9,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs touch}. */
 @Command(
     description = "Create empty files, or update modification times.",
     footer =

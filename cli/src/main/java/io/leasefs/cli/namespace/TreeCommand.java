@@ -13,7 +13,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs tree}. */
 @Command(
     description = "Show a directory as a tree.",
     footer =
@@ -36,7 +35,7 @@ final class TreeCommand extends WalkingCommand {
 
   private final StringBuilder indent = new StringBuilder();
   private long files;
-  private long folders;
+  private long directories;
   private int openDirectories;
   private boolean firstChild = true;
 
@@ -56,7 +55,7 @@ final class TreeCommand extends WalkingCommand {
     TreeWalk.walk(top, depth, this::listOrSkip, this::print);
     out().flush();
     note(
-        Quantities.count(folders, "directory", "directories")
+        Quantities.count(directories, "directory", "directories")
             + ", "
             + Quantities.count(files, "file", "files"));
     return ExitCode.DONE;
@@ -76,7 +75,7 @@ final class TreeCommand extends WalkingCommand {
                 + (entry.folder() ? "/" : "  " + FileRows.size(entry, human)));
     indent.append(last ? "    " : "│   ");
     if (entry.folder()) {
-      folders++;
+      directories++;
     } else {
       files++;
     }

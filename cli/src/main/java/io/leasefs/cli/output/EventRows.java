@@ -4,7 +4,7 @@ import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.ServerId;
 import java.util.Map;
 
-/** How an event is shown. */
+/** Formats cluster events. */
 public final class EventRows {
   private EventRows() {}
 

@@ -5,7 +5,7 @@ import io.leasefs.common.model.FileStatus;
 import java.util.Locale;
 import java.util.Map;
 
-/** How a file's status is shown. */
+/** Formats a file's status. */
 public final class FileRows {
   private FileRows() {}
 

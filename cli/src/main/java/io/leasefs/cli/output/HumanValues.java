@@ -4,11 +4,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The values of a JSON form as people read them: with units, not in raw nanoseconds. Pure. */
+/** Formats the values of a JSON object for people, with units instead of raw numbers. */
 public final class HumanValues {
   private HumanValues() {}
 
-  /** A line each. */
+  /** Formats one entry per line. */
   public static String lines(Map<String, ?> object) {
     int width = 0;
     for (String key : object.keySet()) {
@@ -25,14 +25,14 @@ public final class HumanValues {
     return text.toString().stripTrailing();
   }
 
-  /** {@code key=value} with a blank between. */
+  /** Formats the entries as space-separated {@code key=value} pairs. */
   public static String inline(Map<String, ?> object) {
     return object.entrySet().stream()
         .map(e -> key(e.getKey(), e.getValue()) + "=" + oneWord(e.getKey(), e.getValue()))
         .collect(Collectors.joining(" "));
   }
 
-  /** A quantity without its blank, a text with blanks in quotes. */
+  /** Removes the space from a quantity, and quotes other text that contains spaces. */
   private static String oneWord(String key, Object value) {
     String text = value(key, value);
     if (isNumber(value) && isQuantity(key)) {
@@ -41,7 +41,7 @@ public final class HumanValues {
     return text.indexOf(' ') < 0 ? text : '"' + text + '"';
   }
 
-  /** Without its unit, where the value is shown in one that suits it. */
+  /** Removes the key's unit suffix if the value is printed with its own unit. */
   private static String key(String key, Object value) {
     return isNumber(value) && isQuantity(key) ? key.replaceFirst("(Nanos|Millis|Bytes)$", "") : key;
   }

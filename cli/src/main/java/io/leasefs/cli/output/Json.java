@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** JSON as the command line prints it: camelCase keys in the order they were put. */
+/** Formats JSON output, with camelCase keys in insertion order. */
 public final class Json {
   private static final Gson COMPACT = new GsonBuilder().disableHtmlEscaping().create();
   private static final Gson PRETTY =
@@ -14,7 +14,7 @@ public final class Json {
 
   private Json() {}
 
-  /** An object of the given key, value, key, value ...; null values are left out. */
+  /** Builds an object from alternating keys and values, omitting null values. */
   public static Map<String, Object> object(@Nullable Object... keysAndValues) {
     Map<String, Object> object = new LinkedHashMap<>();
     for (int i = 0; i < keysAndValues.length; i += 2) {
@@ -26,12 +26,12 @@ public final class Json {
     return object;
   }
 
-  /** One line. */
+  /** Formats a value on one line. */
   public static String line(Object value) {
     return COMPACT.toJson(value);
   }
 
-  /** Many lines, for one answer. */
+  /** Formats a value with indentation. */
   public static String pretty(Object value) {
     return PRETTY.toJson(value);
   }

@@ -28,7 +28,7 @@ public final class Listing {
     this.widths = new int[headers.size()];
   }
 
-  /** No line of headers: for listings that everybody knows, such as {@code ls}. */
+  /** Omits the header line, for familiar listings such as {@code ls}. */
   public Listing withoutHeader() {
     withHeader = false;
     return this;
@@ -52,7 +52,7 @@ public final class Listing {
     return size;
   }
 
-  /** Prints what was kept back. */
+  /** Prints the buffered rows. */
   public void finish() {
     printBlock();
     if (output.format() == OutputFormat.JSON) {

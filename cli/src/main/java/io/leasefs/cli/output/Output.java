@@ -25,7 +25,7 @@ public final class Output {
     return format;
   }
 
-  /** The same with more columns where it is a table. */
+  /** Returns this output with the additional table columns enabled. */
   public Output wide() {
     return new Output(
         out, format == OutputFormat.TABLE ? OutputFormat.WIDE : format, colour, terminal);
@@ -35,17 +35,16 @@ public final class Output {
     return new Output(out, isJson() ? format : OutputFormat.NAME, colour, terminal);
   }
 
-  /** True where the answer is read by a program. */
+  /** Whether the format is JSON or JSON Lines. */
   public boolean isJson() {
     return format == OutputFormat.JSON || format == OutputFormat.JSONL;
   }
 
-  /** True where colour may be added; it never carries a meaning alone. */
+  /** Whether colour is enabled. Colour is never the only way that something is shown. */
   public boolean colour() {
     return colour;
   }
 
-  /** A line of text. */
   public void line(String text) {
     bytes((text + "\n").getBytes(StandardCharsets.UTF_8));
   }
@@ -55,7 +54,6 @@ public final class Output {
     line(terminal ? Printable.of(name) : name);
   }
 
-  /** Raw bytes. */
   public void bytes(byte[] bytes) {
     try {
       out.write(bytes);
@@ -64,18 +62,18 @@ public final class Output {
     }
   }
 
-  /** The stream itself, for contents of files. */
+  /** The underlying stream, for file contents. */
   public OutputStream stream() {
     return out;
   }
 
-  /** A line of a stream that a person or a program follows as it happens. */
+  /** Prints one event of a live stream. */
   public void event(Map<String, Object> object, String text) {
     line(isJson() ? Json.line(object) : text);
     flush();
   }
 
-  /** One answer. */
+  /** Prints a command's single result. */
   public void answer(Map<String, Object> object, String text) {
     switch (format) {
       case JSON -> line(Json.pretty(object));
@@ -88,7 +86,7 @@ public final class Output {
     }
   }
 
-  /** Rows; see {@link Listing} for the marks in headers. */
+  /** Starts a listing; see {@link Listing} for the header prefixes. */
   public Listing listing(String... headers) {
     return new Listing(this, List.of(headers));
   }

@@ -1,14 +1,14 @@
 package io.leasefs.cli.output;
 
-/** How answers are printed. */
+/** How results are printed. */
 public enum OutputFormat {
   TABLE,
   /** The table with more columns. */
   WIDE,
-  /** One JSON value for an answer, a line each for a stream. */
+  /** One JSON value for a result, or one line per event for a stream. */
   JSON,
-  /** One JSON line each. */
+  /** One line of JSON per row or event. */
   JSONL,
-  /** Only names, a line each: for scripts. */
+  /** Only names, one per line, for scripts. */
   NAME
 }

@@ -1,22 +1,22 @@
 package io.leasefs.cli.output;
 
 /**
- * Names as they are shown to people: whoever may make a file could else write lines of a table, or
- * orders to the terminal.
+ * Escapes names for display. Otherwise anyone who can create a file could forge table rows or send
+ * escape sequences to the terminal.
  */
 public final class Printable {
   private Printable() {}
 
-  /** The text on one line: control characters, and those that turn text round, are spelt out. */
+  /** Escapes control characters, line separators and format characters such as bidi overrides. */
   public static String of(String text) {
-    if (text.codePoints().noneMatch(Printable::isOrder)) {
+    if (text.codePoints().noneMatch(Printable::needsEscape)) {
       return text;
     }
     StringBuilder shown = new StringBuilder();
     text.codePoints()
         .forEach(
             c -> {
-              if (!isOrder(c)) {
+              if (!needsEscape(c)) {
                 shown.appendCodePoint(c);
               } else if (c == '\n') {
                 shown.append("\\n");
@@ -37,7 +37,7 @@ public final class Printable {
     return word.replaceAll("[\\p{Print}&&[^\\w./@%+=:,-]]", "\\\\$0");
   }
 
-  private static boolean isOrder(int codePoint) {
+  private static boolean needsEscape(int codePoint) {
     return switch (Character.getType(codePoint)) {
       case Character.CONTROL,
           Character.FORMAT,

@@ -7,7 +7,10 @@ import java.util.Locale;
 public final class Progress implements AutoCloseable {
   /** When progress is shown. */
   public enum When {
-    /** Live on a terminal, else only the last line of many files that took over a second. */
+    /**
+     * Updates live on a terminal. Otherwise prints only a summary, for a copy of several files that
+     * took over a second.
+     */
     AUTO,
     ALWAYS,
     /** A new line each second, no control characters. */
@@ -29,7 +32,7 @@ public final class Progress implements AutoCloseable {
   private String suffix = "";
   private boolean finished;
 
-  /** {@code total} below 0: not known. */
+  /** A negative {@code total} means that it is unknown. */
   public Progress(
       PrintStream err, When when, boolean terminal, boolean verbose, String what, long total) {
     this.err = err;
@@ -40,7 +43,7 @@ public final class Progress implements AutoCloseable {
     this.total = total;
   }
 
-  /** So many bytes more are done. */
+  /** Adds completed bytes. */
   public synchronized void add(long bytes) {
     done += bytes;
     long now = System.nanoTime();
@@ -58,7 +61,7 @@ public final class Progress implements AutoCloseable {
     return done;
   }
 
-  /** Ends with a summary line; the suffix tells how many files they were, empty: one. */
+  /** Prints the summary line. The suffix gives the number of files, and is empty for one. */
   public synchronized void finish(String suffix) {
     this.suffix = suffix;
     finished = true;
@@ -67,7 +70,7 @@ public final class Progress implements AutoCloseable {
   private String text(long now) {
     double seconds = Math.max((now - started) / 1e9, 1e-3);
     String rate =
-        done < 1 << 20 // says nothing of the cluster
+        done < 1 << 20 // too little data for a meaningful rate
             ? ""
             : String.format(Locale.ROOT, "  %.1f MiB/s", done / seconds / (1 << 20));
     String percent = total > 0 ? String.format(Locale.ROOT, "  %3d%%", 100 * done / total) : "";

@@ -17,7 +17,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs cp}. */
 @Command(
     description = "Copy files and directories within the cluster.",
     footer =

@@ -6,11 +6,11 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Fails where more or fewer bytes come than were announced. For one thread. */
+/** An input stream that fails unless it has exactly the expected length. Not thread-safe. */
 final class ExactlySized extends FilterInputStream {
   private final String what;
   private final long size;
-  private long came;
+  private long received;
 
   ExactlySized(InputStream in, String what, long size) {
     super(in);
@@ -27,13 +27,13 @@ final class ExactlySized extends FilterInputStream {
   @Override
   public int read(byte[] bytes, int from, int length) throws IOException {
     int got = in.read(bytes, from, length);
-    came += Math.max(0, got);
-    if (came > size || (got < 0 && came != size)) {
+    received += Math.max(0, got);
+    if (received > size || (got < 0 && received != size)) {
       throw new LeaseFsException(
           ErrorCode.INTERNAL,
           what
               + ": "
-              + (got < 0 ? "only " + came : "more than " + size)
+              + (got < 0 ? "only " + received : "more than " + size)
               + " bytes were read, not "
               + size
               + " as given by --size",

@@ -6,7 +6,7 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Permission bits of local files, as of chmod. */
+/** Converts between local permissions and numeric modes. */
 final class LocalModes {
   private static final Map<PosixFilePermission, Integer> BITS =
       new EnumMap<>(

@@ -24,7 +24,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs put}. */
 @Command(
     description = "Upload local files, directories or standard input.",
     footer =

@@ -16,7 +16,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs sync}. */
 @Command(
     description = "Make a directory match another, copying only what differs.",
     footer =
