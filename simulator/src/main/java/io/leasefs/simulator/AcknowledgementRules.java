@@ -27,21 +27,21 @@ final class AcknowledgementRules {
   private final RefusalRules refusals;
   private final int minReplicas;
 
-  private record Asked(ChunkHandle chunk, long session, long sequence) {}
+  private record FrameId(ChunkHandle chunk, long session, long sequence) {}
 
-  /** Servers that may have lost what they acknowledged, as the policy of their files allows. */
-  private final Set<ServerId> forgetful = new TreeSet<>();
+  /** Servers that may have lost acknowledged data, which their files' durability policy allows. */
+  private final Set<ServerId> mayHaveLostData = new TreeSet<>();
 
-  /** The frames that ever came to some chunkserver, with the bytes that they bring to the chunk. */
-  private final Map<Asked, Integer> arrived = new HashMap<>();
+  /** Every frame that has reached a chunkserver, with the number of bytes that it writes. */
+  private final Map<FrameId, Integer> arrived = new HashMap<>();
 
-  /** Those of them that came for dropped chunks. */
-  private final Set<Asked> late = new HashSet<>();
+  /** Frames that first arrived after their chunk was purged. */
+  private final Set<FrameId> late = new HashSet<>();
 
-  /** The definite answers that left a chunkserver. */
-  private final Map<Asked, FrameAnswer.Applied> places = new HashMap<>();
+  /** The first "applied" answer sent for each frame. */
+  private final Map<FrameId, FrameAnswer.Applied> firstAnswers = new HashMap<>();
 
-  /** The highest serial that was acknowledged to a client with this copy as a member. */
+  /** The highest serial acknowledged to a client while each replica was a member. */
   private final Map<ReplicaName, Long> acknowledged = new HashMap<>();
 
   private final Map<Version, ServerId> primaries = new LinkedHashMap<>();
@@ -59,24 +59,24 @@ final class AcknowledgementRules {
     this.minReplicas = minReplicas;
   }
 
-  /** The server may lack from now on what it has acknowledged. */
+  /** Allows the server to have lost the data that it has acknowledged so far. */
   void forgets(ServerId id) {
-    forgetful.add(id);
-    acknowledged.keySet().removeIf(copy -> copy.server().equals(id));
+    mayHaveLostData.add(id);
+    acknowledged.keySet().removeIf(name -> name.server().equals(id));
   }
 
-  /** The highest serial that was acknowledged with this copy as a member; 0: none. */
-  long acknowledged(ReplicaName copy) {
-    return acknowledged.getOrDefault(copy, 0L);
+  /** Returns the highest serial acknowledged while the replica was a member, or 0 if none. */
+  long acknowledged(ReplicaName name) {
+    return acknowledged.getOrDefault(name, 0L);
   }
 
   /**
-   * Section 8: a chunk is sealed before it is dropped. What had come before may be told to be done
-   * later, for the seal counts it.
+   * Records a frame's arrival. A chunk is sealed before it is purged (protocol section 8), so a
+   * frame that arrived before the purge may be acknowledged after it: the seal includes it.
    */
   void arrives(Frame frame) {
     refusals.arrives(frame);
-    Asked asked = new Asked(frame.chunk(), frame.session().value(), frame.sequence());
+    FrameId asked = new FrameId(frame.chunk(), frame.session().value(), frame.sequence());
     boolean writes = frame.kind() == MutationKind.WRITE || frame.kind() == MutationKind.APPEND;
     int bytes = writes ? frame.payload().remaining() : 0;
     if (arrived.putIfAbsent(asked, bytes) == null && cluster.isPurged(frame.chunk())) {
@@ -93,7 +93,8 @@ final class AcknowledgementRules {
       return;
     }
     FrameAnswer.Applied before =
-        places.putIfAbsent(new Asked(answer.chunk(), answer.session(), answer.sequence()), applied);
+        firstAnswers.putIfAbsent(
+            new FrameId(answer.chunk(), answer.session(), answer.sequence()), applied);
     if (before != null
         && (before.offset() != applied.offset()
             || before.version() != applied.version()
@@ -101,20 +102,20 @@ final class AcknowledgementRules {
       loop.violated(
           "I9", server + " answers " + applied + " to what was answered " + before + ": " + answer);
     }
-    if (late.contains(new Asked(answer.chunk(), answer.session(), answer.sequence()))) {
+    if (late.contains(new FrameId(answer.chunk(), answer.session(), answer.sequence()))) {
       loop.violated(
           "I6", server + " acknowledges " + answer + ", which came when its chunk was dropped");
     }
-    // What was recovered into a later version is acknowledged by the members of that.
-    Heartbeat.ReplicaReport teller = cluster.reportOf(server, answer.chunk());
-    long at = teller == null ? 0 : teller.accepted();
-    if (teller != null) {
+    // A mutation recovered into a later version is acknowledged by that version's members.
+    Heartbeat.ReplicaReport responder = cluster.reportOf(server, answer.chunk());
+    long at = responder == null ? 0 : responder.accepted();
+    if (responder != null) {
       int bytes =
-          arrived.getOrDefault(new Asked(answer.chunk(), answer.session(), answer.sequence()), 0);
+          arrived.getOrDefault(new FrameId(answer.chunk(), answer.session(), answer.sequence()), 0);
       reads.acknowledged(
           answer.chunk(),
           at,
-          teller.state() == Heartbeat.ReplicaState.SEALED,
+          responder.state() == Heartbeat.ReplicaState.SEALED,
           bytes == 0 ? 0 : applied.offset() + bytes,
           applied.version());
     }
@@ -123,10 +124,10 @@ final class AcknowledgementRules {
     if (chain == null) {
       return;
     }
-    // Who holds a version's start may tell of what it has recovered into it and knows to be
-    // committed, even where the version went on without it. A copy of a sealed chunk that was made
-    // later becomes a member without a new version (section 4); and one that is a member no more,
-    // and has not been told, has all that was sealed.
+    // A replica that holds a version's start may acknowledge committed mutations that it recovered
+    // into it, even if the version continued without it. A replica created after the seal joins
+    // without a new version (section 4), and a removed member that has not learned of its removal
+    // still has all sealed data.
     if (applied.version() == at
         && !holdsWhatIsSealed(server, answer.chunk())
         && chain.stream()
@@ -145,15 +146,13 @@ final class AcknowledgementRules {
             .mapToLong(own -> own == null ? 0 : own.promised())
             .max()
             .orElse(0);
-    // What an earlier version has ordered is committed with the start of this one, and stays so.
-    // Nor is anything wrong with an answer that was decided before the promise and leaves after it:
-    // one thread sends a stream's answers, also those of other chunks, and may be stopped
-    // meanwhile.
-    // All members had the mutation when it was decided, each before its own promise, so the next
-    // version has it; to the client it is as if the answer had been long on its way.
+    // Mutations from earlier versions stay committed once this version's start commits. An answer
+    // may also be decided before the promise and sent after it: one thread sends all of a stream's
+    // answers, for all chunks, and may pause. Every member then had the mutation before its own
+    // promise, so the next version has it too. To the client this looks like network delay.
     boolean decidedEarlier = loop.hasBeenStopped();
-    // A copy that has sealed tells what it knows to whoever asks late (I7: sealed bytes apart): the
-    // seal is committed and all before it, so every later version has it.
+    // A sealed replica may answer late requests (I7 exempts sealed bytes): the seal and everything
+    // before it are committed, so every later version has them.
     boolean sealed =
         chain.stream()
             .filter(member -> member.server().equals(server))
@@ -170,7 +169,7 @@ final class AcknowledgementRules {
     for (Member member : chain) {
       Heartbeat.ReplicaReport report = cluster.report(member, answer.chunk());
       if (report != null
-          && !forgetful.contains(member.server())
+          && !mayHaveLostData.contains(member.server())
           && report.state() != Heartbeat.ReplicaState.DAMAGED
           && report.accepted() == at
           && report.lastSerial() < applied.serial()) {
@@ -206,16 +205,18 @@ final class AcknowledgementRules {
         && cluster
             .logged(chunk)
             .filter(ChunkEntry::isSealed)
-            .flatMap(entry -> ReplicaProbe.find(holder, chunk).filter(copy -> hasSeal(copy, entry)))
+            .flatMap(entry -> ReplicaProbe.find(holder, chunk).filter(name -> hasSeal(name, entry)))
             .isPresent();
   }
 
-  private static boolean hasSeal(ChunkServer.Copy copy, ChunkEntry entry) {
-    Heartbeat.ReplicaReport report = copy.core().report();
+  private static boolean hasSeal(ChunkServer.Copy name, ChunkEntry entry) {
+    Heartbeat.ReplicaReport report = name.core().report();
     return report.state() == Heartbeat.ReplicaState.SEALED && report.seal().equals(entry.seal());
   }
 
-  /** How many versions have acknowledged something: one more than the failovers, per chunk. */
+  /**
+   * Returns the number of chunk versions with an acknowledgement: per chunk, failovers plus one.
+   */
   long tenures() {
     return primaries.size();
   }

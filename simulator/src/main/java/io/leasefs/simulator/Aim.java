@@ -3,8 +3,8 @@ package io.leasefs.simulator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which task of a process is to be stopped in the middle, where, and for how long. Used up by the
- * task that it stops.
+ * Specifies which task of a process to pause, at which point and for how long. Applies to one task
+ * only.
  */
 final class Aim {
   private final Point point;
@@ -13,9 +13,9 @@ final class Aim {
   private int left;
 
   /**
-   * @param task the kind of task; null: any
-   * @param skipped how many such points are passed before
-   * @param pauseNanos true time that passes until it goes on
+   * @param task the kind of task, or null for any
+   * @param skipped how many matching points to skip first
+   * @param pauseNanos the length of the pause in true time
    */
   Aim(Point point, @Nullable String task, int skipped, long pauseNanos) {
     this.point = point;
@@ -24,12 +24,12 @@ final class Aim {
     this.pauseNanos = pauseNanos;
   }
 
-  /** Whether a task of this kind may be the one. */
+  /** Returns whether tasks of this kind match. */
   boolean isAt(String what) {
     return task == null || task.equals(what);
   }
 
-  /** A task that may be the one passes a point: does it stop there. */
+  /** Counts a point that a matching task passes, and returns whether to pause there. */
   boolean hits(Point passed) {
     return passed == point && left-- <= 0;
   }

@@ -45,8 +45,10 @@ final class CacheWorkload {
     this.life = life;
     this.swarm = swarm;
     this.rules = world.cacheRules();
-    this.random = new Chance(seeds.nextLong()); // consecutive seeds give overlapping streams
-    // The checks read this clock from a master's task, which must not be stopped there.
+    this.random =
+        new Chance(
+            seeds.nextLong()); // Consecutive seeds give overlapping streams. The checks read this
+    // clock from a master's task, which must not be paused by the read.
     Clock clock =
         new Clock() {
           @Override
@@ -116,7 +118,7 @@ final class CacheWorkload {
   }
 
   private void check(FilePath path, Optional<FileStatus> cached) {
-    // A suspended client has only its wall clock to go by.
+    // After a suspension, only the client's wall clock shows how much time has passed.
     boolean noClock =
         swarm.faults().contains(Swarm.Fault.WALL_STEP)
             && life.host().monotonicNanos() != life.host().bootNanos();

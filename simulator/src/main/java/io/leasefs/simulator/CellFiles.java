@@ -37,7 +37,7 @@ final class CellFiles {
   private final Consumer<LeaseFsException> openingFailed;
 
   /**
-   * @param openingFailed told of failures that may leave a file open until the session ends
+   * @param openingFailed receives failures that may leave a file open until the session ends
    */
   CellFiles(
       ClientStack client,

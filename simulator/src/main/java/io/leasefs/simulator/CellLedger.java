@@ -65,7 +65,7 @@ final class CellLedger {
       offset = fileOffset;
     }
 
-    /** The writer was told that the write had no effect. */
+    /** Records that the write was reported to have had no effect. */
     void refused() {
       refused = true;
       if (present) {
@@ -90,7 +90,7 @@ final class CellLedger {
   private final List<List<Write>> runs = new ArrayList<>();
 
   /**
-   * @param name of its violations
+   * @param name the invariant name under which violations are reported
    */
   CellLedger(EventLoop loop, String name, FilePath root, int cellBytes) {
     this.loop = loop;

@@ -2,7 +2,7 @@ package io.leasefs.simulator;
 
 import java.util.Random;
 
-/** The one source of chance of a run: SplitMix64, for one thread, and faster than its parent. */
+/** A SplitMix64 random number generator. Not thread-safe, and faster than {@link Random}. */
 final class Chance extends Random {
   private static final long serialVersionUID = 1;
   private static final long GOLDEN = 0x9E3779B97F4A7C15L;

@@ -18,7 +18,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Does harm, by chance, for as long as it is let; and undoes each harm later. */
+/** Injects random faults until {@link #heal} is called, and reverts each after a random delay. */
 final class Chaos {
   private static final long MILLI = 1_000_000;
   private static final long DAY_MILLIS = 86_400_000;
@@ -26,42 +26,42 @@ final class Chaos {
   private final EventLoop loop;
   private final SimulatedWorld world;
   private final Swarm swarm;
-  private final @Nullable Random more;
+  private final @Nullable Random pauseRandom;
   private final Runnable killClient;
   private final List<Fault> kinds;
   private final Map<Fault, Integer> done = new TreeMap<>();
   private final List<String> struck = new ArrayList<>();
-  private final int most;
+  private final int maxFaults;
 
-  /** So many grants are held back, as they come. */
+  /** How many upcoming lease grants to delay. */
   private int grantsToHold;
 
-  /** So many disks fill up just as their server is granted a lease. */
+  /** How many disks to fill at the moment their server is granted a lease. */
   private int disksToFill;
 
-  /** So many decisions of masters are struck at, as they come. */
-  private int decisionsToStrike;
+  /** How many upcoming master proposals trigger a fault. */
+  private int proposalFaults;
 
-  /** So many primaries die with an overwrite on its way, where writers ask for early seals. */
-  private int overwritesToStrike = 2;
+  /** How many primaries to kill during an overwrite, in runs where writers seal early. */
+  private int overwriteFaults = 2;
 
-  private boolean over;
+  private boolean healed;
 
   /**
-   * @param most no more faults than this
-   * @param more chance of its own, for masters that are stopped between two looks at their state;
-   *     null: none is
-   * @param killClient kills one, and has another take its place later
+   * @param maxFaults the maximum number of faults
+   * @param pauseRandom a separate random source for pausing masters between two reads of their
+   *     state, or null to disable those pauses
+   * @param killClient kills a client and starts a replacement later
    */
   Chaos(
       EventLoop loop,
       SimulatedWorld world,
       Swarm swarm,
-      int most,
-      @Nullable Random more,
+      int maxFaults,
+      @Nullable Random pauseRandom,
       Runnable killClient) {
-    this.most = most;
-    this.more = more;
+    this.maxFaults = maxFaults;
+    this.pauseRandom = pauseRandom;
     this.loop = loop;
     this.world = world;
     this.swarm = swarm;
@@ -69,12 +69,12 @@ final class Chaos {
     this.kinds = List.copyOf(swarm.faults());
   }
 
-  /** How often each kind of fault came. */
+  /** Returns the number of injected faults by kind. */
   Map<Fault, Integer> done() {
     return done;
   }
 
-  /** All faults, in order. */
+  /** Returns all injected faults, in order. */
   List<String> struck() {
     return struck;
   }
@@ -94,12 +94,12 @@ final class Chaos {
     world.checks().seals.onOverwrite(this::overwrites);
     world.onStray(this::strayed);
     world.onProposal(this::proposed);
-    later(this::strike, swarm.everyNanos());
+    later(this::inject, swarm.everyNanos());
   }
 
-  /** All harm is undone, and no more is done. */
+  /** Reverts all faults and stops injecting new ones. */
   void heal() {
-    over = true;
+    healed = true;
     loop.note("HEAL");
     world.setRestless(false);
     world.wires().setRates(0, 0);
@@ -112,7 +112,7 @@ final class Chaos {
     world.chunkNodes().forEach(ChunkNode::acceptOldImage);
     world.chunkNodes().forEach(world::stopIfDiskFailed);
     world.startAll();
-    // Twice: an order to empty one may still be on its way.
+    // Undrain twice, because a drain request may still be in flight.
     world.chunkNodes().forEach(this::undrain);
     loop.post(1_000 * MILLI, "undrain", () -> world.chunkNodes().forEach(this::undrain));
   }
@@ -122,10 +122,10 @@ final class Chaos {
   }
 
   /**
-   * How long a harm lasts: often less than a lease, sometimes more than two; and every so often
-   * just as long as a session that was heard of last when it began, give or take a heartbeat.
+   * Draws a fault's duration: often less than one lease, sometimes more than two. One in six is
+   * within about a heartbeat of the time after which the master expires a session.
    */
-  private long lasting() {
+  private long faultDuration() {
     Random random = loop.random();
     if (random.nextInt(6) == 0) {
       long about = 2 * world.terms().heartbeatNanos() + 60 * MILLI;
@@ -137,27 +137,29 @@ final class Chaos {
 
   private void undo(Runnable task) {
     loop.post(
-        lasting(),
+        faultDuration(),
         "undo",
         () -> {
-          if (!over) {
+          if (!healed) {
             task.run();
           }
         });
   }
 
-  private void strike() {
-    if (over || struck.size() >= most) {
+  private void inject() {
+    if (healed || struck.size() >= maxFaults) {
       return;
     }
     Fault kind = kinds.get(loop.random().nextInt(kinds.size()));
     done.merge(kind, 1, Integer::sum);
     struck.add(kind.name());
-    strike(kind);
-    later(this::strike, swarm.everyNanos());
+    inject(kind);
+    later(this::inject, swarm.everyNanos());
   }
 
-  /** Half of the harm is done to primaries: the others are seldom missed. */
+  /**
+   * Picks a primary at least half of the time, because other servers' failures have less effect.
+   */
   private ChunkNode anyChunkNode() {
     List<ServerId> primaries = world.checks().leases.primaries();
     if (!primaries.isEmpty() && loop.random().nextBoolean()) {
@@ -179,14 +181,14 @@ final class Chaos {
     return loop.random().nextInt(4) == 0 ? anyHost() : anyChunkNode().host();
   }
 
-  /** Where there are several masters, each third harm is done to one of them. */
+  /** Picks a master one time in three if there are several, and otherwise the given host. */
   private Host orMaster(Supplier<Host> other) {
     return world.hasSeveralMasters() && loop.random().nextInt(3) == 0
         ? world.anyMaster()
         : other.get();
   }
 
-  private void strike(Fault kind) {
+  private void inject(Fault kind) {
     switch (kind) {
       case KILL_CHUNKSERVER -> {
         ChunkNode node = anyChunkNode();
@@ -194,12 +196,13 @@ final class Chaos {
         undo(() -> world.restart(node));
       }
       case POWER_CUT -> {
-        // The first ones by name: how many may ever lose power is limited.
+        // Only the first servers by name, to limit how many can ever lose power.
         ChunkNode node = world.chunkNodes().get(loop.random().nextInt(swarm.powerCuts()));
         cutPower(node);
-        // The next one before the first has all of its copies in order again, more often than not.
+        // Half of the time, cut a second server's power, usually before the first has recovered all
+        // its replicas.
         if (swarm.cutsInTurn() && loop.random().nextBoolean()) {
-          loop.post(lasting(), "chaos", () -> another(node));
+          loop.post(faultDuration(), "chaos", () -> cutAnotherServer(node));
         }
       }
       case POWER_OUT ->
@@ -287,7 +290,7 @@ final class Chaos {
       case SPLIT -> split();
       case GRANT_HELD -> grantsToHold++;
       case FRAME_LATE -> world.wires().breakBehindFrame();
-      case AT_DECISION -> decisionsToStrike++;
+      case AT_DECISION -> proposalFaults++;
       case WALL_STEP -> {
         Host host = orMaster(this::anyHost);
         long millis = loop.random().nextLong(2 * DAY_MILLIS + 1) - DAY_MILLIS;
@@ -304,7 +307,7 @@ final class Chaos {
               host.thaw();
             });
       }
-      case GC_PAUSE -> collect(orMaster(this::anyHost), 3 + loop.random().nextInt(8));
+      case GC_PAUSE -> gcPauses(orMaster(this::anyHost), 3 + loop.random().nextInt(8));
       case PAUSE_INSIDE -> {
         StringBuilder aims = new StringBuilder();
         for (int i = loop.random().nextInt(6); i >= 0; i--) {
@@ -312,11 +315,11 @@ final class Chaos {
           Aim aim = anyAim(host);
           loop.note("AIM at " + host + ", " + aim);
           aims.append(' ').append(host).append(" at ").append(aim);
-          // It stays until it hits, or another one or the end of all harm takes its place.
+          // It stays set until it triggers, is replaced, or the faults end.
           host.setAim(aim);
         }
-        if (more != null && more.nextBoolean()) {
-          aims.append(' ').append(aimAtState(more));
+        if (pauseRandom != null && pauseRandom.nextBoolean()) {
+          aims.append(' ').append(aimAtState(pauseRandom));
         }
         struck.set(struck.size() - 1, kind + "[" + aims.substring(1) + "]");
       }
@@ -344,12 +347,12 @@ final class Chaos {
   }
 
   /**
-   * Most of them early in a term: then its leader has still to hear from each server what it holds,
-   * and what it hears may have been said before the grant came.
+   * Delays a grant, usually early in a term. A new leader has yet to learn which leases each server
+   * holds, and a server's report may have been sent before the grant arrived.
    */
   private void holdGrant(ServerId leader, ServerId to, long termNanos) {
     boolean early = termNanos < swarm.ttlNanos() / 5;
-    if (over || grantsToHold == 0 || (!early && loop.random().nextInt(8) > 0)) {
+    if (healed || grantsToHold == 0 || (!early && loop.random().nextInt(8) > 0)) {
       return;
     }
     grantsToHold--;
@@ -364,17 +367,20 @@ final class Chaos {
         });
   }
 
-  /** In a task of a primary: it dies when its secondary has the overwrite, and not its commit. */
+  /**
+   * Kills the primary after its secondary has received an overwrite but before the commit. Called
+   * in a task of the primary.
+   */
   private void overwrites(ServerId primary) {
-    if (over || !swarm.writesOn() || overwritesToStrike == 0 || loop.random().nextInt(8) > 0) {
+    if (healed || !swarm.writesOn() || overwriteFaults == 0 || loop.random().nextInt(8) > 0) {
       return;
     }
-    overwritesToStrike--;
+    overwriteFaults--;
     loop.post(
         swarm.wireNanos(),
         "chaos",
         () -> {
-          if (!over && struck.size() < most) {
+          if (!healed && struck.size() < maxFaults) {
             done.merge(Fault.KILL_CHUNKSERVER, 1, Integer::sum);
             struck.add(Fault.KILL_CHUNKSERVER.name());
             ChunkNode node = world.chunkNode(primary);
@@ -384,9 +390,12 @@ final class Chaos {
         });
   }
 
-  /** The lease is given back at once; the master does not hear of that, and repeats its grant. */
+  /**
+   * Fills the disk, so the server releases its new lease at once. The release is delayed, so the
+   * master repeats its grant.
+   */
   private void fillUnderGrant(ServerId leader, ServerId to) {
-    if (over || disksToFill == 0) {
+    if (healed || disksToFill == 0) {
       return;
     }
     disksToFill--;
@@ -403,56 +412,56 @@ final class Chaos {
     undo(() -> world.emptyDisk(node));
   }
 
-  /** In a task of the master: what is done to others is done just after. */
+  /** Called in a task of the master, so faults are scheduled for just after that task. */
   private void proposed(Host master, Operation operation) {
     Random random = loop.random();
     boolean ends = operation instanceof Operation.EndSessions;
     boolean mayStray = ends && world.proposalsStray();
-    if (over || (decisionsToStrike == 0 && !mayStray)) {
+    if (healed || (proposalFaults == 0 && !mayStray)) {
       return;
     }
     List<ChunkNode> nodes = new ArrayList<>();
-    concerned(operation).forEach(server -> nodes.add(world.chunkNode(server)));
+    affectedServers(operation).forEach(server -> nodes.add(world.chunkNode(server)));
     if (nodes.isEmpty() || (!ends && random.nextInt(4) > 0)) {
       return;
     }
-    decisionsToStrike = Math.max(0, decisionsToStrike - 1);
+    proposalFaults = Math.max(0, proposalFaults - 1);
     ChunkNode node = nodes.get(random.nextInt(nodes.size()));
     int way = random.nextInt(4);
     loop.post(
         random.nextInt(3) * MILLI / 2,
         "chaos",
         () -> {
-          if (!over) {
+          if (!healed) {
             loop.note("AT " + operation + ": " + way + " to " + node.host());
             if (ends) {
-              heardAgain(node.host());
+              reconnect(node.host());
               if (mayStray && loop.random().nextBoolean()) {
                 world.stepDown();
               }
             } else {
-              strikeAt(node, master, way);
+              injectAt(node, master, way);
             }
           }
         });
   }
 
   /**
-   * What an earlier term has decided is about to be carried out: whom it concerns does not hear of
-   * it. In a task of the master.
+   * Cuts the affected servers off from the masters just before a proposal from an earlier term is
+   * applied, so that they do not learn of it. Called in a task of the master.
    */
   private void strayed(Operation operation) {
-    if (over || !(operation instanceof Operation.EndSessions)) {
+    if (healed || !(operation instanceof Operation.EndSessions)) {
       return;
     }
-    for (ServerId server : concerned(operation)) {
+    for (ServerId server : affectedServers(operation)) {
       Host host = world.chunkNode(server).host();
       world.masterHosts().forEach(master -> cut(master, host, false));
     }
   }
 
-  /** What kept it from its masters is gone, while they make an end of it. */
-  private void heardAgain(Host host) {
+  /** Reconnects a server to the masters while they are ending its session. */
+  private void reconnect(Host host) {
     host.thaw();
     for (Host master : world.masterHosts()) {
       world.wires().mend(host, master);
@@ -460,16 +469,16 @@ final class Chaos {
     }
   }
 
-  private void strikeAt(ChunkNode node, Host master, int way) {
+  private void injectAt(ChunkNode node, Host master, int way) {
     switch (way) {
       case 0 -> {
         world.kill(node.host());
-        // At once, or in a while.
+        // Restart immediately or after a delay.
         loop.post(
-            loop.random().nextBoolean() ? MILLI : lasting(),
+            loop.random().nextBoolean() ? MILLI : faultDuration(),
             "undo",
             () -> {
-              if (!over) {
+              if (!healed) {
                 world.restart(node);
               }
             });
@@ -486,8 +495,8 @@ final class Chaos {
     }
   }
 
-  /** The chunkservers that have a part in what is decided; none where that is about clients. */
-  private Set<ServerId> concerned(Operation operation) {
+  /** Returns the chunkservers that an operation affects, which is none for client operations. */
+  private Set<ServerId> affectedServers(Operation operation) {
     Set<ServerId> servers = new LinkedHashSet<>();
     switch (operation) {
       case Operation.EndSessions end -> {
@@ -532,16 +541,16 @@ final class Chaos {
     }
   }
 
-  private void another(ChunkNode first) {
+  private void cutAnotherServer(ChunkNode first) {
     List<ChunkNode> others = new ArrayList<>(world.chunkNodes());
     others.remove(first);
-    if (!over) {
+    if (!healed) {
       cutPower(others.get(loop.random().nextInt(others.size())));
     }
   }
 
   /**
-   * Some server, often a primary, and others by chance are on one side, all others on the other.
+   * Partitions one chunkserver, often a primary, and a random set of other servers from the rest.
    */
   private void split() {
     Set<Host> here = new LinkedHashSet<>(List.of(anyChunkNode().host()));
@@ -554,11 +563,11 @@ final class Chaos {
     loop.note("SPLIT " + here + " from " + there);
     both(here, there, world.wires()::cut);
     loop.post(
-        // Longer than a lease, so that others get it.
-        swarm.ttlNanos() + lasting(),
+        // Longer than a lease, so that another server is granted it.
+        swarm.ttlNanos() + faultDuration(),
         "undo",
         () -> {
-          if (!over) {
+          if (!healed) {
             loop.note("MEND " + here + " and " + there);
             both(here, there, world.wires()::mend);
           }
@@ -574,9 +583,9 @@ final class Chaos {
     }
   }
 
-  /** A process stands still for a short time, again and again. */
-  private void collect(Host host, int times) {
-    if (over || times == 0) {
+  /** Simulates repeated short garbage collection pauses. */
+  private void gcPauses(Host host, int times) {
+    if (healed || times == 0) {
       return;
     }
     if (!host.isFrozen()) {
@@ -586,22 +595,22 @@ final class Chaos {
           (50 + loop.random().nextInt(750)) * MILLI,
           "undo",
           () -> {
-            if (!over) {
+            if (!healed) {
               host.thaw();
             }
           });
     }
     loop.post(
-        (100 + loop.random().nextInt(1_500)) * MILLI, "chaos", () -> collect(host, times - 1));
+        (100 + loop.random().nextInt(1_500)) * MILLI, "chaos", () -> gcPauses(host, times - 1));
   }
 
-  /** Where one of the next tasks of a process is to be stopped. */
+  /** Draws a random pause point for one of the host's next tasks. */
   private Aim anyAim(Host host) {
     Random random = loop.random();
     List<String> tasks =
         switch (host.role()) {
           case MASTER -> List.of(SimulatedWorld.CONTROL);
-          // Sessions have few tasks, and much hangs on each.
+          // Session tasks are rare but critical, so they get twice the weight.
           case CHUNKSERVER ->
               List.of(
                   SimulatedWorld.SESSION, SimulatedWorld.SESSION, SimulatedWorld.CORE, Life.DISK);
@@ -616,24 +625,25 @@ final class Chaos {
       points.addAll(List.of(Point.BEFORE_SEND, Point.AFTER_SEND));
     }
     Point point = points.get(random.nextInt(points.size()));
-    return new Aim(point, task, random.nextInt(6), lasting());
+    return new Aim(point, task, random.nextInt(6), faultDuration());
   }
 
-  /** A master is stopped between two looks at its hard state. */
-  private String aimAtState(Random more) {
+  /** Pauses a master between two reads of its replicated state. */
+  private String aimAtState(Random pauseRandom) {
     List<Host> masters = world.masterHosts();
     Host leader = world.leaderHost();
-    Host host = more.nextBoolean() ? leader : masters.get(more.nextInt(masters.size()));
-    // A turn that looks at all chunks looks often.
-    int skipped = more.nextInt(more.nextBoolean() ? 4 : 60);
-    long pause = MILLI + (long) (more.nextDouble() * 0.3 * swarm.ttlNanos());
+    Host host =
+        pauseRandom.nextBoolean() ? leader : masters.get(pauseRandom.nextInt(masters.size()));
+    // A task that scans all chunks reads the state many times.
+    int skipped = pauseRandom.nextInt(pauseRandom.nextBoolean() ? 4 : 60);
+    long pause = MILLI + (long) (pauseRandom.nextDouble() * 0.3 * swarm.ttlNanos());
     Aim aim = new Aim(Point.BEFORE_STATE, SimulatedWorld.CONTROL, skipped, pause);
     loop.note("AIM at " + host + ", " + aim);
     host.setAim(aim);
     return host + " at " + aim;
   }
 
-  /** Asks until it is so: a master may die over it. */
+  /** Retries until the server is no longer draining, because the master may fail meanwhile. */
   private void undrain(ChunkNode node) {
     if (world.isDraining(node)) {
       world.drain(node, true);

@@ -42,14 +42,15 @@ final class Checks implements Watch {
   final AcknowledgementRules acknowledgements;
   final ConvergenceRules convergence = new ConvergenceRules(cluster);
 
-  /** The newest entry of the log that some master has applied. */
+  /** The ordinal of the newest log entry that any master has applied. */
   private long applied;
 
   private long newestTerm;
 
   /**
-   * @param minReplicas fewest copies with which anything is acknowledged
-   * @param clocksInBound leases exclude one another; else writes must be safe without
+   * @param minReplicas the minimum number of replicas for an acknowledgement
+   * @param clocksInBound whether clock drift is bounded, so that leases are exclusive; otherwise
+   *     writes must be safe without that
    */
   Checks(EventLoop loop, LeaseTerms terms, int minReplicas, boolean clocksInBound) {
     this.loop = loop;
@@ -79,7 +80,7 @@ final class Checks implements Watch {
     return replies;
   }
 
-  /** The server's disk is another one, or an old one: it knows nothing of what it has told. */
+  /** Records that the server's disk was wiped or rolled back, losing everything it has reported. */
   void lostDisk(ServerId id) {
     creations.lostDisk(id);
     acknowledgements.forgets(id);
@@ -107,7 +108,7 @@ final class Checks implements Watch {
     failedForces.check();
   }
 
-  /** Looks at the state of a master. */
+  /** Read access to a master's state. */
   interface Read {
     <R> R of(Function<? super StateView, ? extends R> reader);
   }
@@ -135,7 +136,7 @@ final class Checks implements Watch {
     observers.add(observer);
   }
 
-  /** A master has applied an entry; each is looked at where it comes first. */
+  /** Checks a log entry the first time that any master applies it. */
   void applied(Committed entry, Operation operation, Read now) {
     if (entry.ordinal() <= applied) {
       return;

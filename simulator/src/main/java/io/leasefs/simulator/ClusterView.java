@@ -32,15 +32,17 @@ final class ClusterView {
 
   private @Nullable Supplier<ReplicatedState> log;
 
-  /** The most that any master was seen to have applied. */
+  /** The highest ordinal that any master was seen to have applied. */
   private long mostApplied;
 
-  /** What the masters' log says by now. */
+  /** Sets the source of the newest replicated state. */
   void newestLogIs(Supplier<ReplicatedState> newest) {
     log = newest;
   }
 
-  /** What is logged of a chunk; empty also where the newest log is not at hand. */
+  /**
+   * Returns the chunk's logged entry, or empty if it has none or the newest state is unavailable.
+   */
   Optional<ChunkEntry> logged(ChunkHandle chunk) {
     return isNewest() ? newestLog().read(view -> view.chunk(chunk)) : Optional.empty();
   }
@@ -49,7 +51,7 @@ final class ClusterView {
     return requireNonNull(log).get();
   }
 
-  /** A master that starts again has for a moment applied less than it once had. */
+  /** Returns false while a restarted master has not yet replayed everything it had applied. */
   boolean isNewest() {
     if (log == null) {
       return false;
@@ -65,28 +67,28 @@ final class ClusterView {
         && newestLog().read(view -> view.chunk(chunk)).isEmpty();
   }
 
-  /** It does nothing any more, and does not say whether it was sealed before. */
+  /** A corrupt replica serves no requests and does not report whether it was sealed. */
   boolean isDamaged(ServerId server, ChunkHandle chunk) {
     return requireNonNull(servers.get(server))
         .copy(chunk)
-        .filter(copy -> copy.core().report().state() == Heartbeat.ReplicaState.DAMAGED)
+        .filter(held -> held.core().report().state() == Heartbeat.ReplicaState.DAMAGED)
         .isPresent();
   }
 
   /**
-   * True where this holder's own copy is sealed in the version of its lease, or a later one. That
-   * seal was acknowledged: it is committed, so it is durable at every member, the holder first. By
-   * the protocol (E3: a session's claim is shortened by "seal acknowledgement"; section 8: the
-   * master logs the length and ends the lease in one entry) the lease is given up with it, though
-   * the holder hears of that entry later. It does nothing under that lease any more, which {@link
-   * ReplicaRules} and the core's own invariant watch. A holder that has not sealed itself is never
-   * left out: its lease ends by the gate alone.
+   * Returns whether the holder's own replica is sealed in its lease's version or a later one. Such
+   * a seal was acknowledged, so it is committed and durable at every member, the holder first. The
+   * seal ends the lease, although the holder learns of the log entry later (E3: "seal
+   * acknowledgement" shortens a session's claim; protocol section 8: the master logs the length and
+   * ends the lease in one entry). {@link ReplicaRules} and the core's own invariant check that the
+   * holder no longer acts under the lease. A holder that has not sealed its replica is never
+   * exempt: only the lease gate ends its lease.
    */
   boolean hasSealed(ServerId holder, ChunkHandle chunk, long version) {
     ChunkServer server = servers.get(holder);
     return server != null
         && ReplicaProbe.find(server, chunk)
-            .map(copy -> copy.core().report())
+            .map(held -> held.core().report())
             .filter(report -> report.state() == Heartbeat.ReplicaState.SEALED)
             .filter(report -> report.accepted() >= version)
             .isPresent();
@@ -104,7 +106,9 @@ final class ClusterView {
         : ReplicaProbe.find(server, chunk).map(ChunkServer.Copy::core).orElse(null);
   }
 
-  /** The members of a version that some master has granted, the primary first; empty: none has. */
+  /**
+   * Returns a granted version's members, primary first, or an empty list if it was never granted.
+   */
   List<ServerId> membersOf(ChunkHandle chunk, long version) {
     return chains.getOrDefault(new Version(chunk, version), List.of()).stream()
         .map(Member::server)
@@ -116,8 +120,8 @@ final class ClusterView {
     if (server == null) {
       return null;
     }
-    ChunkServer.Copy copy = ReplicaProbe.find(server, chunk).orElse(null);
-    return copy != null && copy.core().self().equals(member) ? copy.core().report() : null;
+    ChunkServer.Copy held = ReplicaProbe.find(server, chunk).orElse(null);
+    return held != null && held.core().self().equals(member) ? held.core().report() : null;
   }
 
   ChunkServer.@Nullable Copy replica(Member member, ChunkHandle chunk) {
@@ -126,7 +130,7 @@ final class ClusterView {
       return null;
     }
     return ReplicaProbe.find(server, chunk)
-        .filter(copy -> copy.core().self().replica().equals(member.replica()))
+        .filter(held -> held.core().self().replica().equals(member.replica()))
         .orElse(null);
   }
 }

@@ -22,12 +22,12 @@ final class ConvergenceRules {
   }
 
   /**
-   * A copy that its chunk does not count, or the log has no such chunk; null where there is none.
+   * Describes an orphan replica, which its chunk does not list or whose chunk is gone; else null.
    */
   @Nullable String ownerless() {
     for (Map.Entry<ServerId, ChunkServer> each : cluster.servers.entrySet()) {
-      for (ChunkServer.Copy copy : ReplicaProbe.all(each.getValue())) {
-        Heartbeat.ReplicaReport report = copy.core().report();
+      for (ChunkServer.Copy held : ReplicaProbe.all(each.getValue())) {
+        Heartbeat.ReplicaReport report = held.core().report();
         Optional<ChunkEntry> entry = cluster.logged(report.spec().handle());
         boolean owned =
             entry.isPresent()
@@ -47,32 +47,32 @@ final class ConvergenceRules {
     return null;
   }
 
-  /** A copy that is no member's is deleted only while enough members are known to be good. */
+  /** An orphan replica is deleted only while enough members are known to be healthy. */
   private boolean areAllActive(ChunkEntry entry) {
     return entry.active().members().stream()
         .map(member -> cluster.report(member, entry.handle()))
         .allMatch(report -> report != null && report.accepted() >= entry.active().version());
   }
 
-  /** Whether a member of the chunk runs that is neither damaged nor uncertain. */
+  /** Returns whether the chunk has a running member that is neither corrupt nor uncertain. */
   boolean hasGoodMember(ChunkEntry entry) {
     return entry.active().members().stream()
         .map(member -> cluster.replica(member, entry.handle()))
-        .anyMatch(copy -> copy != null && copy.core().certainty() == Heartbeat.Certainty.CERTAIN);
+        .anyMatch(held -> held != null && held.core().certainty() == Heartbeat.Certainty.CERTAIN);
   }
 
-  /** I10: what is different between the members of a chunk; empty where nothing is. */
+  /** I10: describes a difference between the chunk's members, or returns null if they are equal. */
   @Nullable String difference(ChunkHandle chunk, List<Member> members) {
     Snapshot first = null;
     Integer content = null;
     Member by = null;
     for (Member member : members) {
-      ChunkServer.Copy copy = cluster.replica(member, chunk);
-      if (copy == null) {
+      ChunkServer.Copy held = cluster.replica(member, chunk);
+      if (held == null) {
         return "chunk " + chunk + " is not at " + member;
       }
-      Snapshot snapshot = copy.core().snapshot();
-      int checksum = copy.stored().checksum();
+      Snapshot snapshot = held.core().snapshot();
+      int checksum = held.stored().checksum();
       if (first == null || content == null) {
         first = snapshot;
         content = checksum;
@@ -86,12 +86,12 @@ final class ConvergenceRules {
     return null;
   }
 
-  /** A member whose content does not match its own checksums; empty where all do. */
+  /** Describes a member whose content fails its checksums, or returns null if there is none. */
   @Nullable String damage(ChunkHandle chunk, List<Member> members) {
     for (Member member : members) {
-      ChunkServer.Copy copy = cluster.replica(member, chunk);
+      ChunkServer.Copy held = cluster.replica(member, chunk);
       try {
-        if (copy != null && !copy.stored().badBlocks(0, Long.MAX_VALUE).isEmpty()) {
+        if (held != null && !held.stored().badBlocks(0, Long.MAX_VALUE).isEmpty()) {
           return "chunk " + chunk + " is damaged at " + member + " and nobody has noticed";
         }
       } catch (IOException e) {

@@ -11,23 +11,23 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The rule of protocol section 8 for a member that a power cut has left without a chunk: born once
- * more it is uncertain, for it may have acknowledged what it has lost.
+ * Checks that a replica that is recreated after being lost in a power failure is uncertain, because
+ * it may have acknowledged the lost data (protocol section 8).
  */
 final class CreationRules {
   private final EventLoop loop;
 
-  /** The newest entry of the masters' log when each server last lost power. */
+  /** The newest log ordinal at the time each server last lost power. */
   private final Map<ServerId, Long> cutAt = new HashMap<>();
 
-  /** Journals that a server has had since, with more than their header. */
+  /** The journals with at least one record that each server has had since then. */
   private final Map<ServerId, Set<String>> kept = new HashMap<>();
 
   CreationRules(EventLoop loop) {
     this.loop = loop;
   }
 
-  /** A server whose files are not synced has lost power, and this is left on its disk. */
+  /** Records what remains on a server's disk after a power failure without fsync. */
   void lostPower(ServerId server, long lastApplied, SimulatedDisk disk) {
     cutAt.put(server, lastApplied);
     Set<String> journals = new HashSet<>(disk.names());
@@ -37,12 +37,12 @@ final class CreationRules {
     kept.put(server, journals);
   }
 
-  /** The server's disk is another one, or an old image: what was left on it says nothing. */
+  /** Discards the record of a disk that was wiped or rolled back. */
   void lostDisk(ServerId server) {
     kept.remove(server);
   }
 
-  /** A copy is seen at work for the first time. */
+  /** Checks a replica when it is first seen running. */
   void appears(ServerId server, ReplicaCore core) {
     ChunkHandle chunk = core.report().spec().handle();
     Set<String> journals = kept.get(server);

@@ -17,35 +17,34 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Virtual time, and everything that is going to happen, in order. Of what is due at the same
- * instant the seed chooses. Each event belongs to a host; while that is frozen it waits, and when
- * its process is gone it is dropped.
+ * Runs events in virtual time. The seed orders events that are due at the same instant. An event is
+ * deferred while its host is frozen, and dropped if its process has died.
  */
 final class EventLoop {
-  /** The instant, in nanoseconds, at which every world begins. */
+  /** The start time of every simulation, in nanoseconds. */
   private static final long BEGINNING = 1_000_000_000;
 
   /** Events and notes kept for a failure's report. */
-  private static final int REMEMBERED = 60;
+  private static final int REPORT_LINES = 60;
 
-  /** No run is so long. */
-  private static final long MOST_STEPS = 1_000_000;
+  /** A run with more events than this is considered not to terminate. */
+  private static final long MAX_STEPS = 1_000_000;
 
-  /** So many cancelled events may wait among the others. */
-  private static final int FEW = 64;
+  /** How many cancelled events may stay queued before they are purged. */
+  private static final int MAX_CANCELLED = 64;
 
   private static final long FNV_PRIME = 0x100000001b3L;
 
-  /** A task that was stopped in the middle goes on. */
-  private static final String GOES_ON = "goes on";
+  /** The name of the event that resumes a paused task. */
+  private static final String RESUME = "goes on";
 
   /** Which thread of a process runs a task in production. */
   private enum OnThread {
-    /** Its executor sees to it that nothing runs that must wait for it. */
+    /** The task's executor already holds back the tasks that must wait for it. */
     OF_ITS_EXECUTOR,
     TIMER,
     NETWORK,
-    /** It is none of ours: never stopped in the middle, and waits for nobody. */
+    /** Not a thread of the product: the task never pauses and never waits for a paused task. */
     NONE
   }
 
@@ -54,12 +53,12 @@ final class EventLoop {
       case SimulatedWorld.SESSION, SimulatedWorld.CORE, SimulatedWorld.CONTROL, Life.DISK ->
           OnThread.OF_ITS_EXECUTOR;
       case Life.TIMER -> OnThread.TIMER;
-      case GOES_ON, "log", "follow", "learn" -> OnThread.NONE;
+      case RESUME, "log", "follow", "learn" -> OnThread.NONE;
       default -> OnThread.NETWORK;
     };
   }
 
-  /** Something that is going to happen. */
+  /** A scheduled task. */
   static final class Event implements Comparable<Event> {
     private final long at;
     private final int tie;
@@ -104,7 +103,7 @@ final class EventLoop {
     }
   }
 
-  /** Something for the report of a failure; made into text only where it is read. */
+  /** A line for the failure report, formatted lazily. */
   private record Note(long at, Supplier<String> text) {
     @Override
     public String toString() {
@@ -121,52 +120,52 @@ final class EventLoop {
   private long now = BEGINNING;
   private long order;
   private long steps;
-  private long mostSteps = Long.MAX_VALUE;
+  private long stepLimit = Long.MAX_VALUE;
   private boolean cut;
 
-  /** How many at most of the events that wait are cancelled. */
+  /** An upper bound on the number of cancelled events in the queue. */
   private int cancelled;
 
   private long digest = 0xcbf29ce484222325L;
   private @Nullable Violation violation;
 
-  /** Runs now, instead of this loop's own thread; null: that does. */
+  /** The strand that is running, or null if the loop's own thread is. */
   private @Nullable Strand current;
 
-  /** Those that have no task. */
+  /** Strands without a task. */
   private final ArrayDeque<Strand> idle = new ArrayDeque<>();
 
-  /** Those whose task is stopped, each with the number of the event that lets it go on. */
+  /** Strands with a paused task, each with the id of the event that resumes it. */
   private final Map<Strand, Long> stopped = new LinkedHashMap<>();
 
-  private long goings;
+  private long resumeIds;
 
   private final Map<Point, Integer> stops = new EnumMap<>(Point.class);
 
   /**
-   * @param trace told of every event, where one wants to read them
+   * @param trace receives a line for every event, or null to disable tracing
    */
   EventLoop(long seed, @Nullable Consumer<String> trace) {
     this.random = new Chance(seed);
     this.trace = trace;
   }
 
-  /** Told of a process that has died in the middle of a task. */
+  /** Sets the listener for processes that die during a task. */
   void onDeath(Consumer<Host> listener) {
     died = listener;
   }
 
-  /** Told of a host on which something has happened, and what. */
+  /** Sets the listener that receives the host and name of each completed event. */
   void onStep(BiConsumer<Host, String> listener) {
     stepped = listener;
   }
 
-  /** The one source of chance. */
+  /** Returns the run's main random source. */
   Random random() {
     return random;
   }
 
-  /** True time, nanoseconds; no process sees it. */
+  /** Returns the true time in nanoseconds, which no simulated process can read. */
   long now() {
     return now;
   }
@@ -179,22 +178,22 @@ final class EventLoop {
     return digest;
   }
 
-  /** Nothing happens after so many events. */
+  /** Stops the run after this many events. */
   void cutAfter(long events) {
-    mostSteps = events;
+    stepLimit = events;
   }
 
-  /** True once an event was due that is beyond the last one allowed. */
+  /** Returns whether the event limit has kept an event from running. */
   boolean isCut() {
     return cut;
   }
 
-  /** Nothing more is going to happen: it was cut, or something must not have been. */
+  /** Returns whether the run has ended at the event limit or with a violation. */
   boolean isOver() {
     return cut || violation != null;
   }
 
-  /** The first thing that must not be; what comes after it is of no interest. */
+  /** Returns the first violation. Later ones are ignored. */
   @Nullable Violation violation() {
     return violation;
   }
@@ -211,16 +210,16 @@ final class EventLoop {
     }
   }
 
-  /** A line in the trace, and in the digest. */
+  /** Adds a line to the trace and the digest. */
   void note(String line) {
     mix(line.hashCode());
     remember(() -> line);
   }
 
-  /** A line in the trace, made only where somebody reads it: not in the digest. */
+  /** Adds a lazily formatted line to the trace, but not to the digest. */
   void remember(Supplier<String> line) {
     Note note = new Note(now, line);
-    if (newest.size() == REMEMBERED) {
+    if (newest.size() == REPORT_LINES) {
       newest.removeFirst();
     }
     newest.addLast(note);
@@ -229,34 +228,34 @@ final class EventLoop {
     }
   }
 
-  /** A value in the digest. */
+  /** Adds a value to the digest. */
   void mix(long value) {
     digest = (digest ^ value) * FNV_PRIME;
     digest ^= digest >>> 29;
   }
 
-  /** Nanoseconds since the beginning, as {@link #stamp} tells them. */
+  /** Returns the nanoseconds since the start, the time that {@link #stamp} prints. */
   long sinceTheBeginning() {
     return now - BEGINNING;
   }
 
-  /** An instant, for people. */
+  /** Formats an instant as seconds since the start. */
   static String stamp(long at) {
     return String.format(Locale.ROOT, "%11.6f", (at - BEGINNING) / 1e9);
   }
 
-  /** Something of the world, not of a process. */
+  /** Schedules an event that belongs to no host. */
   void post(long delayNanos, String what, Runnable task) {
     var _ = add(delayNanos, random.nextInt(), null, null, what, task);
   }
 
-  /** Something in one process: dropped where that is gone. */
+  /** Schedules an event in a process. It is dropped if the process dies. */
   Cancellable post(Life life, long delayNanos, String what, Runnable task) {
     Event event = add(delayNanos, random.nextInt(), life.host(), life, what, task);
     return () -> cancel(event);
   }
 
-  /** Something that reaches a host, whichever process runs there then. */
+  /** Schedules an event on a host, for whichever process runs there at that time. */
   void post(Host host, long delayNanos, String what, Runnable task) {
     var _ = add(delayNanos, random.nextInt(), host, null, what, task);
   }
@@ -280,13 +279,13 @@ final class EventLoop {
     event.cancelled = true;
     cancelled++;
     // Most deadlines are cancelled long before they are due.
-    if (cancelled > FEW && cancelled > events.size() / 2) {
+    if (cancelled > MAX_CANCELLED && cancelled > events.size() / 2) {
       events.removeIf(each -> each.cancelled);
       cancelled = 0;
     }
   }
 
-  /** What a frozen host had put off, in the order in which it was due. */
+  /** Schedules deferred events again, in their original order. */
   void resume(List<Event> deferred) {
     for (Event event : new ArrayList<>(deferred)) {
       if (!event.cancelled) {
@@ -296,7 +295,7 @@ final class EventLoop {
     deferred.clear();
   }
 
-  /** The next event; false where there is none before the limit, which then is the time. */
+  /** Runs the next event. If none is due by the limit, advances to the limit and returns false. */
   boolean step(long limit) {
     Event event = events.peek();
     if (event == null || event.at > limit) {
@@ -316,12 +315,12 @@ final class EventLoop {
     if (host != null && !host.stopped().isEmpty() && waitsBehind(event, host)) {
       return true;
     }
-    if (steps >= mostSteps) {
+    if (steps >= stepLimit) {
       cut = true;
       return false;
     }
     steps++;
-    if (steps > MOST_STEPS) {
+    if (steps > MAX_STEPS) {
       violated("I19", "something goes on for ever: " + event.what);
     }
     mix(now);
@@ -356,9 +355,9 @@ final class EventLoop {
     conclude(event, host, thrown);
   }
 
-  // ---- tasks stopped in the middle ---------------------------------------------------------
+  // ---- paused tasks -------------------------------------------------------------------------
 
-  /** A process passes a point at which its task may be stopped; that task alone pays attention. */
+  /** Called when a process passes a pause point. Only a task that runs on a strand can pause. */
   void pass(Host host, Point point, String what, String more) {
     Strand running = current;
     if (running != null && running.host() == host) {
@@ -366,19 +365,19 @@ final class EventLoop {
     }
   }
 
-  /** What runs now was stopped in the middle: what it does may have been decided long before. */
+  /** Returns whether the running task was paused, so that it may act on an old decision. */
   boolean hasBeenStopped() {
     Strand running = current;
     return running != null && running.hasBeenStopped();
   }
 
-  /** What runs now is a task of a process that is gone: nothing that it still does happens. */
+  /** Returns whether the running task's process has died, so that its actions have no effect. */
   boolean isEnding() {
     Strand running = current;
     return running != null && running.isDying();
   }
 
-  /** On the strand's own thread, which waits from here on. */
+  /** Records a pause. Called on the strand's thread, which then blocks. */
   void stopped(Strand strand, Point point, String where, Aim aim) {
     Host host = strand.host();
     note(
@@ -391,12 +390,15 @@ final class EventLoop {
             aim.pauseNanos() / 1_000_000));
     stops.merge(point, 1, Integer::sum);
     host.stopped().add(strand);
-    stopped.put(strand, goOnIn(strand, aim.pauseNanos()));
+    stopped.put(strand, resumeAfter(strand, aim.pauseNanos()));
   }
 
-  /** The event cannot be cancelled: a frozen host may have put it off. So it has a number. */
-  private long goOnIn(Strand strand, long nanos) {
-    long number = ++goings;
+  /**
+   * Schedules the resumption and returns its id. A frozen host may defer the event, so it is
+   * superseded by a newer id instead of being cancelled.
+   */
+  private long resumeAfter(Strand strand, long nanos) {
+    long number = ++resumeIds;
     Host host = strand.host();
     var _ =
         add(
@@ -404,7 +406,7 @@ final class EventLoop {
             random.nextInt(),
             host,
             host.life(),
-            GOES_ON,
+            RESUME,
             () -> {
               if (Objects.equals(stopped.get(strand), number)) {
                 goOn(strand);
@@ -432,7 +434,9 @@ final class EventLoop {
     }
   }
 
-  /** Whether it would run on the thread of a task that is stopped; then it waits for that. */
+  /**
+   * Queues the event behind a paused task that uses the same thread, and returns whether it did.
+   */
   private static boolean waitsBehind(Event event, Host host) {
     OnThread thread = threadOf(event.what);
     if (thread != OnThread.TIMER && thread != OnThread.NETWORK) {
@@ -447,7 +451,7 @@ final class EventLoop {
     return false;
   }
 
-  /** The process of this host is gone: its tasks that were stopped come to their end. */
+  /** Ends the paused tasks of a host whose process has died. */
   void abandon(Host host) {
     host.setAim(null);
     for (Strand strand : List.copyOf(host.stopped())) {
@@ -460,17 +464,17 @@ final class EventLoop {
     goOn(strand);
   }
 
-  /** All tasks that are stopped go on now. */
+  /** Resumes all paused tasks. */
   void goOn() {
-    stopped.replaceAll((strand, number) -> goOnIn(strand, 0));
+    stopped.replaceAll((strand, number) -> resumeAfter(strand, 0));
   }
 
-  /** How many tasks were stopped in the middle, by where. */
+  /** Returns the number of pauses at each point. */
   Map<Point, Integer> stops() {
     return stops;
   }
 
-  /** Nothing happens any more. */
+  /** Ends all paused tasks and releases their threads. */
   void close() {
     List.copyOf(stopped.keySet()).forEach(this::end);
     idle.forEach(Strand::close);

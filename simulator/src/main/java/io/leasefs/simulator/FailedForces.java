@@ -7,20 +7,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The rule of protocol section 6 that an fsync error fails the replica. One that goes on has lost
- * nothing until its machine loses power, and then the other members hide it.
+ * Checks that an fsync error fails the replica (protocol section 6). This needs its own check: a
+ * replica that continues loses nothing until a power failure, and then the other members mask the
+ * loss.
  */
 final class FailedForces {
   private record Failure(Life life, StoredChunk copy, String file) {}
 
   private final EventLoop loop;
-  private final List<Failure> unheeded = new ArrayList<>();
+  private final List<Failure> unhandled = new ArrayList<>();
 
   FailedForces(EventLoop loop) {
     this.loop = loop;
   }
 
-  /** The force of this file has failed at a chunkserver. */
+  /** Records a failed fsync of a file on a chunkserver. */
   void failed(Host host, String file) {
     Life life = host.life();
     ChunkServer server = life == null ? null : life.service(ChunkServer.class);
@@ -32,15 +33,15 @@ final class FailedForces {
       if (copy.stored() instanceof StoredChunk stored
           && SeenJournal.nameOf(stored.handle()).equals(journal)
           && copy.core().certainty() != Certainty.DAMAGED) {
-        unheeded.add(new Failure(life, stored, file));
+        unhandled.add(new Failure(life, stored, file));
       }
     }
   }
 
-  /** Between two tasks: a queue that has nothing left to do has heard of its failure. */
+  /** Runs between tasks. An idle action queue must have handled its failure by then. */
   void check() {
-    unheeded.removeIf(one -> !one.life().isAlive() || one.copy().queue().isFailed());
-    for (Failure one : unheeded) {
+    unhandled.removeIf(one -> !one.life().isAlive() || one.copy().queue().isFailed());
+    for (Failure one : unhandled) {
       Host host = one.life().host();
       if (host.stopped().isEmpty() && one.copy().queue().isQuiet(0)) {
         loop.violated("I6", host + " goes on with " + one.file() + ", of which a force has failed");

@@ -22,7 +22,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** A chunkserver as another host sees it: every call and stream goes over the wires. */
+/** A chunkserver stub that sends every call and stream over the simulated network. */
 final class FarChunkServer implements ChunkApi {
   private static final long CALL_NANOS = 5_000_000_000L;
 
@@ -38,8 +38,8 @@ final class FarChunkServer implements ChunkApi {
   }
 
   /**
-   * @param refusesRead asked at each read: it does not come through, so another server is asked
-   * @param readSent told of each that is sent
+   * @param refusesRead whether to fail the next read, so that the client tries another server
+   * @param readSent receives each read request that is sent
    */
   FarChunkServer(
       Wires wires,
@@ -108,7 +108,7 @@ final class FarChunkServer implements ChunkApi {
     };
   }
 
-  /** A receiver has a buffer of its own. */
+  /** Copies the payload, because a receiver has its own buffer. */
   private static Frame received(Frame frame) {
     return new Frame(
         frame.file(),
@@ -129,7 +129,7 @@ final class FarChunkServer implements ChunkApi {
 
   private static ByteBuffer copy(ByteBuffer payload) {
     if (payload.hasArray()) {
-      // Nothing is filled with zeros first.
+      // Avoids zeroing the new array first.
       int from = payload.arrayOffset() + payload.position();
       return ByteBuffer.wrap(Arrays.copyOfRange(payload.array(), from, from + payload.remaining()));
     }
@@ -191,9 +191,9 @@ final class FarChunkServer implements ChunkApi {
                             line.up(
                                 answer.getClass().getSimpleName(),
                                 () -> {
-                                  PeerMessage come = up.arriving(answer);
-                                  watch.arrives(sender, come);
-                                  answers.accept(come);
+                                  PeerMessage delivered = up.arriving(answer);
+                                  watch.arrives(sender, delivered);
+                                  answers.accept(delivered);
                                 });
                           },
                           line::cut);
@@ -214,9 +214,9 @@ final class FarChunkServer implements ChunkApi {
         stream.send(
             sent.getClass().getSimpleName(),
             end -> {
-              PeerMessage come = down.arriving(sent);
-              watch.arrives(server, come);
-              end.send(come);
+              PeerMessage delivered = down.arriving(sent);
+              watch.arrives(server, delivered);
+              end.send(delivered);
             });
       }
 
@@ -250,7 +250,7 @@ final class FarChunkServer implements ChunkApi {
         parts);
   }
 
-  /** A read comes to a chunkserver, which is judged by how it serves it. */
+  /** Delivers a read to a chunkserver and checks how it is served. */
   static CompletableFuture<ReadEnd> served(
       ChunkApi chunks,
       ServerId server,
@@ -278,7 +278,7 @@ final class FarChunkServer implements ChunkApi {
         parts);
   }
 
-  /** Parts and then an end; a stream that breaks is a failure. */
+  /** Makes a server-streaming call, which fails if the stream breaks. */
   private <P, T> CompletableFuture<T> fetch(
       String what,
       BiFunction<ChunkApi, Sink<P>, CompletableFuture<T>> asks,

@@ -21,12 +21,12 @@ import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A master as another host sees it: every call and stream goes over the wires. */
+/** A master stub that sends every call and stream over the simulated network. */
 final class FarMaster implements ClusterApi {
   private static final long REGISTER_NANOS = 2_000_000_000L;
   private static final long CALL_NANOS = 5_000_000_000L;
 
-  /** What a master offers on its host. */
+  /** The services of a master process. */
   record Services(MasterApi clients, AdminApi operators, ClusterApi chunkservers) {}
 
   private final Wires wires;
@@ -45,8 +45,8 @@ final class FarMaster implements ClusterApi {
     this.operators = proxy(AdminApi.class);
   }
 
-  /** A heartbeat that a master has got, when, and what the log gave its server then. */
-  private record Came(
+  /** A received heartbeat, its times, and the leases that the log assigned to its server then. */
+  private record ReceivedHeartbeat(
       Heartbeat.Request request,
       long sentBootNanos,
       long nanos,
@@ -60,7 +60,7 @@ final class FarMaster implements ClusterApi {
     return operators;
   }
 
-  /** All methods of both are calls with one answer. */
+  /** Creates a stub for an interface whose methods are all unary calls. */
   private <A> A proxy(Class<A> api) {
     Object proxy =
         Proxy.newProxyInstance(
@@ -106,7 +106,7 @@ final class FarMaster implements ClusterApi {
     return api.cast(proxy);
   }
 
-  @SuppressWarnings("unchecked") // every method of the interfaces answers such a future
+  @SuppressWarnings("unchecked") // every method of these interfaces returns a future
   private static CompletableFuture<Object> answer(Object returned) {
     return (CompletableFuture<Object>) returned;
   }
@@ -136,7 +136,7 @@ final class FarMaster implements ClusterApi {
   @Override
   public HeartbeatStream heartbeat(
       Consumer<Heartbeat.Response> responses, Consumer<String> broken) {
-    Map<Long, Came> received = new HashMap<>();
+    Map<Long, ReceivedHeartbeat> received = new HashMap<>();
     Wires.Stream<HeartbeatStream> stream =
         wires.open(
             from,
@@ -175,7 +175,8 @@ final class FarMaster implements ClusterApi {
             end -> {
               received.put(
                   request.sequence(),
-                  new Came(request, sentBootNanos, wires.now(), watch.given(request.server())));
+                  new ReceivedHeartbeat(
+                      request, sentBootNanos, wires.now(), watch.given(request.server())));
               end.send(request);
             });
       }
@@ -187,10 +188,10 @@ final class FarMaster implements ClusterApi {
     };
   }
 
-  /** A response leaves its master. */
+  /** Checks and sends a heartbeat response. */
   private void respond(
       Wires.Line line,
-      @Nullable Came came,
+      @Nullable ReceivedHeartbeat came,
       Heartbeat.Response response,
       Consumer<Heartbeat.Response> responses) {
     if (wires.isEnding()) {
@@ -207,7 +208,7 @@ final class FarMaster implements ClusterApi {
       watch.renews(response, came.nanos());
       watch.sessions().renewalLeaves(came.request().session(), came.nanos());
     }
-    // A change that is logged meanwhile is a task of the control loop later.
+    // A change logged in the meantime reaches the control loop in a later task.
     Set<ChunkHandle> given = renews ? both(came.given(), watch.given(server)) : null;
     line.up(
         "answer",

@@ -14,48 +14,51 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What protocol sections 4 and 6 want fsynced first, asked of the disk at the moment when a server
- * counts on it. A power cut would have to strike within milliseconds to show the same.
+ * Checks that the data which protocol sections 4 and 6 require to be fsynced is durable when a
+ * server relies on it. A power failure would expose such a bug only within a few milliseconds.
  */
 final class ForceRules {
   private record Start(ServerId server, ChunkHandle chunk, long version) {}
 
   private final EventLoop loop;
   private final Map<ServerId, SimulatedDisk> disks = new HashMap<>();
-  private final Set<Start> told = new HashSet<>();
+  private final Set<Start> reported = new HashSet<>();
 
-  /** Journals of chunks that have had a WRITE or TRUNCATE: no others need be read for those. */
+  /** Journals of chunks with a WRITE or TRUNCATE, the only ones that {@link #forces} must read. */
   private final Set<String> overwritten = new HashSet<>();
 
   ForceRules(EventLoop loop) {
     this.loop = loop;
   }
 
-  /** This server is judged: its disk holds what it is given. */
+  /** Enables the checks for a server whose disk is reliable. */
   void watch(ServerId server, SimulatedDisk disk) {
     disks.put(server, disk);
   }
 
-  /** This server's disk may lose or spoil what it is given: it is judged no more. */
+  /** Disables the checks for a server whose disk may lose or corrupt writes. */
   void excuse(ServerId server) {
     disks.remove(server);
   }
 
-  /** A copy sends something to a peer. */
+  /** Called when a replica sends a message to a peer. */
   void sends(PeerMessage message) {
     if (SealRules.isOverwrite(message)) {
       overwritten.add(SeenJournal.nameOf(message.chunk()));
     }
   }
 
-  /** A version start is told to the master: its record is forced. */
+  /**
+   * Checks that a version start's journal record is fsynced before it is reported to the master.
+   */
   void tells(ServerId server, Heartbeat.VersionStarted start, @Nullable ReplicaCore core) {
     SimulatedDisk disk = disks.get(server);
-    // Who has promised more since may have cut that record, and been given it again.
+    // A replica that has since promised a later version may have truncated the record and received
+    // it again.
     if (disk == null
         || core == null
         || core.report().promised() != start.version()
-        || !told.add(new Start(server, start.chunk(), start.version()))) {
+        || !reported.add(new Start(server, start.chunk(), start.version()))) {
       return;
     }
     String journal = SeenJournal.nameOf(start.chunk());
@@ -74,8 +77,8 @@ final class ForceRules {
   }
 
   /**
-   * A file is about to be forced. What a journal names as applied is never cut, so all payload
-   * below it that lies in the data file alone has been forced before.
+   * Called before a file is fsynced. Mutations that a journal marks as applied are never rolled
+   * back, so any of their payload that is only in the data file must already be fsynced.
    */
   void forces(ServerId server, String name) {
     SimulatedDisk disk = overwritten.contains(name) ? disks.get(server) : null;
@@ -102,7 +105,7 @@ final class ForceRules {
     }
   }
 
-  /** How far such payload reaches, at least: what was cut or truncated since does not count. */
+  /** Returns a lower bound on the end of that payload, excluding data rolled back or truncated. */
   private static long appliedInPlace(List<SeenJournal.Entry> entries) {
     long applied =
         entries.stream()

@@ -7,14 +7,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One machine: clocks of its own, at most one process, and the power to freeze.
+ * A simulated machine with its own clocks and at most one process.
  *
- * <p>Both clocks drift alike, and neither ever goes back. While the machine is suspended the
- * monotonic clock stands still and the boot clock goes on; a frozen machine (or process) only does
- * nothing, its clocks go on. The wall clock is whatever somebody set it to.
+ * <p>The monotonic and boot clocks drift at the same rate and never go back. While the machine is
+ * suspended, only the boot clock advances. A frozen machine or process runs nothing, but both
+ * clocks advance. The wall clock can be set to any value.
  */
 final class Host {
-  /** What a process on this machine makes of the two clocks, as in production. */
+  /** Determines how a process combines the two clocks, as in production. */
   enum Role {
     MASTER,
     CHUNKSERVER,
@@ -28,7 +28,7 @@ final class Host {
   private final long driftPpm;
   private final List<EventLoop.Event> deferred = new ArrayList<>();
 
-  /** Tasks that were stopped in the middle. */
+  /** Paused tasks. */
   private final List<Strand> stopped = new ArrayList<>();
 
   private @Nullable Aim aim;
@@ -37,10 +37,10 @@ final class Host {
   private boolean powered = true;
   private long wallStepMillis;
 
-  /** What the boot clock showed when the machine was suspended; negative: it is not. */
+  /** The boot clock at the start of the suspension, or negative if not suspended. */
   private long suspendedAtNanos = -1;
 
-  /** How long it has ever been suspended, on its own clock. */
+  /** The total time spent suspended, on this host's clock. */
   private long asleepNanos;
 
   Host(String name, Role role, EventLoop loop, long offsetNanos, long driftPpm) {
@@ -63,25 +63,25 @@ final class Host {
     return loop;
   }
 
-  // ---- clocks ------------------------------------------------------------------------------
+  // ---- clocks -------------------------------------------------------------------------------
 
-  /** CLOCK_BOOTTIME: goes on whatever happens. */
+  /** CLOCK_BOOTTIME, which always advances. */
   long bootNanos() {
     long now = loop.now();
     return offsetNanos + now + now * driftPpm / 1_000_000;
   }
 
-  /** CLOCK_MONOTONIC: stands still while the machine is suspended. */
+  /** CLOCK_MONOTONIC, which stops while the machine is suspended. */
   long monotonicNanos() {
     return (suspendedAtNanos < 0 ? bootNanos() : suspendedAtNanos) - asleepNanos;
   }
 
-  /** How long the machine has ever been suspended, on its own clock. */
+  /** Returns the total time spent suspended, on this host's clock. */
   long asleepNanos() {
     return asleepNanos;
   }
 
-  /** The clock that a process which starts now goes by. */
+  /** Creates the clock for a new process. */
   LongSupplier clock() {
     return switch (role) {
       case MASTER -> LeaseClocks.grantor(this::monotonicNanos, this::bootNanos);
@@ -90,13 +90,13 @@ final class Host {
     };
   }
 
-  /** What the process that runs here takes for the time; without one, the boot clock. */
+  /** Returns the running process's time, or the boot clock if no process runs. */
   long nanos() {
     Life running = life;
     return running == null ? bootNanos() : running.nanos();
   }
 
-  /** Somebody sets this machine's wall clock: so far from the true one. */
+  /** Sets the wall clock's offset from the true time. */
   void setWallStep(long millis) {
     wallStepMillis = millis;
   }
@@ -105,14 +105,14 @@ final class Host {
     return wallStepMillis;
   }
 
-  /** How long the world takes for so much of this machine's clocks; rounded up. */
+  /** Converts a duration on this host's clocks to true time, rounding up. */
   long trueNanos(long localNanos) {
     return (long) Math.ceil(localNanos / (1 + driftPpm / 1e6)) + 1;
   }
 
-  // ---- its process -------------------------------------------------------------------------
+  // ---- process ------------------------------------------------------------------------------
 
-  /** The process that runs here, if one does. */
+  /** Returns the running process, or null. */
   @Nullable Life life() {
     return life;
   }
@@ -127,7 +127,7 @@ final class Host {
     return begun;
   }
 
-  /** The process is gone at once. */
+  /** Kills the running process and returns it, or null if there is none. */
   @Nullable Life end() {
     Life ended = life;
     if (ended != null) {
@@ -141,12 +141,12 @@ final class Host {
     powered = on;
   }
 
-  /** False after a power cut until a process starts: nobody answers for the dead one. */
+  /** False from a power failure until a process starts. Such a host does not reset connections. */
   boolean isPowered() {
     return powered;
   }
 
-  // ---- standing still ----------------------------------------------------------------------
+  // ---- freezing and suspension --------------------------------------------------------------
 
   boolean isFrozen() {
     return frozen;
@@ -156,7 +156,7 @@ final class Host {
     frozen = true;
   }
 
-  /** The machine goes to sleep: it does nothing, and one of its clocks stops. */
+  /** Freezes the machine and stops its monotonic clock. */
   void suspend() {
     if (suspendedAtNanos < 0) {
       suspendedAtNanos = bootNanos();
@@ -164,7 +164,7 @@ final class Host {
     frozen = true;
   }
 
-  /** It goes on, whatever it was that stopped it. */
+  /** Resumes a frozen or suspended machine. */
   void thaw() {
     if (suspendedAtNanos >= 0) {
       asleepNanos += bootNanos() - suspendedAtNanos;
@@ -180,9 +180,9 @@ final class Host {
     deferred.add(event);
   }
 
-  // ---- tasks stopped in the middle ---------------------------------------------------------
+  // ---- paused tasks -------------------------------------------------------------------------
 
-  /** What one of the next tasks is to be stopped at; null: at nothing. */
+  /** Returns where to pause one of the next tasks, or null for no pause. */
   @Nullable Aim aim() {
     return aim;
   }
@@ -191,7 +191,7 @@ final class Host {
     aim = newAim;
   }
 
-  /** The tasks that are stopped in the middle, the first to stop first. */
+  /** Returns the paused tasks, in the order in which they paused. */
   List<Strand> stopped() {
     return stopped;
   }

@@ -10,52 +10,51 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Reads that nobody waits for any more: what a client has asked comes once more, later, at the same
- * or another member, in the same or another mode. Nobody sees what it is told; it is judged by
- * {@link ReadRules}. So there are readers with layouts of any age, also where clients have given up
- * or learnt better.
+ * Replays client reads after a delay, possibly at another member or in another mode. Only {@link
+ * ReadRules} sees the responses. This produces reads with arbitrarily old layouts, even after the
+ * clients have given up or refreshed theirs.
  */
 final class LateReads {
   private static final long MILLI = 1_000_000;
 
-  /** A read of so many comes once more. */
+  /** One in this many reads is replayed. */
   private static final int ONE_IN = 3;
 
-  private static final Sink<ReadPart> NOBODY = part -> {};
+  private static final Sink<ReadPart> DISCARD = part -> {};
 
   private final EventLoop loop;
   private final SimulatedWorld world;
   private final Random random;
-  private final long mostNanos;
+  private final long maxDelayNanos;
 
   /**
-   * @param random a source of chance of its own
-   * @param ttlNanos of servers' sessions: a read may be twice as late
+   * @param random a separate random source
+   * @param ttlNanos the server session TTL; a read is delayed by up to twice this
    */
   LateReads(EventLoop loop, SimulatedWorld world, Random random, long ttlNanos) {
     this.loop = loop;
     this.world = world;
     this.random = random;
-    this.mostNanos = 2 * ttlNanos;
+    this.maxDelayNanos = 2 * ttlNanos;
   }
 
-  /** A client sends a read. */
+  /** Called when a client sends a read. */
   void sent(ReadRequest request) {
     if (random.nextInt(ONE_IN) > 0) {
       return;
     }
-    long most =
+    long maxDelay =
         switch (random.nextInt(3)) {
           case 0 -> 5 * MILLI;
           case 1 -> 200 * MILLI;
-          default -> mostNanos;
+          default -> maxDelayNanos;
         };
     ReadMode mode = random.nextInt(4) == 0 ? ReadMode.STRICT : request.mode();
     List<ServerId> members = world.checks().cluster.membersOf(request.chunk(), request.version());
     if (members.isEmpty()) {
       return;
     }
-    // Who is no primary answers no strict read.
+    // Only the primary answers strict reads.
     ServerId at =
         mode == ReadMode.STRICT ? members.getFirst() : members.get(random.nextInt(members.size()));
     ReadRequest late =
@@ -63,14 +62,14 @@ final class LateReads {
             request.chunk(), request.version(), request.seal(), request.offset(), 1, mode);
     Host host = world.chunkNode(at).host();
     loop.post(
-        host, (long) (random.nextDouble() * most), "late read", () -> arrives(host, at, late));
+        host, (long) (random.nextDouble() * maxDelay), "late read", () -> arrives(host, at, late));
   }
 
   private void arrives(Host host, ServerId at, ReadRequest request) {
     Life life = host.life();
     ChunkApi chunks = life == null ? null : life.service(ChunkApi.class);
     if (chunks != null) {
-      var _ = FarChunkServer.served(chunks, at, request, NOBODY, world.checks(), loop::isEnding);
+      var _ = FarChunkServer.served(chunks, at, request, DISCARD, world.checks(), loop::isEnding);
     }
   }
 }

@@ -6,8 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The rule of protocol section 7 for cached layouts: their age counts from when they were asked
- * for. One that counts as younger is wrong only for as long as its answer was on its way.
+ * Checks that a cached layout's age counts from when it was requested (protocol section 7). This
+ * needs its own check, because counting from the response is wrong only by the response's latency.
  */
 final class LayoutRules {
   private final EventLoop loop;
@@ -19,13 +19,13 @@ final class LayoutRules {
     this.loop = loop;
   }
 
-  /** A request for a file's layout leaves a client. */
+  /** Called when a client sends a layout request. */
   void asks(Host client) {
     // Reading the clock can pause this task while later requests are recorded.
     asked.merge(client, client.nanos(), Math::max);
   }
 
-  /** A client has read this file by its cache. */
+  /** Checks the cache entry through which a client has read a file. */
   void hasRead(Host client, FileId file, LocationCache cache) {
     long late = cache.find(file, 0, Long.MIN_VALUE).askedAt() - asked.getOrDefault(client, 0L);
     if (late > 0) {

@@ -31,7 +31,7 @@ final class LeaseRules {
   private final long guardNanos;
   private final boolean clocksInBound;
 
-  /** A smallest gap where there was none. */
+  /** The minimum gap when no handover has occurred. */
   static final long NONE = Long.MAX_VALUE;
 
   private record Standing(long leaseEnd, List<Heartbeat.HeldLease> leases) {}
@@ -43,14 +43,14 @@ final class LeaseRules {
     }
   }
 
-  /** A lease as its holder has it, or had it last. */
+  /** The holder's latest view of a lease. */
   private static final class Hold {
     private final long version;
 
-    /** True time at which the holder stops. */
+    /** The true time at which the holder stops using the lease. */
     private long end;
 
-    /** It has stopped before its lease ran out: gave it back, lost its session, or died. */
+    /** Whether the lease ended early: the holder released it, lost its session or died. */
     private boolean early;
 
     Hold(long version) {
@@ -65,10 +65,10 @@ final class LeaseRules {
     }
   }
 
-  /** Leases that their holder said it would not use any more. */
+  /** Leases that their holders have released. */
   private final Set<ServerVersion> givenBack = new HashSet<>();
 
-  /** Leases by the incarnation that was told of them, and in no older term than it follows. */
+  /** Leases by the incarnation that received them. Grants from stale terms are excluded. */
   private final Set<ServerVersion> granted = new HashSet<>();
 
   private final Map<ServerId, Standing> standing = new TreeMap<>();
@@ -84,7 +84,7 @@ final class LeaseRules {
   private final Map<ServerId, Long> terms = new TreeMap<>();
   private @Nullable CommittedSince committedSince;
 
-  /** An entry has ended leases, and nobody has looked yet. */
+  /** Whether a log entry has ended leases since the last check. */
   private boolean leasesEnd;
 
   private @Nullable Granting granting;
@@ -110,7 +110,7 @@ final class LeaseRules {
     this.clocksInBound = clocksInBound;
   }
 
-  /** The servers that got the newest lease of some chunk. */
+  /** Returns the servers that were granted the newest lease of some chunk. */
   List<ServerId> primaries() {
     return List.copyOf(new TreeSet<>(newest.values()));
   }
@@ -126,14 +126,14 @@ final class LeaseRules {
   }
 
   /**
-   * The shortest time between the end of a lease that ran out, on its holder's clock, and the grant
-   * of its chunk to another server: true time, nanoseconds; {@link #NONE}: there was no such gap.
+   * Returns the shortest true time, in nanoseconds, between a lease's expiry at its holder and the
+   * grant of its chunk to another server, or {@link #NONE} if that never happened.
    */
   long handOverNanos() {
     return handOverNanos;
   }
 
-  /** Likewise for leases that ended earlier: given back, revoked, or their holder died. */
+  /** Like {@link #handOverNanos}, for leases that were released, revoked or lost in a crash. */
   long earlyHandOverNanos() {
     return earlyHandOverNanos;
   }
@@ -161,7 +161,7 @@ final class LeaseRules {
     holds.getOrDefault(id, Map.of()).values().forEach(hold -> hold.stop(loop.now()));
   }
 
-  /** A chunkserver's session has done something. */
+  /** Called after each task of a chunkserver's session. */
   void sessionStepped(ServerId id) {
     ChunkServer server = cluster.servers.get(id);
     if (server == null) {
@@ -202,7 +202,7 @@ final class LeaseRules {
     known.putAll(valid);
   }
 
-  /** I2 once more, from the other side: when did the earlier holders of this chunk stop? */
+  /** Checks I2 at the time of a grant: all earlier holders of the chunk must have stopped. */
   private void handedOver(LeaseGrant grant, ServerId primary) {
     if (!clocksInBound) {
       return;
@@ -239,8 +239,8 @@ final class LeaseRules {
   }
 
   /**
-   * I1: at any instant at most one valid holder per chunk that it has not sealed. I12: none uses
-   * what it gave back. I13: nor what another incarnation of it was granted, or nobody.
+   * I1: an unsealed chunk has at most one valid holder at any instant. I12: no server uses a lease
+   * that it released. I13: no server uses a lease that was not granted to its current incarnation.
    */
   void onePrimary() {
     Map<ChunkHandle, Holder> holders = new HashMap<>();
@@ -278,8 +278,8 @@ final class LeaseRules {
   }
 
   /**
-   * I2: the log has ended no lease that is valid at its holder. Who is granted the next one would
-   * show the same, later.
+   * I2: the log must not end a lease that is still valid at its holder. The next grant would expose
+   * the same bug, but later.
    */
   private void isLogged(ServerId holder, Heartbeat.HeldLease lease) {
     if (!clocksInBound
@@ -307,7 +307,7 @@ final class LeaseRules {
     leasesEnd = true;
   }
 
-  /** Some task is over: where leases have ended in the log, they must have with their holders. */
+  /** Called after a task. Leases that have ended in the log must have ended at their holders. */
   void leasesMayHaveEnded() {
     if (leasesEnd) {
       leasesEnd = false;
@@ -320,21 +320,21 @@ final class LeaseRules {
     boolean holds(long instant, long term);
   }
 
-  /** Told of each grant as it leaves a master for the first time. */
+  /** Notified when a master first sends each grant. */
   interface Granting {
     /**
-     * A grant leaves.
+     * Called when a grant is sent.
      *
-     * @param termNanos how long this leader's term has been heard of
+     * @param termNanos the time since this leader's term was first observed
      */
     void leaves(ServerId leader, ServerId to, long termNanos);
   }
 
-  void onGrant(Granting told) {
-    granting = told;
+  void onGrant(Granting listener) {
+    granting = listener;
   }
 
-  /** There are several masters: each renewal needs an entry of its leader's term. */
+  /** With several masters, requires a committed entry of the leader's term for each renewal. */
   void renewalsNeed(@Nullable CommittedSince entry) {
     committedSince = entry;
   }
@@ -374,7 +374,7 @@ final class LeaseRules {
             });
   }
 
-  /** What is of an older term than the server follows already gives it nothing (section 2). */
+  /** Records a response at its chunkserver. One from a stale term grants nothing (section 2). */
   void heard(
       ServerId by,
       long incarnation,
@@ -397,7 +397,10 @@ final class LeaseRules {
     }
   }
 
-  /** E4: what the log does not give is not renewed, unless the same response takes it away. */
+  /**
+   * E4: a renewal covers only leases that the log assigns to the server, apart from those that the
+   * same response revokes.
+   */
   private void renewed(ServerId id, ChunkServer server) {
     Host host = requireNonNull(cluster.hosts.get(id));
     long end = host.bootNanos() + (server.leaseEndNanos() - host.nanos());
@@ -421,7 +424,7 @@ final class LeaseRules {
       if (committedSince == null) {
         loop.violated("I3", "a master of term " + response.term() + " speaks after " + highestTerm);
       }
-      // It was replaced and does not know it; what it says counts where it is believed: I1.
+      // A deposed leader that does not know it yet. I1 covers servers that act on its response.
       return;
     }
     if (leads && response.term() > highestTerm) {
@@ -449,7 +452,9 @@ final class LeaseRules {
     }
   }
 
-  /** I2: each holder's end, guard included, comes before a conflicting lease leaves the master. */
+  /**
+   * I2: every holder's lease, including the guard time, ends before a conflicting grant is sent.
+   */
   private void guarded(LeaseGrant grant, ServerId primary) {
     for (Map.Entry<ServerId, ChunkServer> each : cluster.servers.entrySet()) {
       if (!clocksInBound || each.getKey().equals(primary)) {
@@ -488,11 +493,11 @@ final class LeaseRules {
       loop.violated(
           "I3", request.server() + " follows term " + request.highestTerm() + " after " + term);
     }
-    request.released().forEach(name -> givesBack(request, name));
-    request.revocationsAcknowledged().forEach(name -> givesBack(request, name));
+    request.released().forEach(name -> recordRelease(request, name));
+    request.revocationsAcknowledged().forEach(name -> recordRelease(request, name));
   }
 
-  private void givesBack(Heartbeat.Request request, Heartbeat.LeaseName name) {
+  private void recordRelease(Heartbeat.Request request, Heartbeat.LeaseName name) {
     givenBack.add(new ServerVersion(request.server(), request.incarnation(), name));
     Hold hold = holds.getOrDefault(request.server(), Map.of()).get(name.chunk());
     if (hold != null && hold.version <= name.version()) {

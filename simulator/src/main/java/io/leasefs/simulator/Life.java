@@ -9,12 +9,12 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** One process, from its start to its death: what it stands on, and what it offers to others. */
+/** One run of a simulated process: its clock, timers and executors, and the service it offers. */
 final class Life implements Clock, Scheduler, RandomSource {
-  /** Tasks that time has come for. */
+  /** The event name of timer tasks. */
   static final String TIMER = "timer";
 
-  /** Tasks that wait for the disk. */
+  /** The event name of disk tasks. */
   static final String DISK = "disk";
 
   private static final long MICRO = 1_000;
@@ -27,7 +27,7 @@ final class Life implements Clock, Scheduler, RandomSource {
   private boolean alive = true;
   private @Nullable Object service;
 
-  /** Until when the disk answers nothing. */
+  /** The true time until which the disk is stalled. */
   private long stalledUntil;
 
   Life(Host host, Object purpose) {
@@ -49,7 +49,7 @@ final class Life implements Clock, Scheduler, RandomSource {
     alive = false;
   }
 
-  /** What the starter of this process knows it by. */
+  /** Returns the tag that the process was started with. */
   Object purpose() {
     return purpose;
   }
@@ -58,7 +58,7 @@ final class Life implements Clock, Scheduler, RandomSource {
     service = offered;
   }
 
-  /** What this process offers of that kind; null where it is still starting, or never does. */
+  /** Returns the process's service of this type, or null if it has none or is still starting. */
   <T> @Nullable T service(Class<T> type) {
     return type.isInstance(service) ? type.cast(service) : null;
   }
@@ -87,7 +87,7 @@ final class Life implements Clock, Scheduler, RandomSource {
     return new Timer(Math.max(0, delayNanos), late, task);
   }
 
-  /** Something that is due on the monotonic clock: it waits for a machine that is suspended. */
+  /** A timer on the monotonic clock, so it is delayed while the machine is suspended. */
   private final class Timer implements Cancellable, Runnable {
     private final long dueNanos;
     private final Runnable task;
@@ -118,7 +118,7 @@ final class Life implements Clock, Scheduler, RandomSource {
     }
   }
 
-  /** Many threads: tasks run in any order, each as one event. */
+  /** Returns a simulated thread pool. Tasks run in any order, each as one event. */
   Executor pool(String what) {
     return task -> {
       loop.pass(host, Point.BEFORE_HAND_ON, "to", what);
@@ -128,7 +128,7 @@ final class Life implements Clock, Scheduler, RandomSource {
     };
   }
 
-  /** Many threads that wait for the disk. */
+  /** Returns a simulated thread pool with disk latency. */
   Executor diskPool() {
     return task -> {
       loop.pass(host, Point.BEFORE_HAND_ON, "to", DISK);
@@ -142,12 +142,12 @@ final class Life implements Clock, Scheduler, RandomSource {
     };
   }
 
-  /** The disk is silent for so long. */
+  /** Stalls the disk for the given time. */
   void stallDisk(long nanos) {
     stalledUntil = loop.now() + nanos;
   }
 
-  /** One thread: tasks run one after another, each as one event. */
+  /** Returns a simulated single thread. Tasks run in order, each as one event. */
   Executor lane(String what) {
     return new Lane(what);
   }

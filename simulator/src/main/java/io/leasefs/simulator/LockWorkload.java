@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Clients compete for one lock. They release it, revoke it, stop waiting, or lose contact for good
+ * Clients compete for one lock. They release it, revoke it, stop waiting, or disconnect permanently
  * while they hold it. Each grant is checked against all earlier holders, dead ones included.
  */
 final class LockWorkload {
@@ -90,7 +90,7 @@ final class LockWorkload {
   }
 
   /**
-   * Unlike the clock of a {@link Life}, reading this one never stops a task, so checks can use it.
+   * Unlike the clock of a {@link Life}, reading this one never pauses a task, so checks can use it.
    */
   private record HostClock(Life life) implements Clock {
     @Override

@@ -13,8 +13,8 @@ final class MasterBackup {
   private final long step;
 
   /**
-   * @param term of the last entry in the state
-   * @param step the number of the event in which it is taken
+   * @param term the term of the last entry in the state
+   * @param step the number of the event in which the backup is taken
    */
   MasterBackup(ReplicatedState state, long term, long step) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();

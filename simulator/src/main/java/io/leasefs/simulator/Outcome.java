@@ -7,33 +7,33 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What one run was.
+ * The result of one run.
  *
- * @param seed decides all of it
- * @param digest of everything that happened: the same for the same seed and program
- * @param events how many events were run
- * @param simulatedNanos how much time passed in the world
+ * @param seed the seed, which determines the whole run
+ * @param digest a hash of all events, equal for the same seed and program
+ * @param events how many events ran
+ * @param simulatedNanos the elapsed simulated time
  * @param acknowledged records whose append was acknowledged
- * @param unknown records whose outcome the client never learnt
+ * @param unknown records whose outcome the client never learned
  * @param grants leases granted
- * @param tenures versions of chunks under which something was acknowledged
- * @param failovers leases that went from one server to another
- * @param workloads what ran besides record appends and reads
- * @param masters how many there were
- * @param elections how often one of several masters was elected
- * @param handOverNanos shortest true time from the end of a lease that ran out to the grant of its
- *     chunk to another server; {@link #NONE}: there was none, or clocks were out of their bound
- * @param earlyHandOverNanos likewise for leases that were given back or whose holder died
- * @param faultsByKind how many faults there were, by kind
+ * @param tenures chunk versions in which a mutation was acknowledged
+ * @param failovers leases that moved from one server to another
+ * @param workloads the workloads that ran besides record appends and reads
+ * @param masters the number of masters
+ * @param elections the number of leader elections among several masters
+ * @param handOverNanos the shortest true time from a lease's expiry to the grant of its chunk to
+ *     another server; {@link #NONE} if there was none or clock drift exceeded its bound
+ * @param earlyHandOverNanos the same for leases that were released or whose holder died
+ * @param faultsByKind the number of faults by kind
  * @param struck the kinds of all faults, in order
- * @param stops how many tasks were stopped in the middle, by where
+ * @param stops the number of task pauses at each pause point
  * @param histories files whose history was checked for linearizability
- * @param undecided histories of which it was not found out within the budget
- * @param convergeNanos from the end of faults until all clients had written and closed
- * @param unavailable a chunk was left without a good copy: the run has ended before all was at rest
- * @param violation what must not have been, if anything
- * @param newest the last that happened, where something was violated
- * @param drawn the sizes, terms and kinds of faults of this seed
+ * @param undecided histories whose check exceeded its budget
+ * @param convergeNanos the time from the end of faults until all clients had written and closed
+ * @param unavailable whether the run ended early because a chunk had no healthy replica left
+ * @param violation the violated invariant, if any
+ * @param newest the last events before a violation
+ * @param drawn the sizes, lease terms and kinds of faults drawn from this seed
  */
 public record Outcome(
     long seed,
@@ -60,7 +60,7 @@ public record Outcome(
     Optional<Violation> violation,
     List<String> newest,
     String drawn) {
-  /** A gap that there was not. */
+  /** The value of a handover time when there was no handover. */
   public static final long NONE = LeaseRules.NONE;
 
   public Outcome {
@@ -71,12 +71,12 @@ public record Outcome(
     faultsByKind = Collections.unmodifiableMap(new TreeMap<>(faultsByKind));
   }
 
-  /** How many faults there were, of all kinds. */
+  /** Returns the total number of faults. */
   public long faults() {
     return faultsByKind.values().stream().mapToLong(Integer::longValue).sum();
   }
 
-  /** True where this invariant was violated. */
+  /** Returns whether this invariant was violated. */
   boolean breaks(String invariant) {
     return violation.filter(broken -> broken.invariant().equals(invariant)).isPresent();
   }

@@ -1,19 +1,21 @@
 package io.leasefs.simulator;
 
-/** Where a task may be stopped in the middle. */
+/** A point at which a task can be paused. */
 enum Point {
-  /** It has read its clock, and has not used yet what that said. */
+  /** After reading the clock, before using the value. */
   CLOCK_READ,
-  /** It is about to ask its disk for something. */
+  /** Before a disk operation. */
   BEFORE_DISK,
-  /** Its disk has done what it was asked for. */
+  /** After a disk operation. */
   AFTER_DISK,
-  /** It is about to send something to another process. */
+  /** Before sending a message to another process. */
   BEFORE_SEND,
-  /** What it has sent is on its way. */
+  /** After sending a message. */
   AFTER_SEND,
-  /** It is about to hand a task to another thread of its process. */
+  /** Before submitting a task to another thread of the process. */
   BEFORE_HAND_ON,
-  /** It is about to look at a master's hard state, which entries go on to change meanwhile. */
+  /**
+   * Before reading a master's replicated state, which log entries keep changing during the pause.
+   */
   BEFORE_STATE
 }

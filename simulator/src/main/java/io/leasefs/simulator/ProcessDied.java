@@ -1,6 +1,6 @@
 package io.leasefs.simulator;
 
-/** Thrown in the middle of a task: the process is gone, and nothing after this line happens. */
+/** Thrown to abort a task whose simulated process has died. */
 final class ProcessDied extends Error {
   private static final long serialVersionUID = 1;
 

@@ -105,7 +105,7 @@ final class QuotaWorkload extends SteppedWorkload {
         "move " + from, (master, id) -> master.move(id, from, to, RenameMode.OVERWRITE));
   }
 
-  /** The put in between may use the room that the deletion has freed. */
+  /** The put in between may use the quota that the deletion has freed. */
   private CompletableFuture<?> deleteAndRestore(FilePath path) {
     boolean skipTrash = random.nextInt(4) == 0;
     return client

@@ -24,26 +24,25 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file that one process after another writes to with mutations of every kind ({@link RawWriter}),
- * and its judge.
+ * The model of a file that successive {@link RawWriter} processes change with every kind of
+ * mutation.
  *
- * <p>All bytes of a payload are drawn for that operation alone, so the bytes of the file tell which
- * operations wrote them. The order of operations is known from their answers: chunk by chunk, and
- * in a chunk by serial. Any byte that anybody reads must be of the last operation in that order
- * that covers it, counting those that were answered before the read began; or of one that comes
- * behind that, or that has no answer yet. What was answered not to be applied is never seen, nor
- * applied later.
+ * <p>Each payload is random and unique, so the file's bytes identify the operations that wrote
+ * them. The answers give the order of operations: by chunk, and within a chunk by serial. Each byte
+ * read must come from the last covering operation that was answered before the read began, from one
+ * later in the order, or from one still unanswered. An operation that was answered "not applied"
+ * must never be read or applied later.
  */
 final class RawFile {
-  /** Fewer bytes than these may be those of another operation by chance. */
-  private static final int TELLING = 8;
+  /** A shorter match than this may be a coincidence. */
+  private static final int MIN_MATCH_BYTES = 8;
 
   private static final int SERIAL_BITS = 40;
 
-  /** So many of the newest are asked for once more at rest. */
+  /** The final audit queries this many of the newest operations again. */
   private static final int AUDITED = 6;
 
-  /** Comes before all others, and writes nothing. */
+  /** A placeholder that precedes all operations and writes nothing. */
   private static final Op NOTHING =
       new Op(
           MutationKind.SEAL,
@@ -57,20 +56,20 @@ final class RawFile {
           false,
           0);
 
-  /** What became of an operation, as far as anybody was told. */
+  /** An operation's outcome, as far as any client has learned it. */
   enum Fate {
     UNKNOWN,
     APPLIED,
     ABSENT
   }
 
-  /** One mutation, of whichever kind, by its name: session and sequence. */
+  /** A mutation of any kind, identified by session and sequence number. */
   static final class Op {
     private final MutationKind kind;
     private final ChunkHandle chunk;
     private final int chunkIndex;
 
-    /** First byte of its chunk in the file. */
+    /** The file offset of its chunk. */
     private final long chunkStart;
 
     private final SessionId session;
@@ -80,7 +79,7 @@ final class RawFile {
     private final Checksums checksums;
     private final boolean seals;
 
-    /** What its frames named as the one before, 0 included. */
+    /** The predecessors that its frames named, including 0 for none. */
     private final Set<Long> afters = new TreeSet<>();
 
     /** The floor of its newest frame. */
@@ -88,21 +87,21 @@ final class RawFile {
 
     private Fate fate = Fate.UNKNOWN;
 
-    /** Its place in the order must be above this one. */
+    /** An exclusive lower bound on its position in the order. */
     private long above;
 
-    /** Its place in the order, once it is told. */
+    /** Its position in the order, once acknowledged. */
     private long place;
 
     private long version;
 
-    /** Where its first byte is in the file; -1: not known. */
+    /** The file offset of its first byte, or -1 if unknown. */
     private long at;
 
     /** The highest floor that its session had sent when it was answered. */
     private long floorAtAnswer;
 
-    /** A reader has seen bytes of it. */
+    /** Whether a reader has seen any of its bytes. */
     private boolean seen;
 
     private Op(
@@ -146,7 +145,7 @@ final class RawFile {
       return sequence;
     }
 
-    /** Of WRITE and TRUNCATE: bytes from the chunk's start; else 0. */
+    /** Returns the offset in the chunk for WRITE and TRUNCATE, and otherwise 0. */
     long offset() {
       return offset;
     }
@@ -167,13 +166,14 @@ final class RawFile {
       return floorSent;
     }
 
-    /** What a frame of it named last, at least, as the one before. */
+    /** Returns the lowest predecessor that any of its frames named, or 0. */
     long anyAfter() {
       return afters.isEmpty() ? 0 : afters.iterator().next();
     }
 
-    /** Its frame. */
-    Frame frame(RawFile file, ChunkLayout in, long floor, long after, Optional<LeaseGrant> birth) {
+    /** Builds a frame for this operation and records its predecessor and floor. */
+    Frame frame(
+        RawFile file, ChunkLayout in, long floor, long after, Optional<LeaseGrant> creationGrant) {
       afters.add(after);
       sends(file, floor);
       return new Frame(
@@ -190,7 +190,7 @@ final class RawFile {
           seals,
           checksums,
           ByteBuffer.wrap(bytes),
-          birth);
+          creationGrant);
     }
 
     private void sends(RawFile file, long floor) {
@@ -199,16 +199,17 @@ final class RawFile {
     }
 
     /**
-     * An ABORT of it: the way to ask for a definite answer.
+     * Builds an ABORT for this operation, which obtains a definite answer.
      *
-     * @param name the sequence of the ABORT
+     * @param name the sequence number of the ABORT itself
      */
-    Frame abort(RawFile file, ChunkLayout in, long name, long floor, Optional<LeaseGrant> birth) {
+    Frame abort(
+        RawFile file, ChunkLayout in, long name, long floor, Optional<LeaseGrant> creationGrant) {
       sends(file, floor);
-      return abort(in, name, floor, birth);
+      return abort(in, name, floor, creationGrant);
     }
 
-    private Frame abort(ChunkLayout in, long name, long floor, Optional<LeaseGrant> birth) {
+    private Frame abort(ChunkLayout in, long name, long floor, Optional<LeaseGrant> creationGrant) {
       return new Frame(
           in.spec().file(),
           chunk,
@@ -223,10 +224,10 @@ final class RawFile {
           false,
           Checksums.NONE,
           ByteBuffer.allocate(0),
-          birth);
+          creationGrant);
     }
 
-    /** One for a sealed chunk, which it does not change. */
+    /** Builds an ABORT for a sealed chunk, which only queries the outcome. */
     Frame abort(ChunkLayout in) {
       return abort(in, sequence, floorSent == 0 ? sequence : floorSent, Optional.empty());
     }
@@ -245,7 +246,7 @@ final class RawFile {
       return writes() && at >= 0 && position >= at && position < at + bytes.length;
     }
 
-    /** How many of the bytes that were read at a position can be of this one. */
+    /** Returns how many bytes read from {@code position} on match this operation's payload. */
     private int matches(byte[] read, long from, long position, long end) {
       if (!covers(position)) {
         return 0;
@@ -278,15 +279,15 @@ final class RawFile {
     }
   }
 
-  /** What had been answered when a read began. */
+  /** A snapshot of the acknowledged operations at the start of a read. */
   final class Look {
-    private final TreeMap<Long, Op> tops;
+    private final TreeMap<Long, Op> lastWriters;
     private final int answeredBefore;
     private final String reader;
 
     private Look(String reader) {
       this.reader = reader;
-      this.tops = new TreeMap<>(RawFile.this.tops);
+      this.lastWriters = new TreeMap<>(RawFile.this.lastWriters);
       this.answeredBefore = applied.size();
     }
   }
@@ -295,20 +296,20 @@ final class RawFile {
   private final FilePath path;
   private final List<Op> ops = new ArrayList<>();
 
-  /** Those without an answer. */
+  /** Unanswered operations. */
   private final Set<Op> unknown = new LinkedHashSet<>();
 
-  /** Those that are applied, in the order in which that was told. */
+  /** Applied operations, in order of acknowledgement. */
   private final List<Op> applied = new ArrayList<>();
 
-  /** The same by their places. */
+  /** Applied operations by their position in the order. */
   private final TreeMap<Long, Op> order = new TreeMap<>();
 
   /**
-   * From each position to the next: which of the operations that were told to be applied is the
-   * last that covers it. Where none does, one of no effect.
+   * Maps the start of each byte range to the last acknowledged operation that covers it, or to
+   * {@link #NOTHING}.
    */
-  private final TreeMap<Long, Op> tops = new TreeMap<>();
+  private final TreeMap<Long, Op> lastWriters = new TreeMap<>();
 
   /** Per session the highest floor that it has sent. */
   private final Map<Long, Long> floors = new LinkedHashMap<>();
@@ -319,14 +320,14 @@ final class RawFile {
   RawFile(EventLoop loop, FilePath path) {
     this.loop = loop;
     this.path = path;
-    tops.put(0L, NOTHING);
+    lastWriters.put(0L, NOTHING);
   }
 
   FilePath path() {
     return path;
   }
 
-  /** It has been made, somebody was told. */
+  /** Returns whether a client has learned that the file exists. */
   boolean isMade() {
     return made;
   }
@@ -335,7 +336,7 @@ final class RawFile {
     made = true;
   }
 
-  /** No byte is known at or above this position. */
+  /** Returns the highest end offset of any acknowledged write. */
   long reach() {
     return reach;
   }
@@ -345,7 +346,9 @@ final class RawFile {
     return applied.size();
   }
 
-  /** Those of which somebody may still want to know, at rest: also the newest that are known. */
+  /**
+   * Returns the operations for the final audit: the unanswered ones and the newest answered ones.
+   */
   List<Op> toAudit() {
     List<Op> audited = new ArrayList<>(unknown);
     for (Op op : ops.subList(Math.max(0, ops.size() - AUDITED), ops.size())) {
@@ -356,14 +359,14 @@ final class RawFile {
     return audited;
   }
 
-  /** Those that nobody has got an answer to. */
+  /** Returns the unanswered operations. */
   List<Op> unknown() {
     return List.copyOf(unknown);
   }
 
-  // ---- what is asked, and told -------------------------------------------------------------
+  // ---- requests and answers -----------------------------------------------------------------
 
-  /** An operation that is about to be sent for the first time. */
+  /** Registers an operation before it is first sent. */
   Op submit(
       MutationKind kind,
       ChunkLayout chunk,
@@ -372,7 +375,7 @@ final class RawFile {
       long offset,
       int length,
       boolean seals) {
-    // What begins with neighbouring seeds is the same but for a shift.
+    // Mix the seed, because consecutive seeds give overlapping streams.
     long seed = new Chance(path.hashCode() * 1_000_003L + ops.size()).nextLong();
     Chance content = new Chance(seed);
     ByteBuffer bytes = ByteBuffer.allocate(length);
@@ -400,7 +403,7 @@ final class RawFile {
     return op;
   }
 
-  /** A server has told that it is applied. */
+  /** Records and checks an "applied" answer. */
   void applied(Op op, FrameAnswer.Applied answer) {
     long at = op.chunkStart + answer.offset();
     long place = ((long) op.chunkIndex << SERIAL_BITS) + answer.serial();
@@ -450,7 +453,7 @@ final class RawFile {
     return first.chunkIndex == second.chunkIndex && first.version > second.version;
   }
 
-  /** A server has told that it is not applied, and never will be. */
+  /** Records and checks an answer that the operation is not applied and never will be. */
   void absent(Op op) {
     if (op.fate == Fate.APPLIED) {
       loop.violated("I9", op + ": told once more, and not to be applied");
@@ -464,7 +467,7 @@ final class RawFile {
     }
   }
 
-  /** It is the newest of all that is told now, wherever it covers anything. */
+  /** Makes the operation the last writer of its range, except where a later one covers it. */
   private void cover(Op op) {
     boolean cuts = op.kind == MutationKind.TRUNCATE;
     if (!cuts && !(op.writes() && op.bytes.length > 0)) {
@@ -476,7 +479,7 @@ final class RawFile {
     }
     split(op.at);
     split(end);
-    for (Map.Entry<Long, Op> each : tops.subMap(op.at, true, end, false).entrySet()) {
+    for (Map.Entry<Long, Op> each : lastWriters.subMap(op.at, true, end, false).entrySet()) {
       if (each.getValue().place < op.place) {
         each.setValue(op);
       }
@@ -484,17 +487,17 @@ final class RawFile {
   }
 
   private void split(long position) {
-    tops.put(position, tops.floorEntry(position).getValue());
+    lastWriters.put(position, lastWriters.floorEntry(position).getValue());
   }
 
-  // ---- what is read ------------------------------------------------------------------------
+  // ---- reads --------------------------------------------------------------------------------
 
-  /** A read begins. */
+  /** Takes the snapshot for a read that is about to start. */
   Look look(String reader) {
     return new Look(reader);
   }
 
-  /** A read that began with this look has found these bytes. */
+  /** Checks the bytes returned by a read that started at the given snapshot. */
   void saw(Look look, long from, ByteBuffer content) {
     byte[] read = new byte[content.remaining()];
     content.duplicate().get(read);
@@ -503,23 +506,23 @@ final class RawFile {
     recent.addAll(applied.subList(look.answeredBefore, applied.size()));
     long position = from;
     while (position < limit) {
-      Op top = look.tops.floorEntry(position).getValue();
-      Long next = look.tops.higherKey(position);
+      Op lastWriter = look.lastWriters.floorEntry(position).getValue();
+      Long next = look.lastWriters.higherKey(position);
       long end = next == null ? limit : Math.min(limit, next);
-      int count = explained(top, recent, read, from, position, end);
+      int count = explained(lastWriter, recent, read, from, position, end);
       if (count == 0) {
         end = Math.min(end, nextWrite(recent, position));
-        if (end - position >= TELLING || unknown.stream().noneMatch(op -> op.at < 0)) {
-          unexplained(look, top, read, from, position);
+        if (end - position >= MIN_MATCH_BYTES || unknown.stream().noneMatch(op -> op.at < 0)) {
+          unexplained(look, lastWriter, read, from, position);
           return;
         }
-        count = (int) (end - position); // a few bytes of an append whose place nobody knows
+        count = (int) (end - position); // a few bytes of an append whose offset is unknown
       }
       position += count;
     }
   }
 
-  /** Where the next of these writes begins: it may hide the rest of an append below it. */
+  /** Returns where the next of these writes begins. It may overwrite the rest of an append. */
   private static long nextWrite(List<Op> recent, long position) {
     return recent.stream()
         .filter(op -> op.writes() && op.at > position)
@@ -528,54 +531,60 @@ final class RawFile {
         .orElse(Long.MAX_VALUE);
   }
 
-  /** How many bytes from the position on are those of one operation that may be seen. */
-  private int explained(Op top, List<Op> recent, byte[] read, long from, long position, long end) {
-    int most = top.matches(read, from, position, end);
-    if (position + most == end) {
-      return most;
+  /**
+   * Returns how many bytes from {@code position} on match a single operation that may be visible.
+   */
+  private int explained(
+      Op lastWriter, List<Op> recent, byte[] read, long from, long position, long end) {
+    int longest = lastWriter.matches(read, from, position, end);
+    if (position + longest == end) {
+      return longest;
     }
     Op by = null;
     for (Op op : recent) {
-      boolean mayBeSeen = op.fate == Fate.UNKNOWN || op.place > top.place;
+      boolean mayBeSeen = op.fate == Fate.UNKNOWN || op.place > lastWriter.place;
       int count = mayBeSeen ? op.matches(read, from, position, end) : 0;
-      if (count > most) {
-        most = count;
+      if (count > longest) {
+        longest = count;
         by = op;
       }
     }
-    if (most < TELLING && end - position >= TELLING) {
-      // It may be an append of which nobody knows yet where it is.
+    if (longest < MIN_MATCH_BYTES && end - position >= MIN_MATCH_BYTES) {
+      // It may be an append whose offset is not yet known.
       for (Op op : recent) {
         if (op.at < 0 && op.fate == Fate.UNKNOWN && locate(op, read, from, position)) {
-          most = op.matches(read, from, position, end);
+          longest = op.matches(read, from, position, end);
           by = op;
           break;
         }
       }
     }
-    if (most == 0) {
-      // Or the last bytes of one, too few to tell where it is.
+    if (longest == 0) {
+      // Or the last bytes of such an append, too few to locate it.
       for (Op op : recent) {
         if (op.at < 0 && op.fate == Fate.UNKNOWN) {
-          most = Math.max(most, lastBytes(op, read, (int) (position - from)));
+          longest = Math.max(longest, lastBytes(op, read, (int) (position - from)));
         }
       }
-      return most;
+      return longest;
     }
-    if (by != null && most >= TELLING) {
+    if (by != null && longest >= MIN_MATCH_BYTES) {
       by.seen = true;
       if (by.fate == Fate.UNKNOWN) {
-        by.above = Math.max(by.above, top.place);
+        by.above = Math.max(by.above, lastWriter.place);
       }
     }
-    return most;
+    return longest;
   }
 
-  /** Whether what was read at a position is a part of this append; then its place is known. */
+  /**
+   * Returns whether the bytes at {@code position} belong to this append, and if so sets its offset.
+   */
   private static boolean locate(Op op, byte[] read, long from, long position) {
     int there = (int) (position - from);
-    for (int own = 0; own + TELLING <= op.bytes.length; own++) {
-      if (Arrays.equals(op.bytes, own, own + TELLING, read, there, there + TELLING)) {
+    for (int own = 0; own + MIN_MATCH_BYTES <= op.bytes.length; own++) {
+      if (Arrays.equals(
+          op.bytes, own, own + MIN_MATCH_BYTES, read, there, there + MIN_MATCH_BYTES)) {
         op.at = position - own;
         return true;
       }
@@ -583,10 +592,10 @@ final class RawFile {
     return false;
   }
 
-  /** How many bytes that were read are the last of this one, where they are few. */
+  /** Returns the length of a short suffix of the payload that matches the bytes read, or 0. */
   private static int lastBytes(Op op, byte[] read, int there) {
     int length = op.bytes.length;
-    for (int own = Math.max(0, length - TELLING + 1); own < length; own++) {
+    for (int own = Math.max(0, length - MIN_MATCH_BYTES + 1); own < length; own++) {
       int count = length - own;
       if (there + count <= read.length
           && Arrays.equals(op.bytes, own, length, read, there, there + count)) {
@@ -596,38 +605,38 @@ final class RawFile {
     return 0;
   }
 
-  private void unexplained(Look look, Op top, byte[] read, long from, long position) {
+  private void unexplained(Look look, Op lastWriter, byte[] read, long from, long position) {
     Op by = null;
-    int most = 0;
+    int longest = 0;
     for (Op op : ops) {
       int count = op.matches(read, from, position, from + read.length);
-      if (count > most) {
-        most = count;
+      if (count > longest) {
+        longest = count;
         by = op;
       }
     }
     String what = path + " at " + position + ", read by " + look.reader + ": ";
     if (by == null) {
-      loop.violated("I5", what + "no operation has written this; the last there is " + top);
+      loop.violated("I5", what + "no operation has written this; the last there is " + lastWriter);
     } else if (by.fate == Fate.ABSENT) {
-      loop.violated("I9", what + most + " bytes of " + by);
+      loop.violated("I9", what + longest + " bytes of " + by);
     } else {
-      loop.violated("I8", what + most + " bytes of " + by + "; the last there is " + top);
+      loop.violated("I8", what + longest + " bytes of " + by + "; the last there is " + lastWriter);
     }
   }
 
-  // ---- at rest -----------------------------------------------------------------------------
+  // ---- final checks -------------------------------------------------------------------------
 
-  /** Checks the whole file, once nobody writes to it any more. */
+  /** Checks the whole file after all writers have finished. */
   void check(ByteBuffer content) {
     if (!unknown.isEmpty()) {
       loop.note(path + ": " + unknown.size() + " operations of unknown fate");
       saw(look("the last reader"), 0, content);
       return;
     }
-    byte[] is = new byte[content.remaining()];
-    content.duplicate().get(is);
-    byte[] must = new byte[is.length];
+    byte[] actual = new byte[content.remaining()];
+    content.duplicate().get(actual);
+    byte[] expected = new byte[actual.length];
     long length = 0;
     for (Op op : order.values()) {
       if (op.at > length || (op.kind == MutationKind.APPEND && op.at != length)) {
@@ -636,28 +645,32 @@ final class RawFile {
       }
       switch (op.kind) {
         case APPEND, WRITE -> {
-          int count = (int) Math.max(0, Math.min(op.bytes.length, must.length - op.at));
-          System.arraycopy(op.bytes, 0, must, (int) Math.min(op.at, must.length), count);
+          int count = (int) Math.max(0, Math.min(op.bytes.length, expected.length - op.at));
+          System.arraycopy(op.bytes, 0, expected, (int) Math.min(op.at, expected.length), count);
           length = Math.max(length, op.at + op.bytes.length);
         }
         case TRUNCATE -> length = op.at;
         case SEAL, ABORT, DEAD, FORGET, VERSION_START -> {}
       }
     }
-    if (length != is.length) {
-      loop.violated("I6", path + " has " + is.length + " bytes, by its order " + length);
+    if (length != actual.length) {
+      loop.violated("I6", path + " has " + actual.length + " bytes, by its order " + length);
       return;
     }
-    int differs = Arrays.mismatch(is, must);
+    int differs = Arrays.mismatch(actual, expected);
     if (differs >= 0) {
       unexplained(
-          look("the last reader"), tops.floorEntry((long) differs).getValue(), is, 0, differs);
+          look("the last reader"),
+          lastWriters.floorEntry((long) differs).getValue(),
+          actual,
+          0,
+          differs);
       return;
     }
     ops.forEach(this::checkAfter);
   }
 
-  /** I21: what was sent to come behind another one does. */
+  /** I21: an operation that named a predecessor is ordered after it. */
   private void checkAfter(Op op) {
     if (op.fate != Fate.APPLIED || op.afters.contains(0L)) {
       return;

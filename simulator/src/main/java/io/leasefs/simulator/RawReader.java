@@ -22,13 +22,13 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads files that are written to with mutations of all kinds, meanwhile and at rest; and asks, at
- * rest, what became of the operations of which nobody was told.
+ * Reads the {@link RawFile}s during and after the workload, and finally queries the outcome of
+ * unanswered operations.
  */
 final class RawReader implements ChunkWrites.Listener {
   private static final long MILLI = 1_000_000;
-  private static final int MOST_BYTES = 1 << 17;
-  private static final int MOST_CHUNKS = 1_000;
+  private static final int MAX_BYTES = 1 << 17;
+  private static final int MAX_CHUNKS = 1_000;
 
   private final EventLoop loop;
   private final Life life;
@@ -41,14 +41,14 @@ final class RawReader implements ChunkWrites.Listener {
   private final Map<RawFile, AsyncReader> kept = new HashMap<>();
   private boolean finishing;
 
-  // the operation that is asked for at rest
+  // The operation that the final audit is querying.
   private @Nullable Op audited;
   private @Nullable RawFile auditedIn;
   private @Nullable Runnable audits;
 
   /**
-   * @param files of all clients
-   * @param random a source of chance of its own
+   * @param files the files of all clients
+   * @param random a separate random source
    */
   RawReader(
       EventLoop loop,
@@ -69,7 +69,7 @@ final class RawReader implements ChunkWrites.Listener {
     this.random = random;
   }
 
-  /** Reads until it is told to stop. */
+  /** Keeps reading until {@link #finish} is called. */
   void begin() {
     int pause = swarm.clocksInBound() ? 100 + random.nextInt(1_400) : 10 + random.nextInt(200);
     var _ = life.after(pause * MILLI, this::turn);
@@ -91,10 +91,10 @@ final class RawReader implements ChunkWrites.Listener {
     boolean strict = random.nextInt(4) == 0 || !swarm.clocksInBound();
     ReadMode mode = strict ? ReadMode.STRICT : ReadMode.DEFAULT;
     long from = random.nextInt(3) == 0 ? 0 : random.nextLong(file.reach());
-    int most = random.nextInt(6) == 0 ? MOST_BYTES : MOST_BYTES / 8;
-    ByteBuffer target = ByteBuffer.allocate(1 + random.nextInt(most));
+    int maxBytes = random.nextInt(6) == 0 ? MAX_BYTES : MAX_BYTES / 8;
+    ByteBuffer target = ByteBuffer.allocate(1 + random.nextInt(maxBytes));
     RawFile.Look look = file.look(mode + " read by " + life.host());
-    // Where clocks are wrong all reads are strict: so are those of a reader that is kept.
+    // With unbounded clock drift all reads are strict, including those of a reused reader.
     boolean keeps = mode == ReadMode.DEFAULT || !swarm.clocksInBound();
     AsyncReader reader = keeps && random.nextBoolean() ? kept.get(file) : null;
     if (reader != null) {
@@ -123,16 +123,17 @@ final class RawReader implements ChunkWrites.Listener {
         failure -> begin());
   }
 
-  // ---- at rest -----------------------------------------------------------------------------
+  // ---- final audit --------------------------------------------------------------------------
 
-  /** Once the file is closed: asks for what nobody was told, reads all, and has it checked. */
+  /**
+   * Once the file is closed, queries unanswered operations, then reads and checks the whole file.
+   */
   void audit(RawFile file, Runnable done) {
     Futures.onDone(
-        router.ask(
-            "layout of " + file.path(), master -> master.layout(file.path(), 0, MOST_CHUNKS)),
+        router.ask("layout of " + file.path(), master -> master.layout(file.path(), 0, MAX_CHUNKS)),
         layout -> {
           if (layout.chunks().stream().allMatch(chunk -> chunk.seal().isPresent())) {
-            askFor(file, layout, List.copyOf(file.toAudit()), 0, 0, done);
+            query(file, layout, List.copyOf(file.toAudit()), 0, 0, done);
           } else {
             var _ = life.after(200 * MILLI, () -> audit(file, done));
           }
@@ -142,8 +143,8 @@ final class RawReader implements ChunkWrites.Listener {
         });
   }
 
-  /** One after the other; each at one member after another, until one answers. */
-  private void askFor(
+  /** Queries the operations one at a time, trying each member in turn until one answers. */
+  private void query(
       RawFile file, FileLayout layout, List<Op> ops, int index, int tries, Runnable done) {
     if (index == ops.size()) {
       audited = null;
@@ -164,7 +165,7 @@ final class RawReader implements ChunkWrites.Listener {
     }
     audited = op;
     auditedIn = file;
-    audits = () -> askFor(file, layout, ops, index + 1, 0, done);
+    audits = () -> query(file, layout, ops, index + 1, 0, done);
     ServerAddress to = members.get((index + tries) % members.size()).address();
     streams.send(to, op.abort(in.get()), this);
     var _ =
@@ -173,7 +174,7 @@ final class RawReader implements ChunkWrites.Listener {
             () -> {
               if (op.equals(audited)) {
                 if (tries < 4) {
-                  askFor(file, layout, ops, index, tries + 1, done);
+                  query(file, layout, ops, index, tries + 1, done);
                 } else {
                   audit(file, done);
                 }
@@ -203,7 +204,7 @@ final class RawReader implements ChunkWrites.Listener {
       }
       case FrameAnswer.Refused refused -> {
         if (refused.code() != ErrorCode.OUTCOME_UNKNOWN) {
-          return; // it is asked elsewhere, a moment later
+          return; // the timer retries at another member
         }
       }
     }

@@ -32,62 +32,62 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that sends mutations of all kinds, which the production client does not: APPEND, WRITE,
- * TRUNCATE and SEAL, and ABORT of its own. Several are outstanding at once, and each is asked for
- * until there is a definite answer: at whichever primary there is, or at any member of a sealed
- * chunk. Then the file goes on in the next chunk, or is opened anew.
+ * A client that sends frames directly, to mix mutations as the production client does not: APPEND,
+ * WRITE, TRUNCATE, SEAL and ABORT. Several are outstanding at once. Each is retried until it has a
+ * definite answer, at the current primary or at any member of a sealed chunk. After a seal the
+ * writer adds a chunk or reopens the file.
  *
- * <p>What has its answer is often asked for once more, as a late frame or by an ABORT; until that
- * is answered, too, the floor stays below it. To abort an operation all that follow it are aborted
- * first, the last one first; or it alone is.
+ * <p>Answered operations are often sent again, as a late frame or an ABORT, and the floor stays
+ * below them until that is answered too. An operation is aborted either alone or after all later
+ * ones, newest first.
  *
- * <p>Where the chunk may have been sealed and opened again, nothing is written below what it had
- * then: those bytes never change (protocol, section 8).
+ * <p>If the chunk may have been sealed and reopened, nothing is written below its length at the
+ * seal, because those bytes are immutable (protocol section 8).
  */
 final class RawWriter implements ChunkWrites.Listener {
   private static final long MILLI = 1_000_000;
   private static final long SILENT_NANOS = 1_000 * MILLI;
-  private static final long MOST_WAIT_NANOS = 1_000 * MILLI;
+  private static final long MAX_WAIT_NANOS = 1_000 * MILLI;
   private static final int BLOCK = 1 << 16;
   private static final int FEW_BYTES = 64;
   private static final int SOME_BYTES = 4_096;
 
-  private record Name(long session, long sequence) {}
+  private record FrameId(long session, long sequence) {}
 
-  /** An operation that waits for an answer, or for one more. */
-  private static final class Ask {
+  /** An operation that awaits its first answer or a repeated one. */
+  private static final class Pending {
     private final Op op;
 
-    /** Left by an earlier process. */
+    /** Whether an earlier process left the operation unanswered. */
     private final boolean inherited;
 
     private boolean sent;
 
-    /** It is to be aborted. */
+    /** Whether the operation is to be aborted. */
     private boolean aborting;
 
-    /** No frame of it is sent before it is aborted. */
+    /** Whether the ABORT is sent before any frame of the operation. */
     private boolean abortedFirst;
 
-    /** Under which sequence its ABORT goes; 0: under its own. */
+    /** The ABORT's own sequence number, or 0 to use the operation's. */
     private long abortName;
 
     private boolean abortSent;
 
     private boolean answered;
 
-    /** Where each frame went that was sent before the definite answer. */
+    /** The destination of each frame sent before the definite answer. */
     private final List<ServerAddress> sentTo = new ArrayList<>();
 
     /** Frames sent to former primaries, whose refusals may arrive after the definite answer. */
     private long lateRefusals;
 
-    /** How often it is asked for once more. */
-    private int again;
+    /** How many more times to send it after its answer. */
+    private int repeats;
 
     private long dueAt;
 
-    Ask(Op op, boolean inherited) {
+    Pending(Op op, boolean inherited) {
       this.op = op;
       this.inherited = inherited;
     }
@@ -112,25 +112,25 @@ final class RawWriter implements ChunkWrites.Listener {
   private final SerialExecutor mailbox = SerialExecutor.direct();
   private final int width;
 
-  /** By sequence: what keeps the floor down. */
-  private final TreeMap<Long, Ask> window = new TreeMap<>();
+  /** The operations that hold the floor down, by sequence number. */
+  private final TreeMap<Long, Pending> window = new TreeMap<>();
 
-  /** Everything that was ever asked, by the name of its frame: late answers must agree, too. */
-  private final Map<Name, Ask> names = new HashMap<>();
+  /** All operations ever sent, by frame id, so that late answers are checked too. */
+  private final Map<FrameId, Pending> names = new HashMap<>();
 
-  private final List<Ask> inherited = new ArrayList<>();
+  private final List<Pending> inherited = new ArrayList<>();
   private final List<Long> openings = new ArrayList<>();
 
   private @Nullable FileStatus status;
   private SessionId session = new SessionId(0);
   private long nextSequence = 1;
   private @Nullable ChunkLayout chunk;
-  private Optional<LeaseGrant> birth = Optional.empty();
+  private Optional<LeaseGrant> creationGrant = Optional.empty();
   private Optional<ChunkSeal> seal = Optional.empty();
   private @Nullable ServerAddress target;
   private int memberTurn;
 
-  /** Nothing is written below; -1: not known yet. */
+  /** The lowest offset that may be written, or -1 if not yet known. */
   private long base = -1;
 
   private long knownLength;
@@ -140,7 +140,7 @@ final class RawWriter implements ChunkWrites.Listener {
   private boolean layoutAsked;
   private boolean layoutWanted;
   private int layoutTries;
-  private boolean refusedForEver;
+  private boolean refusedPermanently;
   private boolean sessionLost;
   private boolean opensAgain;
   private boolean finishing;
@@ -149,8 +149,8 @@ final class RawWriter implements ChunkWrites.Listener {
   private long heardAt;
 
   /**
-   * @param seen told of each session that the master has named
-   * @param random a source of chance of its own
+   * @param seen receives each session that the master returns
+   * @param random a separate random source
    */
   RawWriter(
       EventLoop loop,
@@ -171,19 +171,19 @@ final class RawWriter implements ChunkWrites.Listener {
     this.random = random;
     this.width = 1 + random.nextInt(8);
     for (Op op : file.unknown()) {
-      Ask ask = new Ask(op, true);
-      ask.sent = true;
-      inherited.add(ask);
-      names.put(new Name(op.session().value(), op.sequence()), ask);
+      Pending pending = new Pending(op, true);
+      pending.sent = true;
+      inherited.add(pending);
+      names.put(new FrameId(op.session().value(), op.sequence()), pending);
     }
   }
 
-  /** Begins, and goes on until it is told to finish. */
+  /** Keeps writing until {@link #finish} is called. */
   void begin() {
     run(this::turn);
   }
 
-  /** What it has begun gets its answers, and then the file is closed. */
+  /** Closes the file once all outstanding operations are answered. */
   void finish() {
     run(() -> finishing = true);
   }
@@ -192,24 +192,22 @@ final class RawWriter implements ChunkWrites.Listener {
     return closed;
   }
 
-  /**
-   * Whether a request got no answer in all its time: an opening may stand that it knows nothing of.
-   */
+  /** Returns whether a master request timed out, which may have left the file open. */
   boolean gaveUp() {
     return gaveUp;
   }
 
-  /** The chunk that it writes to, or asks. */
+  /** Returns the current chunk. */
   Optional<ChunkHandle> chunk() {
     return Optional.ofNullable(chunk).map(ChunkLayout::handle);
   }
 
-  /** The master says that a session has ended. */
+  /** Called when the master reports that a session has ended. */
   void sessionEnded(SessionId ended) {
     run(() -> sessionLost |= ended.equals(session));
   }
 
-  /** One task at a time, also where one is stopped in the middle. */
+  /** Runs tasks one at a time, even if one is paused. */
   private void run(Runnable task) {
     mailbox.execute(
         () -> {
@@ -221,7 +219,7 @@ final class RawWriter implements ChunkWrites.Listener {
         });
   }
 
-  // ---- a turn ------------------------------------------------------------------------------
+  // ---- issuing operations -------------------------------------------------------------------
 
   private void turn() {
     if (closed) {
@@ -239,7 +237,7 @@ final class RawWriter implements ChunkWrites.Listener {
   }
 
   private void work() {
-    tellSilence();
+    checkSilence();
     if (target == null) {
       layoutWanted = true;
     } else {
@@ -247,7 +245,7 @@ final class RawWriter implements ChunkWrites.Listener {
         submit();
       }
       maybeAbort();
-      askDue();
+      sendDue();
     }
     askLayout();
     leave();
@@ -258,20 +256,20 @@ final class RawWriter implements ChunkWrites.Listener {
   }
 
   private boolean waits() {
-    return window.values().stream().anyMatch(Ask::waits);
+    return window.values().stream().anyMatch(Pending::waits);
   }
 
   private boolean mayBegin() {
     return !finishing
         && !sessionLost
         && seal.isEmpty()
-        && window.values().stream().noneMatch(ask -> ask.waits() && ask.aborting)
-        && window.values().stream().filter(Ask::waits).count() < width
+        && window.values().stream().noneMatch(pending -> pending.waits() && pending.aborting)
+        && window.values().stream().filter(Pending::waits).count() < width
         && nextSequence + 2 < floor() + Frame.WINDOW;
   }
 
   private void submit() {
-    ChunkLayout in = present();
+    ChunkLayout in = currentChunk();
     MutationKind kind = MutationKind.APPEND;
     if (base >= 0) {
       int drawn = random.nextInt(100);
@@ -295,13 +293,13 @@ final class RawWriter implements ChunkWrites.Listener {
     }
     boolean seals = kind != MutationKind.SEAL && random.nextInt(80) == 0;
     Op op = file.submit(kind, in, session, nextSequence++, offset, length, seals);
-    Ask ask = new Ask(op, false);
-    window.put(op.sequence(), ask);
-    names.put(new Name(session.value(), op.sequence()), ask);
+    Pending pending = new Pending(op, false);
+    window.put(op.sequence(), pending);
+    names.put(new FrameId(session.value(), op.sequence()), pending);
     if (random.nextInt(25) == 0) {
-      ask.aborting = true;
-      ask.abortedFirst = true;
-      nameAbort(ask);
+      pending.aborting = true;
+      pending.abortedFirst = true;
+      nameAbort(pending);
     }
   }
 
@@ -332,102 +330,103 @@ final class RawWriter implements ChunkWrites.Listener {
     return Math.max(base, knownLength - random.nextInt(2 * SOME_BYTES));
   }
 
-  /** Now and then one that waits is given up; most of the time those that follow it, first. */
+  /** Occasionally aborts an unanswered operation, usually after all later ones. */
   private void maybeAbort() {
     if (seal.isPresent() || sessionLost || random.nextInt(8) > 0) {
       return;
     }
-    List<Ask> waiting = window.values().stream().filter(Ask::waits).toList();
+    List<Pending> waiting = window.values().stream().filter(Pending::waits).toList();
     if (waiting.isEmpty()) {
       return;
     }
-    Ask chosen = waiting.get(random.nextInt(waiting.size()));
+    Pending chosen = waiting.get(random.nextInt(waiting.size()));
     boolean alone = random.nextInt(3) == 0;
-    for (Ask ask : waiting) {
-      if (ask.equals(chosen) || (!alone && ask.op.sequence() > chosen.op.sequence())) {
-        ask.aborting = true;
-        nameAbort(ask);
+    for (Pending pending : waiting) {
+      if (pending.equals(chosen) || (!alone && pending.op.sequence() > chosen.op.sequence())) {
+        pending.aborting = true;
+        nameAbort(pending);
       }
     }
   }
 
-  /** Half of the time an ABORT has a sequence of its own. */
-  private void nameAbort(Ask ask) {
-    if (!ask.inherited && random.nextBoolean() && nextSequence + 1 < floor() + Frame.WINDOW) {
-      ask.abortName = nextSequence++;
-      names.put(new Name(session.value(), ask.abortName), ask);
+  /** Half of the time, gives the ABORT its own sequence number. */
+  private void nameAbort(Pending pending) {
+    if (!pending.inherited && random.nextBoolean() && nextSequence + 1 < floor() + Frame.WINDOW) {
+      pending.abortName = nextSequence++;
+      names.put(new FrameId(session.value(), pending.abortName), pending);
     }
   }
 
-  // ---- asking ------------------------------------------------------------------------------
+  // ---- sending ------------------------------------------------------------------------------
 
-  private void askDue() {
+  private void sendDue() {
     long now = life.nanos();
-    List<Ask> due = new ArrayList<>();
-    for (Ask ask : window.values()) {
-      if (now >= ask.dueAt && (ask.waits() || (ask.again > 0 && seal.isEmpty() && !sessionLost))) {
-        due.add(ask);
+    List<Pending> due = new ArrayList<>();
+    for (Pending pending : window.values()) {
+      if (now >= pending.dueAt
+          && (pending.waits() || (pending.repeats > 0 && seal.isEmpty() && !sessionLost))) {
+        due.add(pending);
       }
     }
     if (!sessionLost && seal.isEmpty() && !inherited.isEmpty() && random.nextInt(3) == 0) {
       due.add(inherited.get(random.nextInt(inherited.size())));
     }
-    for (Ask ask : due) {
-      send(ask, now);
+    for (Pending pending : due) {
+      send(pending, now);
     }
   }
 
-  private void send(Ask ask, long now) {
+  private void send(Pending pending, long now) {
     ServerAddress to = target;
-    if (to == null || !ask.op.chunk().equals(present().handle())) {
+    if (to == null || !pending.op.chunk().equals(currentChunk().handle())) {
       return;
     }
-    if (window.values().stream().noneMatch(Ask::isUnderWay)) {
+    if (window.values().stream().noneMatch(Pending::isUnderWay)) {
       heardAt = now;
     }
-    ask.dueAt = now + (300 + random.nextInt(700)) * MILLI;
-    boolean aborts = asksByAbort(ask);
-    if (!aborts && ask.waits()) {
-      ask.sentTo.add(to);
+    pending.dueAt = now + (300 + random.nextInt(700)) * MILLI;
+    boolean aborts = asksByAbort(pending);
+    if (!aborts && pending.waits()) {
+      pending.sentTo.add(to);
     }
-    streams.send(to, aborts ? abort(ask) : frame(ask), this);
+    streams.send(to, aborts ? abort(pending) : frame(pending), this);
   }
 
-  private boolean asksByAbort(Ask ask) {
-    if (ask.inherited) {
-      boolean appends = ask.op.kind() == MutationKind.APPEND;
-      return !(appends || (base >= 0 && ask.op.offset() >= base)) || random.nextBoolean();
+  private boolean asksByAbort(Pending pending) {
+    if (pending.inherited) {
+      boolean appends = pending.op.kind() == MutationKind.APPEND;
+      return !(appends || (base >= 0 && pending.op.offset() >= base)) || random.nextBoolean();
     }
-    if (ask.waits() && ask.aborting) {
-      return isNextToAbort(ask) && (ask.abortedFirst || random.nextInt(4) > 0);
+    if (pending.waits() && pending.aborting) {
+      return isNextToAbort(pending) && (pending.abortedFirst || random.nextInt(4) > 0);
     }
-    if (ask.waits() && ask.abortedFirst) {
+    if (pending.waits() && pending.abortedFirst) {
       return true;
     }
-    return !ask.waits() && random.nextInt(3) == 0;
+    return !pending.waits() && random.nextInt(3) == 0;
   }
 
-  private boolean isNextToAbort(Ask ask) {
-    if (ask.abortedFirst) {
+  private boolean isNextToAbort(Pending pending) {
+    if (pending.abortedFirst) {
       return true;
     }
-    return window.tailMap(ask.op.sequence(), false).values().stream()
+    return window.tailMap(pending.op.sequence(), false).values().stream()
         .noneMatch(later -> later.waits() && later.aborting);
   }
 
-  private Frame frame(Ask ask) {
-    ask.sent = true;
-    long floor = ask.inherited ? ask.op.floorSent() : floor();
-    long after = ask.inherited ? ask.op.anyAfter() : after(ask);
-    return ask.op.frame(file, present(), floor, after, birth);
+  private Frame frame(Pending pending) {
+    pending.sent = true;
+    long floor = pending.inherited ? pending.op.floorSent() : floor();
+    long after = pending.inherited ? pending.op.anyAfter() : after(pending);
+    return pending.op.frame(file, currentChunk(), floor, after, creationGrant);
   }
 
-  /** The nearest one below that waits for its answer; sometimes none. */
-  private long after(Ask ask) {
-    if (ask.op.sequence() % 4 == 0) {
+  /** Returns the predecessor to name: the nearest earlier unanswered operation, or sometimes 0. */
+  private long after(Pending pending) {
+    if (pending.op.sequence() % 4 == 0) {
       return 0;
     }
-    Map.Entry<Long, Ask> below = window.lowerEntry(ask.op.sequence());
+    Map.Entry<Long, Pending> below = window.lowerEntry(pending.op.sequence());
     while (below != null) {
       if (below.getValue().waits() && below.getValue().sent) {
         return below.getKey();
@@ -437,14 +436,15 @@ final class RawWriter implements ChunkWrites.Listener {
     return 0;
   }
 
-  private Frame abort(Ask ask) {
-    ask.abortSent = true;
-    ChunkLayout in = present();
-    long name = ask.abortName == 0 ? ask.op.sequence() : ask.abortName;
-    return ask.op.abort(file, in, name, ask.inherited ? ask.op.floorSent() : floor(), birth);
+  private Frame abort(Pending pending) {
+    pending.abortSent = true;
+    ChunkLayout in = currentChunk();
+    long name = pending.abortName == 0 ? pending.op.sequence() : pending.abortName;
+    return pending.op.abort(
+        file, in, name, pending.inherited ? pending.op.floorSent() : floor(), creationGrant);
   }
 
-  // ---- answers -----------------------------------------------------------------------------
+  // ---- answers ------------------------------------------------------------------------------
 
   @Override
   public void answered(NamedAnswer named) {
@@ -452,8 +452,8 @@ final class RawWriter implements ChunkWrites.Listener {
   }
 
   private void take(NamedAnswer named) {
-    Ask ask = names.get(new Name(named.session(), named.sequence()));
-    if (ask == null || !ask.op.chunk().equals(named.chunk())) {
+    Pending pending = names.get(new FrameId(named.session(), named.sequence()));
+    if (pending == null || !pending.op.chunk().equals(named.chunk())) {
       return;
     }
     boolean here = chunk != null && chunk.handle().equals(named.chunk());
@@ -462,51 +462,52 @@ final class RawWriter implements ChunkWrites.Listener {
     }
     switch (named.answer()) {
       case FrameAnswer.Applied applied -> {
-        file.applied(ask.op, applied);
+        file.applied(pending.op, applied);
         if (here) {
-          learn(ask, applied);
+          learn(pending, applied);
           applied.seal().ifPresent(this::sealed);
         }
-        definite(ask);
+        definite(pending);
       }
       case FrameAnswer.NotApplied() -> {
-        file.absent(ask.op);
-        if (here && !ask.abortSent && seal.isEmpty() && !ask.inherited) {
-          refusedForEver = true; // the chunk is sealed, or our session is dead there
+        file.absent(pending.op);
+        if (here && !pending.abortSent && seal.isEmpty() && !pending.inherited) {
+          refusedPermanently = true; // the chunk is sealed or our session has expired
           target = null;
           layoutTries = Math.max(layoutTries, 4);
           layoutWanted = true;
         }
-        definite(ask);
+        definite(pending);
       }
       case FrameAnswer.ChunkFull full -> {
-        file.absent(ask.op);
+        file.absent(pending.op);
         if (here) {
           sealed(full.seal());
         }
-        definite(ask);
+        definite(pending);
       }
       case FrameAnswer.OutOfOrder() -> {
-        ask.dueAt = 0;
-        window.headMap(ask.op.sequence()).values().stream()
-            .filter(Ask::waits)
+        pending.dueAt = 0;
+        window.headMap(pending.op.sequence()).values().stream()
+            .filter(Pending::waits)
             .forEach(lower -> lower.dueAt = 0);
       }
       case FrameAnswer.Expired() -> {
-        if (!ask.op.isKnown()) {
-          loop.violated("I9", ask.op + " is told to be below the floor, and waits for its answer");
+        if (!pending.op.isKnown()) {
+          loop.violated(
+              "I9", pending.op + " is told to be below the floor, and waits for its answer");
         }
       }
-      case FrameAnswer.Refused refused -> refused(ask, refused, here);
+      case FrameAnswer.Refused refused -> refused(pending, refused, here);
     }
   }
 
-  private void learn(Ask ask, FrameAnswer.Applied applied) {
-    Op op = ask.op;
-    birth = Optional.empty();
+  private void learn(Pending pending, FrameAnswer.Applied applied) {
+    Op op = pending.op;
+    creationGrant = Optional.empty();
     layoutTries = 0;
-    if (ask.inherited || ask.answered) {
-      return; // it may be from before the chunk was opened again
+    if (pending.inherited || pending.answered) {
+      return; // it may predate the chunk's reopening
     }
     if (base < 0 && op.kind() == MutationKind.APPEND) {
       base = applied.offset();
@@ -530,37 +531,37 @@ final class RawWriter implements ChunkWrites.Listener {
     }
   }
 
-  private void definite(Ask ask) {
-    if (ask.inherited) {
-      inherited.remove(ask);
-    } else if (!ask.answered) {
-      ask.answered = true;
-      ask.lateRefusals = ask.sentTo.stream().filter(to -> !to.equals(target)).count();
-      ask.aborting = false;
-      boolean often = !ask.op.isApplied();
-      ask.again = random.nextInt(3) < (often ? 2 : 1) ? 1 + random.nextInt(3) : 0;
-      later(ask);
-    } else if (ask.again > 0) {
-      ask.again--;
-      later(ask);
+  private void definite(Pending pending) {
+    if (pending.inherited) {
+      inherited.remove(pending);
+    } else if (!pending.answered) {
+      pending.answered = true;
+      pending.lateRefusals = pending.sentTo.stream().filter(to -> !to.equals(target)).count();
+      pending.aborting = false;
+      boolean often = !pending.op.isApplied();
+      pending.repeats = random.nextInt(3) < (often ? 2 : 1) ? 1 + random.nextInt(3) : 0;
+      later(pending);
+    } else if (pending.repeats > 0) {
+      pending.repeats--;
+      later(pending);
     }
-    if (ask.answered && ask.again == 0) {
-      window.remove(ask.op.sequence(), ask);
+    if (pending.answered && pending.repeats == 0) {
+      window.remove(pending.op.sequence(), pending);
     }
   }
 
-  private void later(Ask ask) {
-    int most = random.nextInt(4) == 0 ? 3_000 : 300;
-    ask.dueAt = life.nanos() + random.nextInt(most) * MILLI;
+  private void later(Pending pending) {
+    int maxMillis = random.nextInt(4) == 0 ? 3_000 : 300;
+    pending.dueAt = life.nanos() + random.nextInt(maxMillis) * MILLI;
   }
 
-  private void refused(Ask ask, FrameAnswer.Refused refused, boolean here) {
+  private void refused(Pending pending, FrameAnswer.Refused refused, boolean here) {
     if (!here) {
       return;
     }
     switch (refused.code()) {
       case NOT_PRIMARY, STALE_VERSION, NOT_FOUND -> {
-        ask.dueAt = life.nanos() + random.nextInt(50) * MILLI;
+        pending.dueAt = life.nanos() + random.nextInt(50) * MILLI;
         if (seal.isPresent()) {
           nextMember();
         } else {
@@ -570,37 +571,37 @@ final class RawWriter implements ChunkWrites.Listener {
       }
       case UNKNOWN_SESSION -> sessionLost = true;
       case OUTCOME_UNKNOWN -> {
-        // The chunk has forgotten the session, and takes nothing more in it.
-        if (!ask.inherited) {
+        // The chunk has forgotten the session and accepts no more of its mutations.
+        if (!pending.inherited) {
           sessionLost = true;
-          window.remove(ask.op.sequence(), ask);
+          window.remove(pending.op.sequence(), pending);
         }
-        inherited.remove(ask);
+        inherited.remove(pending);
       }
       case INVALID_ARGUMENT -> {
         boolean leavesGap =
-            ask.op.kind() == MutationKind.WRITE || ask.op.kind() == MutationKind.TRUNCATE;
+            pending.op.kind() == MutationKind.WRITE || pending.op.kind() == MutationKind.TRUNCATE;
         boolean gap = leavesGap && !refused.message().contains("another mutation");
-        if (gap && ask.lateRefusals > 0) {
-          ask.lateRefusals--;
+        if (gap && pending.lateRefusals > 0) {
+          pending.lateRefusals--;
           return;
         }
-        if (!gap || ask.answered) {
-          loop.violated("I9", ask.op + " is refused: " + refused);
+        if (!gap || pending.answered) {
+          loop.violated("I9", pending.op + " is refused: " + refused);
         }
-        if (!ask.aborting && !ask.inherited) {
-          ask.aborting = true;
-          ask.dueAt = 0;
-          nameAbort(ask);
+        if (!pending.aborting && !pending.inherited) {
+          pending.aborting = true;
+          pending.dueAt = 0;
+          nameAbort(pending);
         }
       }
-      default -> ask.dueAt = life.nanos() + random.nextInt(300) * MILLI;
+      default -> pending.dueAt = life.nanos() + random.nextInt(300) * MILLI;
     }
   }
 
-  // ---- where to ask ------------------------------------------------------------------------
+  // ---- choosing a server --------------------------------------------------------------------
 
-  private ChunkLayout present() {
+  private ChunkLayout currentChunk() {
     if (chunk == null) {
       throw new IllegalStateException("no chunk");
     }
@@ -614,7 +615,7 @@ final class RawWriter implements ChunkWrites.Listener {
           if (closed || chunk == null || !server.equals(target)) {
             return;
           }
-          window.values().stream().filter(Ask::waits).forEach(ask -> ask.dueAt = 0);
+          window.values().stream().filter(Pending::waits).forEach(pending -> pending.dueAt = 0);
           if (seal.isPresent()) {
             nextMember();
           } else if (waits()) {
@@ -625,9 +626,9 @@ final class RawWriter implements ChunkWrites.Listener {
         });
   }
 
-  private void tellSilence() {
+  private void checkSilence() {
     long now = life.nanos();
-    if (now < heardAt + SILENT_NANOS || window.values().stream().noneMatch(Ask::isUnderWay)) {
+    if (now < heardAt + SILENT_NANOS || window.values().stream().noneMatch(Pending::isUnderWay)) {
       return;
     }
     heardAt = now;
@@ -641,7 +642,7 @@ final class RawWriter implements ChunkWrites.Listener {
 
   private void reportSilent(boolean reset) {
     if (swarm.writesOn()) {
-      ChunkLayout silent = present();
+      ChunkLayout silent = currentChunk();
       Futures.ignore(
           router.ask(
               file.path() + ": report of a silent primary",
@@ -651,7 +652,7 @@ final class RawWriter implements ChunkWrites.Listener {
   }
 
   private void nextMember() {
-    List<Location> locations = present().locations();
+    List<Location> locations = currentChunk().locations();
     if (locations.isEmpty()) {
       target = null;
       layoutWanted = true;
@@ -666,8 +667,8 @@ final class RawWriter implements ChunkWrites.Listener {
     }
     layoutWanted = false;
     layoutAsked = true;
-    ChunkLayout known = present();
-    long wait = Math.min(MOST_WAIT_NANOS, (50 * MILLI) << Math.min(5, layoutTries++));
+    ChunkLayout known = currentChunk();
+    long wait = Math.min(MAX_WAIT_NANOS, (50 * MILLI) << Math.min(5, layoutTries++));
     Futures.onDone(
         router.ask(
             file.path() + ": layout",
@@ -684,7 +685,7 @@ final class RawWriter implements ChunkWrites.Listener {
 
   private void layoutArrived(ChunkLayout layout) {
     layoutAsked = false;
-    ChunkLayout before = present();
+    ChunkLayout before = currentChunk();
     if (!before.handle().equals(layout.handle())
         || layout.configuration().version() < before.configuration().version()) {
       return;
@@ -700,21 +701,21 @@ final class RawWriter implements ChunkWrites.Listener {
         nextMember();
       }
     } else {
-      sessionLost |= refusedForEver;
-      refusedForEver = false;
+      sessionLost |= refusedPermanently;
+      refusedPermanently = false;
       target = layout.primary().map(Location::address).orElse(null);
       layoutWanted |= target == null;
     }
     if (newer) {
-      birth = Optional.empty();
+      creationGrant = Optional.empty();
       layoutTries = 0;
-      window.values().stream().filter(Ask::waits).forEach(ask -> ask.dueAt = 0);
+      window.values().stream().filter(Pending::waits).forEach(pending -> pending.dueAt = 0);
     }
   }
 
-  // ---- from chunk to chunk -----------------------------------------------------------------
+  // ---- chunk changes ------------------------------------------------------------------------
 
-  /** Once all has its definite answer, the file goes on elsewhere, or is closed. */
+  /** Once all operations have definite answers, moves to the next chunk or closes the file. */
   private void leave() {
     boolean leaves = seal.isPresent() || sessionLost || finishing;
     if (!leaves || waits()) {
@@ -776,17 +777,17 @@ final class RawWriter implements ChunkWrites.Listener {
   }
 
   /**
-   * @param isNew nobody has ever written to it
+   * @param isNew whether the chunk has never been written to
    */
-  private void enter(ChunkLayout layout, Optional<LeaseGrant> newBirth, boolean isNew) {
+  private void enter(ChunkLayout layout, Optional<LeaseGrant> grant, boolean isNew) {
     chunk = layout;
-    birth = newBirth;
+    creationGrant = grant;
     seal = layout.seal();
     base = isNew ? 0 : -1;
     knownLength = 0;
     knownSerial = 0;
     layoutTries = 0;
-    refusedForEver = false;
+    refusedPermanently = false;
     layoutWanted = false;
     target = layout.primary().map(Location::address).orElse(null);
     heardAt = life.nanos();
@@ -857,9 +858,9 @@ final class RawWriter implements ChunkWrites.Listener {
     text.append(asksMaster ? " asksMaster" : "").append(layoutAsked ? " layoutAsked" : "");
     text.append(sessionLost ? " sessionLost" : "").append(" seal=").append(seal);
     text.append(" chunk=").append(chunk().map(ChunkHandle::toString).orElse("none"));
-    for (Ask ask : window.values()) {
-      text.append("; ").append(ask.op).append(ask.waits() ? " waits" : "");
-      text.append(ask.aborting ? " aborting" : "").append(" due=").append(ask.dueAt);
+    for (Pending pending : window.values()) {
+      text.append("; ").append(pending.op).append(pending.waits() ? " waits" : "");
+      text.append(pending.aborting ? " aborting" : "").append(" due=").append(pending.dueAt);
     }
     return text.toString();
   }

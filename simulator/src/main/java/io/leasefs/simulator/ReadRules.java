@@ -15,68 +15,71 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of protocol section 7, asked of each read of an open chunk as it is served: what it
- * shows, and who was asked for it since it arrived. A rule that is broken is mostly without
- * consequence for the one reader; so it is the rule that is looked at.
+ * Checks each read of an open chunk against protocol section 7: what it returns, and which replicas
+ * were queried after it arrived. Breaking one of these rules rarely gives the reader a wrong
+ * result, so the rules are checked directly.
  *
- * <p>Reads of sealed chunks and those that may be stale are left out: their bytes are judged by who
- * reads them.
+ * <p>Reads of sealed chunks and reads that allow stale data are skipped. Their readers check the
+ * bytes.
  */
 final class ReadRules {
-  /** Answers of which a read may yet be served by the oldest. */
-  private static final int REMEMBERED = 32;
+  /** How many answers to keep, because a read may still be served from an old one. */
+  private static final int MAX_ANSWERS = 32;
 
-  /** The copy of a server that acts in a version. */
-  private record Acting(ServerId server, ChunkHandle chunk, long version) {}
+  /** A server's replica in one version. */
+  private record ReplicaVersion(ServerId server, ChunkHandle chunk, long version) {}
 
   private record Version(ChunkHandle chunk, long version) {}
 
-  /** A read as it came to a chunkserver, and what had been acknowledged by then. */
-  record Came(ServerId at, ReadRequest request, long nanos, Told must) {}
+  /** A read's arrival at a chunkserver, with what had been acknowledged by then. */
+  record Came(ServerId at, ReadRequest request, long nanos, Extent required) {}
 
-  /** How far a chunk reaches that somebody was told of, and the newest version that ordered it. */
-  record Told(long length, long version) {
-    private static final Told NOTHING = new Told(0, 0);
+  /** The acknowledged length of a chunk, and the newest version that ordered any of it. */
+  record Extent(long length, long version) {
+    private static final Extent NOTHING = new Extent(0, 0);
 
-    private Told and(Told other) {
+    private Extent and(Extent other) {
       return other.length <= length && other.version <= version
           ? this
-          : new Told(Math.max(length, other.length), Math.max(version, other.version));
+          : new Extent(Math.max(length, other.length), Math.max(version, other.version));
     }
   }
 
-  /** Looks at a server itself: a task of its session may be stopped in the middle. */
+  /** Queries the server directly, because its session task may be paused. */
   interface Holds {
-    /** Whether it holds the lease of the version that was read, valid when the read came. */
+    /**
+     * Returns whether the primary holds a lease on the read's version that was valid at its
+     * arrival.
+     */
     boolean since(ServerId primary, Came read);
   }
 
-  /** What was acknowledged of a chunk. */
+  /** A chunk's acknowledgements. */
   private static final class Acknowledged {
-    private Told all = Told.NOTHING;
+    private Extent all = Extent.NOTHING;
 
-    /** By copies that had not sealed: their version had a lease. */
-    private Told byOpen = Told.NOTHING;
+    /** Those by unsealed replicas, whose version had a lease. */
+    private Extent byOpen = Extent.NOTHING;
 
-    /** By the version in which the copy that answered stood. */
-    private final TreeMap<Long, Told> byVersion = new TreeMap<>();
+    /** By the current version of the replica that answered. */
+    private final TreeMap<Long, Extent> byVersion = new TreeMap<>();
 
-    /** It was cut by a client: its length tells nothing. */
+    /** Whether a client has truncated the chunk, so that its length is no lower bound. */
     private boolean cut;
   }
 
-  /** Questions for what is committed, of one copy. */
-  private static final class Asking {
+  /** One replica's queries for the committed length. */
+  private static final class Queries {
     private final @Nullable ReplicaCore by;
     private long number;
 
-    /** When that one was asked first. */
+    /** When the current query was first sent. */
     private long since;
 
-    /** The newest answers of a valid primary: the length, by when the question was asked first. */
+    /** The lengths in the newest answers of a valid primary, by when their query was first sent. */
     private final TreeMap<Long, Long> answered = new TreeMap<>();
 
-    Asking(@Nullable ReplicaCore by, long number, long since) {
+    Queries(@Nullable ReplicaCore by, long number, long since) {
       this.by = by;
       this.number = number;
       this.since = since;
@@ -86,12 +89,14 @@ final class ReadRules {
   private final EventLoop loop;
   private final boolean clocksInBound;
   private final Map<ChunkHandle, Acknowledged> acknowledged = new HashMap<>();
-  private final Map<Acting, Asking> askings = new HashMap<>();
+  private final Map<ReplicaVersion, Queries> queriesByReplica = new HashMap<>();
 
-  /** When a member was last asked whether it has promised more. */
-  private final Map<Acting, Long> promisesAsked = new HashMap<>();
+  /** When each member was last asked whether it has promised a later version. */
+  private final Map<ReplicaVersion, Long> promisesAsked = new HashMap<>();
 
-  /** True time at which the newest renewal of a version's lease ends, however it ended. */
+  /**
+   * The true time at which each version's latest renewal expires, even if the lease ended early.
+   */
   private final Map<Version, Long> heldUntil = new HashMap<>();
 
   ReadRules(EventLoop loop, boolean clocksInBound) {
@@ -99,57 +104,58 @@ final class ReadRules {
     this.clocksInBound = clocksInBound;
   }
 
-  // ---- what happens ------------------------------------------------------------------------
+  // ---- observations -------------------------------------------------------------------------
 
-  /** The primary of a version holds its lease until then, true time. */
+  /** Records the true time until which a version's primary holds its lease. */
   void held(ChunkHandle chunk, long version, long until) {
     heldUntil.merge(new Version(chunk, version), until, Math::max);
   }
 
-  /** A client has cut the chunk, or is about to. */
+  /** Records that a client has truncated the chunk or is about to. */
   void cut(ChunkHandle chunk) {
     of(chunk).cut = true;
   }
 
   /**
-   * An acknowledgement leaves a chunkserver.
+   * Records an acknowledgement that a chunkserver sends.
    *
-   * @param standsIn the version that its copy has started
-   * @param sealed that copy is sealed
-   * @param length the chunk reaches so far with it, at least
-   * @param version the version that ordered it
+   * @param replicaVersion the version that its replica has started
+   * @param sealed whether that replica is sealed
+   * @param length the chunk's minimum length after the mutation
+   * @param version the version that ordered the mutation
    */
-  void acknowledged(ChunkHandle chunk, long standsIn, boolean sealed, long length, long version) {
+  void acknowledged(
+      ChunkHandle chunk, long replicaVersion, boolean sealed, long length, long version) {
     Acknowledged of = of(chunk);
-    Told told = new Told(length, version);
-    of.all = of.all.and(told);
+    Extent extent = new Extent(length, version);
+    of.all = of.all.and(extent);
     if (!sealed) {
-      of.byOpen = of.byOpen.and(told);
+      of.byOpen = of.byOpen.and(extent);
     }
-    of.byVersion.merge(standsIn, told, Told::and);
+    of.byVersion.merge(replicaVersion, extent, Extent::and);
   }
 
   private Acknowledged of(ChunkHandle chunk) {
     return acknowledged.computeIfAbsent(chunk, c -> new Acknowledged());
   }
 
-  /** A copy sends something to a peer. */
+  /** Called when a replica sends a message to a peer. */
   void sends(ServerId from, @Nullable ReplicaCore core, PeerMessage message) {
     if (message instanceof PeerMessage.CommittedQuery query) {
-      Acting acting = new Acting(from, query.chunk(), query.version());
-      Asking asking = askings.get(acting);
-      if (asking == null || asking.by != core) {
-        askings.put(acting, new Asking(core, query.queryNumber(), loop.now()));
-      } else if (asking.number != query.queryNumber()) {
-        asking.number = query.queryNumber();
-        asking.since = loop.now();
+      ReplicaVersion acting = new ReplicaVersion(from, query.chunk(), query.version());
+      Queries queries = queriesByReplica.get(acting);
+      if (queries == null || queries.by != core) {
+        queriesByReplica.put(acting, new Queries(core, query.queryNumber(), loop.now()));
+      } else if (queries.number != query.queryNumber()) {
+        queries.number = query.queryNumber();
+        queries.since = loop.now();
       }
     }
   }
 
-  /** A primary tells a secondary how far it may serve. */
+  /** Checks a primary's answer to a secondary's query for the committed length. */
   void answers(@Nullable ReplicaCore core, PeerMessage.CommittedAnswer answer) {
-    // One that has been opened anew since it decided on the answer leads no more, and knows less.
+    // A replica reopened since it decided on the answer is no longer primary, and may know less.
     if (core != null
         && core.leads(Long.MIN_VALUE)
         && answer.serial() > core.report().committedSerial()) {
@@ -157,53 +163,55 @@ final class ReadRules {
     }
   }
 
-  /** A peer's message arrives. */
+  /** Called when a peer's message arrives. */
   void arrives(ServerId at, PeerMessage message) {
     if (message instanceof PeerMessage.CommittedAnswer answer && answer.valid()) {
-      Asking asking = askings.get(new Acting(at, answer.chunk(), answer.version()));
-      if (asking != null && asking.number == answer.queryNumber()) {
-        asking.answered.putIfAbsent(asking.since, answer.length());
-        if (asking.answered.size() > REMEMBERED) {
-          asking.answered.pollFirstEntry();
+      Queries queries =
+          queriesByReplica.get(new ReplicaVersion(at, answer.chunk(), answer.version()));
+      if (queries != null && queries.number == answer.queryNumber()) {
+        queries.answered.putIfAbsent(queries.since, answer.length());
+        if (queries.answered.size() > MAX_ANSWERS) {
+          queries.answered.pollFirstEntry();
         }
       }
     } else if (message instanceof PeerMessage.PromiseQuery query) {
-      promisesAsked.put(new Acting(at, query.chunk(), query.version()), loop.now());
+      promisesAsked.put(new ReplicaVersion(at, query.chunk(), query.version()), loop.now());
     }
   }
 
-  // ---- reads -------------------------------------------------------------------------------
+  // ---- reads --------------------------------------------------------------------------------
 
-  /** A read arrives. */
+  /** Records a read's arrival. */
   Came arrives(ServerId at, ReadRequest request) {
-    return new Came(at, request, loop.now(), must(request));
+    return new Came(at, request, loop.now(), required(request));
   }
 
   /**
-   * What it has to show. After an early seal the old primary may show less until the gate opens
-   * (section 4), but never to a strict read: what only later versions' sealed copies have told does
-   * not count for the others.
+   * Returns the least that the read must show. After an early seal, the old primary may show less
+   * until the gate opens (section 4), but never to a strict read. Other reads therefore need not
+   * reflect what only sealed replicas of later versions have acknowledged.
    */
-  private Told must(ReadRequest request) {
+  private Extent required(ReadRequest request) {
     Acknowledged of = acknowledged.get(request.chunk());
     if (of == null || request.mode() == ReadMode.STALE_OK || request.seal().isPresent()) {
-      return Told.NOTHING;
+      return Extent.NOTHING;
     }
     if (request.mode() == ReadMode.STRICT) {
       return of.all;
     }
-    return clocksInBound ? of.byOpen.and(upTo(of, request.version())) : Told.NOTHING;
+    return clocksInBound ? of.byOpen.and(upTo(of, request.version())) : Extent.NOTHING;
   }
 
-  private static Told upTo(Acknowledged of, long version) {
-    return of.byVersion.headMap(version, true).values().stream().reduce(Told.NOTHING, Told::and);
+  private static Extent upTo(Acknowledged of, long version) {
+    return of.byVersion.headMap(version, true).values().stream()
+        .reduce(Extent.NOTHING, Extent::and);
   }
 
   /**
-   * It has been served.
+   * Checks a read that has been served.
    *
-   * @param chain the members of the version that was asked for, the primary first; null: not known
-   * @param holds asked where no task that is over has told of the lease
+   * @param chain the members of the requested version, primary first, or null if unknown
+   * @param holds consulted if no completed task has recorded the lease
    */
   void served(Came read, @Nullable List<Member> chain, ReadEnd end, Holds holds) {
     ReadRequest request = read.request();
@@ -211,8 +219,8 @@ final class ReadRules {
       return;
     }
     boolean strict = request.mode() == ReadMode.STRICT;
-    // Who is told of a seal asks the master what became of the chunk: it may go on since (section
-    // 7: a file's layout may be as of before).
+    // A reader that sees a seal asks the master about the chunk, which may have grown since
+    // (section 7: a file's layout may be out of date).
     if (strict || !end.sealed()) {
       fresh(read, end);
     }
@@ -232,18 +240,19 @@ final class ReadRules {
   }
 
   private void fresh(Came read, ReadEnd end) {
-    Told must = read.must();
-    if (end.version() < must.version()
-        || (end.committedLength() < must.length() && !isCut(read.request().chunk()))) {
+    Extent required = read.required();
+    if (end.version() < required.version()
+        || (end.committedLength() < required.length() && !isCut(read.request().chunk()))) {
       loop.violated("I8", read + " has been shown " + end);
     }
   }
 
-  /** Each member was asked whether it has promised more. */
+  /** Checks that every secondary was asked whether it has promised a later version. */
   private void asksAll(Came read, List<Member> chain) {
     for (Member member : chain.subList(1, chain.size())) {
       ReadRequest request = read.request();
-      Acting acting = new Acting(member.server(), request.chunk(), request.version());
+      ReplicaVersion acting =
+          new ReplicaVersion(member.server(), request.chunk(), request.version());
       if (promisesAsked.getOrDefault(acting, Long.MIN_VALUE) < read.nanos()) {
         loop.violated(
             "I8", read + " is served, and since it came nobody has asked " + member.server());
@@ -251,7 +260,7 @@ final class ReadRules {
     }
   }
 
-  /** Its lease was valid, and it was asked. */
+  /** Checks that the primary's lease was valid, and that a secondary queried the primary. */
   private void asksThePrimary(Came read, List<Member> chain, ReadEnd end, Holds holds) {
     ReadRequest request = read.request();
     Version version = new Version(request.chunk(), request.version());
@@ -261,13 +270,14 @@ final class ReadRules {
       loop.violated("I8", read + " is served, and the lease of its version was over when it came");
     }
     if (!chain.getFirst().server().equals(read.at())) {
-      Asking asking = askings.get(new Acting(read.at(), request.chunk(), request.version()));
-      Map.Entry<Long, Long> told =
-          asking == null ? null : asking.answered.ceilingEntry(read.nanos());
-      if (told == null) {
+      Queries queries =
+          queriesByReplica.get(new ReplicaVersion(read.at(), request.chunk(), request.version()));
+      Map.Entry<Long, Long> extent =
+          queries == null ? null : queries.answered.ceilingEntry(read.nanos());
+      if (extent == null) {
         loop.violated("I8", read + " is served by what was asked before it came");
-      } else if (end.committedLength() < told.getValue() && !isCut(request.chunk())) {
-        loop.violated("I8", read + " is told " + end + ", and its primary " + told.getValue());
+      } else if (end.committedLength() < extent.getValue() && !isCut(request.chunk())) {
+        loop.violated("I8", read + " is told " + end + ", and its primary " + extent.getValue());
       }
     }
   }

@@ -18,11 +18,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every record that clients have appended, and what became of it. A file is nothing but its
- * records, one after another: reading it says which there are, where, and how often.
+ * Tracks every appended record and its outcome. A file consists only of consecutive records, so
+ * reading it shows which are present, where, and how often.
  */
 final class RecordBook {
-  /** Magic, writer, number in the writer's order, length. */
+  /** The magic number, writer, writer's record number, and length. */
   static final int HEADER_BYTES = 16;
 
   private static final int MAGIC = 0x4c664673;
@@ -35,10 +35,10 @@ final class RecordBook {
     private final ByteBuffer bytes;
     private final long submitted;
 
-    /** The fencing token with which it is written; 0 = none. */
+    /** The fencing token it is written with, or 0 for none. */
     private final long token;
 
-    /** The highest token with which the file had been opened before. */
+    /** The highest token that the file had been opened with when it was submitted. */
     private final long fence;
 
     /** Its number in the file's history. */
@@ -48,10 +48,10 @@ final class RecordBook {
     private long offset = -1;
     private boolean absent;
 
-    /** Where a reader has seen it: from then on it is there. */
+    /** The offset at which a reader saw it, or -1. It must stay there. */
     private long seen = -1;
 
-    /** The number of the newest check that has found it. */
+    /** The number of the latest check that found it. */
     private long foundIn;
 
     private Entry(
@@ -93,7 +93,7 @@ final class RecordBook {
 
   private final EventLoop loop;
 
-  /** By chunk: what shows the order of its acknowledged records. */
+  /** The order of each chunk's acknowledged records. */
   private final Map<ChunkHandle, OrderCertificate> orders = new HashMap<>();
 
   private final Map<FilePath, List<Entry>> records = new TreeMap<>();
@@ -102,13 +102,13 @@ final class RecordBook {
   /** By writer and number. */
   private final Map<Long, Entry> byName = new HashMap<>();
 
-  /** Per file the highest token that somebody has drawn. */
+  /** The highest token issued for each file. */
   private final Map<FilePath, Long> tokens = new TreeMap<>();
 
-  /** Per file the highest token with which an opening was told to be done. */
+  /** The highest token with which each file was successfully opened. */
   private final Map<FilePath, Long> fences = new TreeMap<>();
 
-  /** Somebody has asked for their deletion, and has not got them back. */
+  /** Files whose deletion was requested and that have not been restored. */
   private final Set<FilePath> gone = new TreeSet<>();
 
   private long checks;
@@ -132,40 +132,40 @@ final class RecordBook {
     return refused;
   }
 
-  /** All that are there for certain. */
+  /** Returns the files that must exist. */
   List<FilePath> files() {
     return records.keySet().stream().filter(file -> !gone.contains(file)).toList();
   }
 
-  /** Its deletion is asked for: nothing of it counts as lost. */
+  /** Records a deletion request, after which the file's records may be missing. */
   void mayBeGone(FilePath file) {
     gone.add(file);
   }
 
-  /** It has come back from the trash, with all that it ever had. */
+  /** Records that the file exists again and must have all its records. */
   void isBack(FilePath file) {
     gone.remove(file);
   }
 
-  /** A token above all that were drawn for this file. */
+  /** Returns a token higher than all earlier ones for this file. */
   long drawToken(FilePath file) {
     return tokens.merge(file, 1L, Long::sum);
   }
 
-  /** The file is open with this token: whatever is submitted with a smaller one is refused. */
+  /** Records an open with this token. Records submitted later with a lower one must be refused. */
   void opened(FilePath file, long token) {
     fences.merge(file, token, Math::max);
   }
 
-  /** A record that is going to be appended, without a token. */
+  /** Creates a record to append without a fencing token. */
   Entry submit(FilePath file, int writer, int number, int length) {
     return submit(file, writer, number, length, 0);
   }
 
   /**
-   * A record that is going to be appended.
+   * Creates a record to append.
    *
-   * @param token the fencing token of its writer's opening; 0 = none
+   * @param token the fencing token that its writer opened the file with, or 0 for none
    */
   Entry submit(FilePath file, int writer, int number, int length, long token) {
     ByteBuffer bytes = ByteBuffer.allocate(length);
@@ -235,7 +235,7 @@ final class RecordBook {
                 + result.serial());
   }
 
-  /** I16: once an opening is told to be done, nothing is taken any more with a smaller token. */
+  /** I16: after a successful open, no record with a lower token is accepted. */
   private void checkFence(Entry record, String how) {
     if (record.token < record.fence) {
       loop.violated(
@@ -251,7 +251,7 @@ final class RecordBook {
   }
 
   void failed(Entry record, ErrorCode code) {
-    // TIMED_OUT is said only of a record that no server can have.
+    // TIMED_OUT is only returned for a record that no server can have.
     record.absent = code == ErrorCode.TIMED_OUT;
     if (record.absent) {
       history(record.file).refused(record.append);
@@ -262,27 +262,29 @@ final class RecordBook {
     loop.note("FAILED " + code + " " + record);
   }
 
-  // ---- what a file must be -----------------------------------------------------------------
+  // ---- file checks --------------------------------------------------------------------------
 
   private FileHistory history(FilePath file) {
     return histories.computeIfAbsent(file, f -> new FileHistory(loop::sinceTheBeginning));
   }
 
-  /** What was done with each file, and told of it. */
+  /** Returns the operation history of each file. */
   Collection<FileHistory> histories() {
     return histories.values();
   }
 
   /**
-   * A read of a whole file begins; answers its number.
+   * Records the start of a read of a whole file, and returns the read's number.
    *
-   * @param mayBeOld nothing is promised but a state that once was
+   * @param mayBeOld whether the read may return any earlier state
    */
   int readBegins(FilePath file, Object reader, boolean mayBeOld) {
     return history(file).read(reader, mayBeOld);
   }
 
-  /** The acknowledged records of a file that a read begun now must see: the file reaches so far. */
+  /**
+   * Returns the minimum length that a read starting now must see: the end of acknowledged records.
+   */
   long mustReach(FilePath file) {
     long end = 0;
     if (gone.contains(file)) {
@@ -297,10 +299,10 @@ final class RecordBook {
   }
 
   /**
-   * Checks a file's bytes, from its start.
+   * Checks a file's bytes from offset 0.
    *
-   * @param read the number of the read that has seen them
-   * @param whole true where nothing is being written any more
+   * @param read the number of the read that returned them
+   * @param whole whether all writing has finished
    */
   void check(FilePath file, int read, ByteBuffer content, boolean whole) {
     List<Entry> found = new ArrayList<>();
@@ -388,8 +390,8 @@ final class RecordBook {
   }
 
   /**
-   * Each writer's records in its order, and none before what was acknowledged before it began; and
-   * no token behind a larger one.
+   * Checks that each writer's records are in order, that no record precedes one acknowledged before
+   * it was submitted, and that tokens never decrease.
    */
   private void checkOrder(List<Entry> inPlace) {
     Map<Integer, Entry> newest = new TreeMap<>();

@@ -14,38 +14,38 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rule of protocol section 5 for NOT_APPLIED, asked as the answer leaves: it rests on something
- * committed. One that is given too early is nearly always made true a moment later.
+ * Checks that a NOT_APPLIED answer is based on committed state when it is sent (protocol section
+ * 5). This needs its own check, because a premature answer nearly always becomes true soon after.
  */
 final class RefusalRules {
-  private record Name(ChunkHandle chunk, long session, long sequence) {}
+  private record FrameId(ChunkHandle chunk, long session, long sequence) {}
 
   private final EventLoop loop;
 
-  /** The sequences that ABORTs ask about, by the name under which they are answered. */
-  private final Map<Name, Long> aborted = new HashMap<>();
+  /** The sequence number that each ABORT targets, by the ABORT's own frame id. */
+  private final Map<FrameId, Long> aborted = new HashMap<>();
 
   RefusalRules(EventLoop loop) {
     this.loop = loop;
   }
 
-  /** A frame arrives at a chunkserver. */
+  /** Called when a frame arrives at a chunkserver. */
   void arrives(Frame frame) {
     if (frame.kind() == MutationKind.ABORT) {
       aborted.put(
-          new Name(frame.chunk(), frame.session().value(), frame.sequence()), frame.offset());
+          new FrameId(frame.chunk(), frame.session().value(), frame.sequence()), frame.offset());
     }
   }
 
-  /** An answer leaves this copy. */
+  /** Called when a replica sends an answer. */
   void leaves(@Nullable ReplicaCore teller, NamedAnswer answer) {
-    // While a task was stopped its chunk may have been reopened, or its copy replaced.
+    // While a task was paused, its chunk may have been reopened or its replica replaced.
     if (teller == null
         || !(answer.answer() instanceof FrameAnswer.NotApplied)
         || loop.hasBeenStopped()) {
       return;
     }
-    Name name = new Name(answer.chunk(), answer.session(), answer.sequence());
+    FrameId name = new FrameId(answer.chunk(), answer.session(), answer.sequence());
     long sequence = aborted.getOrDefault(name, answer.sequence());
     Snapshot committed = teller.snapshot();
     if (!isDecided(committed, new SessionId(answer.session()), sequence)) {

@@ -31,61 +31,60 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What would be left of a chunkserver, if its process or its machine ended now: tried on a fork of
- * its disk, with the code that a restart runs, while the server itself goes on. A loss at one
- * server is mostly hidden by the others, and the loss of the last one is rare; here each shows for
- * itself. Each copy must come back with
+ * Checks what a chunkserver would recover if its process or machine crashed now, by running the
+ * restart code on a fork of its disk while the server continues. In a real run the other replicas
+ * usually mask one server's data loss, whereas here every loss is visible. Each replica must
+ * recover with
  *
  * <ul>
- *   <li>what it has promised (I3);
- *   <li>what its core counts as stored, and what was acknowledged with it as a member, or, where
- *       its policy does not keep that through a power cut, the mark that it may lack something
- *       (I6);
- *   <li>no damage, and all bytes as their checksums say;
- *   <li>the same state and content as far as the server has committed: table, history, fence, the
- *       dead and the forgotten (I10).
+ *   <li>its promised version (I3);
+ *   <li>everything that its core counts as stored or that was acknowledged while it was a member,
+ *       or else be marked uncertain if its policy does not survive a power failure (I6);
+ *   <li>no corruption, and content that matches its checksums;
+ *   <li>the same committed state and content: deduplication table, history, fencing token, and dead
+ *       and forgotten sessions (I10).
  * </ul>
  *
- * <p>Journals are compacted seldom in the short life of a simulated chunk: in every third rehearsal
- * all of them are, on the fork, before its machine loses power. In every second one the power fails
- * once more, right after the restart: what was found then must be found again, whoever had stored
+ * <p>Simulated chunks rarely live long enough for journal compaction, so one rehearsal in three
+ * compacts all journals on the fork before the power failure. One in two cuts the power again
+ * directly after the restart: everything recovered must be recovered again, whichever process wrote
  * it.
  */
 final class Rehearsal {
-  /** What is on a disk need not come back from it. */
-  private static final Set<Fault> ROT =
+  /** Faults that corrupt or lose stored data. */
+  private static final Set<Fault> CORRUPTING_FAULTS =
       EnumSet.of(Fault.BIT_FLIP, Fault.LOST_WRITE, Fault.JOURNAL_ROT);
 
-  /** So many rehearsals in which nothing was lost have one {@link SecondStart}. */
+  /** One in this many rehearsals without data loss adds a {@link SecondStart}. */
   private static final int SECOND_START_ONE_IN = 32;
 
   private final EventLoop loop;
   private final Checks checks;
   private final LeaseTerms terms;
   private final Random random;
-  private final boolean disksKeep;
+  private final boolean disksReliable;
   private final boolean forcesFail;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
   /**
-   * @param random a source of chance of its own: who rehearses changes nothing
+   * @param random a separate random source, so that rehearsals do not affect the run
    */
   Rehearsal(EventLoop loop, Checks checks, Swarm swarm, Random random) {
     this.loop = loop;
     this.checks = checks;
     this.terms = swarm.terms();
     this.random = random;
-    this.disksKeep = swarm.faults().stream().noneMatch(ROT::contains);
+    this.disksReliable = swarm.faults().stream().noneMatch(CORRUPTING_FAULTS::contains);
     this.forcesFail = swarm.faults().contains(Fault.FSYNC_ERROR);
   }
 
   /**
-   * Ends a server on paper.
+   * Simulates a crash and restart of a server on a fork of its disk.
    *
-   * @param boot of the kernel that it runs on
+   * @param boot the boot id of its kernel
    */
   void of(ServerId id, ChunkServer server, Host host, SimulatedDisk disk, String boot) {
-    if (!disksKeep || disk.isDead()) {
+    if (!disksReliable || disk.isDead()) {
       return;
     }
     boolean compacts = random.nextInt(3) == 0;
@@ -104,7 +103,7 @@ final class Rehearsal {
       store = open(id, host, fork, lastBoot);
       if (random.nextBoolean()) {
         lastBoot = boot + "-again";
-        store = again(id, host, fork, lastBoot, store);
+        store = restartAgain(id, host, fork, lastBoot, store);
         power = true;
       }
     } catch (IOException | LeaseFsException e) {
@@ -117,13 +116,13 @@ final class Rehearsal {
       boolean works =
           report.state() != ReplicaState.DAMAGED
               && !(copy.stored() instanceof StoredChunk open && open.queue().isFailed());
-      StoredChunk left = withJournal(store, report.spec().handle());
-      if (works && left != null) {
-        marked(host, copy, report, left.image());
-        lost |= last(left.image()) < report.lastSerial();
+      StoredChunk recovered = withJournal(store, report.spec().handle());
+      if (works && recovered != null) {
+        checkFlags(host, copy, report, recovered.image());
+        lost |= last(recovered.image()) < report.lastSerial();
       }
       if (works && report.state() != ReplicaState.LEARNER) {
-        compare(host, copy, report, left, power);
+        compare(host, copy, report, recovered, power);
       }
     }
     Random more = new Chance(seed);
@@ -152,15 +151,15 @@ final class Rehearsal {
     }
   }
 
-  /** The power fails right after a restart. */
-  private ChunkStore again(
+  /** Cuts the power directly after a restart, and checks the next restart. */
+  private ChunkStore restartAgain(
       ServerId id, Host host, SimulatedDisk fork, String boot, ChunkStore found)
       throws IOException {
     fork.cutPower();
     ChunkStore store = open(id, host, fork, boot);
     for (StoredChunk before : found.chunks()) {
       if (before.image().certainty() == Certainty.DAMAGED) {
-        continue; // that an fsync has failed says nothing of a disk that has lost its cache
+        continue; // an fsync failure does not predict the state after the disk has lost its cache
       }
       StoredChunk after = withJournal(store, before.handle());
       if (after == null
@@ -202,7 +201,7 @@ final class Rehearsal {
     return image.snapshot().serial() + image.tail().size();
   }
 
-  /** As a core does when its store asks it to. */
+  /** Compacts every journal, as a core does when its store requests it. */
   private void compact(ChunkStore store) {
     for (StoredChunk chunk : store.chunks()) {
       if (chunk.image().certainty() != Certainty.DAMAGED) {
@@ -249,8 +248,9 @@ final class Rehearsal {
             4));
   }
 
-  /** What a copy says against itself it must not forget. */
-  private void marked(Host host, ChunkServer.Copy live, ReplicaReport report, ReplicaImage image) {
+  /** Checks that a replica's learner and uncertain flags survive the restart. */
+  private void checkFlags(
+      Host host, ChunkServer.Copy live, ReplicaReport report, ReplicaImage image) {
     boolean learner = report.state() == ReplicaState.LEARNER;
     boolean uncertain = live.core().certainty() == Certainty.UNCERTAIN;
     if ((learner && !image.learner() && image.certainty() != Certainty.DAMAGED)
@@ -273,7 +273,7 @@ final class Rehearsal {
       Host host,
       ChunkServer.Copy live,
       ReplicaReport report,
-      @Nullable StoredChunk left,
+      @Nullable StoredChunk recovered,
       boolean power) {
     ChunkHandle chunk = report.spec().handle();
     boolean forced = !power || report.spec().durability() == Durability.SYNCED;
@@ -287,13 +287,13 @@ final class Rehearsal {
             + host
             + " would come back after "
             + (power ? "a power cut" : "a kill");
-    if (left == null) {
+    if (recovered == null) {
       if (promised > 1 || (forced && acknowledged > 0)) {
         loop.violated("I6", what + " as none; promised " + promised + ", " + acknowledged);
       }
       return;
     }
-    ReplicaImage image = left.image();
+    ReplicaImage image = recovered.image();
     long last = last(image);
     long stored = Math.max(acknowledged, live.core().durableSerial());
     if (image.certainty() == Certainty.DAMAGED) {
@@ -316,7 +316,7 @@ final class Rehearsal {
               + acknowledged);
     }
     if (live.stored().committedSerial() <= last) {
-      sameContent(what, live.stored(), left);
+      sameContent(what, live.stored(), recovered);
     }
     Snapshot before = live.core().snapshot();
     if (before.serial() <= last) {
@@ -327,7 +327,7 @@ final class Rehearsal {
     }
   }
 
-  /** What is left, once it knows to be committed what the server knows. */
+  /** Returns the recovered image with its committed serial raised to the given one. */
   private static ReplicaImage asOf(ReplicaImage image, long committed) {
     return new ReplicaImage(
         image.spec(),
@@ -340,7 +340,7 @@ final class Rehearsal {
         image.tail());
   }
 
-  /** The checksum of a seal is computed anew by whoever does not find it. */
+  /** Ignores a seal checksum that only one side has, because a missing one is recomputed. */
   private static Snapshot withoutChecksum(Snapshot after, Snapshot before) {
     return after.seal().isPresent()
             && before.seal().isPresent()
@@ -359,27 +359,28 @@ final class Rehearsal {
         : after;
   }
 
-  private void sameContent(String what, ReplicaContent live, StoredChunk left) {
+  private void sameContent(String what, ReplicaContent live, StoredChunk recovered) {
     long serial = live.committedSerial();
-    if (left.committedSerial() < serial) {
-      left.queue()
+    if (recovered.committedSerial() < serial) {
+      recovered
+          .queue()
           .tell(
               event -> {
                 if (event instanceof ReplicaEvent.DiskFailed failed) {
                   loop.violated("I6", what + " and could not go on: " + failed.why());
                 }
               });
-      left.queue().submit(List.of(new Commit(1, serial, live.committedLength())));
+      recovered.queue().submit(List.of(new Commit(1, serial, live.committedLength())));
       runTasks();
     }
-    if (left.committedSerial() == serial
-        && (left.committedLength() != live.committedLength()
-            || left.checksum() != live.checksum())) {
+    if (recovered.committedSerial() == serial
+        && (recovered.committedLength() != live.committedLength()
+            || recovered.checksum() != live.checksum())) {
       loop.violated("I10", what + " with other content as of serial " + serial);
     }
     try {
-      List<Long> bad = left.badBlocks(0, Long.MAX_VALUE);
-      // a queue with work to do may be about to hear that a force has failed
+      List<Long> bad = recovered.badBlocks(0, Long.MAX_VALUE);
+      // a busy queue may not yet have handled an fsync failure
       if (!bad.isEmpty()
           && (!forcesFail || !(live instanceof StoredChunk open) || open.queue().isQuiet(0))) {
         loop.violated("I6", what + " with damaged blocks " + bad);

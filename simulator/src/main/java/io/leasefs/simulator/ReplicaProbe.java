@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Lets the checks look at replicas. Looking at one in the pack store reads the disk; those reads
- * are not the server's, so no fault is injected at them.
+ * Lets the checks inspect replicas. Inspecting one in the pack store reads the disk. The server
+ * does not make those reads, so no fault is injected into them.
  */
 final class ReplicaProbe {
   private static final ScopedValue<Boolean> LOOKING = ScopedValue.newInstance();

@@ -34,7 +34,7 @@ final class ReplicaRules {
   private final ForceRules forces;
   private final CreationRules creations;
 
-  /** What a copy has promised to the outside. */
+  /** The versions that a replica has reported as promised and accepted. */
   private static final class Promise {
     long promised;
     long accepted;
@@ -50,22 +50,24 @@ final class ReplicaRules {
     }
   }
 
-  /** Version starts that were told, by whom. */
+  /** Reported version starts, by server. */
   private final Set<ServerVersion> started = new HashSet<>();
 
-  /** What was seen of each core, and after which of its steps. */
+  /** The last observed state of each core, with its step count. */
   private final IdentityHashMap<ReplicaCore, Seen> seen = new IdentityHashMap<>();
 
-  /** Of whose copies one has promised, started a version, been cut, or become something else. */
+  /**
+   * The last server on which a replica promised, started a version, lost serials or changed state.
+   */
   private @Nullable ServerId turned;
 
   private final Map<ReplicaName, Promise> promises = new LinkedHashMap<>();
 
-  /** Copies that a process has told to be gone: it must not bear them again. */
+  /** The chunks that each process has reported as deleted, and must not create again. */
   private final Map<ServerId, Set<ChunkHandle>> gone = new TreeMap<>();
 
-  /** Which copy of a chunk a process had last: an old image of its disk has an earlier one. */
-  private final Map<ServerId, Map<ChunkHandle, ReplicaCore>> lastCopies = new TreeMap<>();
+  /** Each process's latest replica of each chunk. An old disk image may hold an earlier one. */
+  private final Map<ServerId, Map<ChunkHandle, ReplicaCore>> lastReplicas = new TreeMap<>();
 
   ReplicaRules(
       EventLoop loop,
@@ -82,7 +84,7 @@ final class ReplicaRules {
     this.creations = creations;
   }
 
-  /** The highest version that this copy has told that it promised; 0: none. */
+  /** Returns the highest version that the replica has reported as promised, or 0 if none. */
   long promised(ReplicaName copy) {
     Promise promise = promises.get(copy);
     return promise == null ? 0 : promise.promised;
@@ -95,7 +97,7 @@ final class ReplicaRules {
 
   void started(ServerId id) {
     gone.remove(id);
-    lastCopies.remove(id);
+    lastReplicas.remove(id);
   }
 
   /** Section 4: a member has started the version in the incarnation that is registered. */
@@ -133,9 +135,9 @@ final class ReplicaRules {
                   + " "
                   + answer.certainty());
       if (answer.certainty() == Heartbeat.Certainty.DAMAGED) {
-        continue; // promised or not: nobody counts on it
+        continue; // no decision relies on a corrupt replica's promise
       }
-      told(
+      recordPromise(
           new ReplicaName(request.server(), answer.chunk(), answer.replica()),
           answer.promised(),
           answer.accepted());
@@ -145,26 +147,26 @@ final class ReplicaRules {
       forces.tells(request.server(), start, cluster.core(request.server(), start.chunk()));
       Heartbeat.LeaseName version = new Heartbeat.LeaseName(start.chunk(), start.version());
       started.add(new ServerVersion(request.server(), request.incarnation(), version));
-      told(
+      recordPromise(
           new ReplicaName(request.server(), start.chunk(), start.replica()),
           start.version(),
           start.version());
     }
   }
 
-  /** Section 4: no copy is deleted that its chunk counts on. */
+  /** Section 4: a replica that its chunk relies on is never deleted. */
   private void isGone(ServerId server, ChunkHandle chunk) {
     ChunkServer running = cluster.servers.get(server);
     if (running == null || running.copy(chunk).isPresent()) {
-      return; // it has got another one since
+      return; // the server has received a new replica since
     }
     gone.computeIfAbsent(server, s -> new HashSet<>()).add(chunk);
-    // A restore can make a replica a member again that was rightly deleted before.
-    ReplicaCore deleted = lastCopies.computeIfAbsent(server, s -> new HashMap<>()).remove(chunk);
+    // A restore can make a correctly deleted replica a member again.
+    ReplicaCore deleted = lastReplicas.computeIfAbsent(server, s -> new HashMap<>()).remove(chunk);
     if (deleted == null || deleted.report().condemned()) {
-      return; // an order to make room may come when its learner has been given up
+      return; // a command to free space may arrive after its learner was abandoned
     }
-    // Who is replaced at its own server has nothing that counts any more.
+    // A member that is being replaced on its own server is no longer needed.
     cluster
         .logged(chunk)
         .flatMap(entry -> entry.active().memberAt(server).filter(m -> !entry.isReplaced(m)))
@@ -174,13 +176,13 @@ final class ReplicaRules {
                 loop.violated("I19", member + " is a member of " + chunk + " and is deleted"));
   }
 
-  private void told(ReplicaName copy, long promised, long accepted) {
+  private void recordPromise(ReplicaName copy, long promised, long accepted) {
     Promise promise = promises.computeIfAbsent(copy, c -> new Promise());
     promise.promised = Math.max(promise.promised, promised);
     promise.accepted = Math.max(promise.accepted, accepted);
   }
 
-  /** A chunkserver's copies have done something: those that have are looked at. */
+  /** Called after a replica task. Checks the server's replicas that have taken a step. */
   void coresStepped(ServerId id) {
     ChunkServer server = cluster.servers.get(id);
     if (server != null) {
@@ -207,19 +209,19 @@ final class ReplicaRules {
         steps, report.promised(), report.accepted(), report.lastSerial(), report.state());
   }
 
-  /** The server whose copies have turned last, once. */
+  /** Returns and clears the server on which a replica last made a transition. */
   Optional<ServerId> turned() {
     Optional<ServerId> last = Optional.ofNullable(turned);
     turned = null;
     return last;
   }
 
-  /** Section 8: never a handle that this incarnation has deleted. */
+  /** Section 8: an incarnation never recreates a handle that it has deleted. */
   private void isNew(ServerId id, ReplicaCore core) {
     ChunkHandle chunk = core.report().spec().handle();
-    lastCopies.computeIfAbsent(id, s -> new HashMap<>()).put(chunk, core);
-    boolean born = core.self().replica().value() == chunk.value();
-    if (born && gone.getOrDefault(id, Set.of()).contains(chunk)) {
+    lastReplicas.computeIfAbsent(id, s -> new HashMap<>()).put(chunk, core);
+    boolean original = core.self().replica().value() == chunk.value();
+    if (original && gone.getOrDefault(id, Set.of()).contains(chunk)) {
       loop.violated("I3", id + " creates chunk " + chunk + " again, which it has deleted");
     }
   }
@@ -229,8 +231,8 @@ final class ReplicaRules {
   }
 
   /**
-   * I3, I7: no copy takes back what it has told; and what each core says of itself. I2: who has
-   * sealed leads no more, for his lease may have ended with the seal.
+   * Checks the core's own invariant, and that it retracts no reported promise (I3, I7). I2: a
+   * sealed replica does not act as primary, because the seal may have ended its lease.
    */
   private Heartbeat.ReplicaReport check(ServerId id, ReplicaCore core) {
     Heartbeat.ReplicaReport report = core.report();
@@ -262,7 +264,7 @@ final class ReplicaRules {
 
   /**
    * Whether the replica's pack record is unreadable. Its history is then a placeholder, which is
-   * never used: a damaged replica takes no part in recovery.
+   * never used: a corrupt replica takes no part in recovery.
    */
   private static boolean hasLostHistory(ChunkServer.Copy copy) {
     ReplicaCore core = copy.core();

@@ -61,7 +61,7 @@ final class ReplyRules implements Checks.LogObserver {
     refused.clear();
   }
 
-  /** A master answers one attempt of a change. */
+  /** Called when a master answers one attempt of a change. */
   void replied(String method, RequestId id, @Nullable Object reply, @Nullable Throwable failure) {
     if (outdated.contains(id.client())) {
       return;

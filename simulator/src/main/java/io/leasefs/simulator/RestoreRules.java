@@ -25,7 +25,7 @@ final class RestoreRules implements Checks.LogObserver {
   /** The ordinal of each file's last truncation. */
   private final Map<FileId, Long> truncations = new HashMap<>();
 
-  /** What the files of the backup held just before a restore at rest, unless they were gone. */
+  /** The content of the backup's surviving files just before an idle cluster is restored. */
   private final Map<FileId, ByteBuffer> lastContents = new HashMap<>();
 
   private long backupOrdinal;
@@ -43,7 +43,7 @@ final class RestoreRules implements Checks.LogObserver {
     lastContents.put(file, content);
   }
 
-  /** The log is replaced by a backup. */
+  /** Called when the log is replaced by a backup. */
   void restoring(long backupOrdinal, long backupStep, long lastLostOrdinal) {
     this.backupOrdinal = backupOrdinal;
     this.backupStep = backupStep;
@@ -94,7 +94,7 @@ final class RestoreRules implements Checks.LogObserver {
   /**
    * Checks the bytes that a read returned, even if it failed later.
    *
-   * @param file as the backup has it
+   * @param file the file's status in the backup
    * @param complete whether the read reached the end of the file
    */
   void read(FileStatus file, ByteBuffer content, boolean complete) {
@@ -104,7 +104,7 @@ final class RestoreRules implements Checks.LogObserver {
       }
     }
     book.checkRestored(file.path(), content);
-    // After a restore at rest, each chunk that is left has its last content.
+    // After an idle cluster is restored, each surviving chunk has its last content.
     ByteBuffer last = lastContents.get(file.id());
     int mismatch = last == null ? -1 : content.mismatch(last);
     if (mismatch >= 0 && mismatch < content.limit()) {

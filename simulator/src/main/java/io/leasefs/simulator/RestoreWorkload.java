@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An operator who takes a backup during the load and restores it at the end. Every file must then
- * be readable or reported by {@code fsck}, and the cluster must come to rest, both with the
- * readable files and without any. {@link RestoreRules} checks what is logged and read.
+ * be readable or reported by {@code fsck}, and the cluster must converge, both with the readable
+ * files and without any. {@link RestoreRules} checks what is logged and read.
  */
 final class RestoreWorkload {
   private static final long SECOND = 1_000_000_000;
@@ -47,7 +47,7 @@ final class RestoreWorkload {
     /** Runs until the condition holds or the time has passed, and returns whether it holds. */
     boolean pass(long nanos, BooleanSupplier condition);
 
-    /** Runs until the cluster is at rest. Returns what keeps it from that, or null. */
+    /** Runs until the cluster has converged. Returns what prevents that, or null. */
     @Nullable String awaitRest();
   }
 
@@ -94,14 +94,14 @@ final class RestoreWorkload {
   }
 
   /**
-   * Whether the masters are lost as the faults end, with writes and repairs under way. Otherwise
-   * the cluster first comes to rest, and its last state is known.
+   * Whether the masters are lost as the faults end, with writes and repairs in progress. Otherwise
+   * the cluster converges first, and its last state is known.
    */
   boolean interruptsLoad() {
     return interruptsLoad;
   }
 
-  /** Ends all clients and masters, and goes on from the backup. */
+  /** Kills all clients and masters, and restarts from the backup. */
   void restore() {
     MasterBackup restored = requireNonNull(backup);
     ReplicatedState saved = new ReplicatedState();
@@ -169,7 +169,7 @@ final class RestoreWorkload {
     }
   }
 
-  /** A busy client meets the restored master, perhaps before any chunkserver does. */
+  /** Sends client requests to the restored master, possibly before any chunkserver registers. */
   private void disturbBeforeRaise(ClientStack client, List<FileStatus> files) {
     if (random.nextBoolean()) {
       world.chunkNodes().forEach(node -> node.host().freeze());

@@ -15,9 +15,9 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * The rule of protocol section 4 for early seals, judged by what went over the wires: none passes
- * the gate above a WRITE or TRUNCATE that nobody has answered to be committed. The old primary
- * would show other bytes than the sealed chunk has, if somebody happened to read them there.
+ * Checks from the messages sent that no early seal passes the gate above a WRITE or TRUNCATE that
+ * no replica has reported as committed (protocol section 4). Otherwise a read at the old primary
+ * could return different bytes from the sealed chunk.
  */
 final class SealRules {
   private record Version(ChunkHandle chunk, long version) {}
@@ -39,19 +39,19 @@ final class SealRules {
     this.loop = loop;
   }
 
-  /** Who is told of the primary, in its task, whenever it sends a new overwrite down its chain. */
-  void onOverwrite(Consumer<ServerId> told) {
-    overwriting = told;
+  /** Sets a listener that is called in a primary's task whenever it forwards a new overwrite. */
+  void onOverwrite(Consumer<ServerId> listener) {
+    overwriting = listener;
   }
 
-  /** True where the message hands a WRITE or TRUNCATE down a chain. */
+  /** Returns whether the message forwards a WRITE or TRUNCATE down a chain. */
   static boolean isOverwrite(PeerMessage message) {
     return message instanceof PeerMessage.Forward forward
         && (forward.mutation().kind() == MutationKind.WRITE
             || forward.mutation().kind() == MutationKind.TRUNCATE);
   }
 
-  /** A copy sends something to a peer. */
+  /** Called when a replica sends a message to a peer. */
   void sends(PeerMessage message) {
     if (message instanceof PeerMessage.Forward forward && isOverwrite(forward)) {
       Version version = new Version(forward.chunk(), forward.mutation().version());
@@ -65,7 +65,7 @@ final class SealRules {
     }
   }
 
-  /** The answer to a seal leaves a chunkserver: it owns up to the overwrites that it counts. */
+  /** Checks that a chunkserver's answer to a seal reports its uncommitted overwrites. */
   void answers(ServerId server, Heartbeat.SealAnswer answer) {
     committed.merge(answer.chunk(), answer.committedSerial(), Math::max);
     Version version = new Version(answer.chunk(), answer.accepted());
@@ -76,7 +76,7 @@ final class SealRules {
     }
   }
 
-  /** An operation has taken effect in the masters' log. */
+  /** Called when the masters have applied an operation. */
   void applied(Operation operation, Checks.Read now) {
     if (!(operation instanceof Operation.SealChunk seal)
         || now.of(view -> view.chunk(seal.chunk())).flatMap(ChunkEntry::lease).isEmpty()) {

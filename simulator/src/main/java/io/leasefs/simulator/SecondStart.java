@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * The end of some {@link Rehearsal}s: the process that has just recovered is killed, and one bit of
- * one journal rots. The next start finds damage in that copy, in no other, and every mark of an
- * uncertain one (protocol, section 6).
+ * The last step of some {@link Rehearsal}s: kills the process that has just recovered, and may flip
+ * one bit in one journal. The next start must find exactly that replica corrupt, and uncertain
+ * replicas must stay uncertain (protocol section 6).
  */
 final class SecondStart {
-  /** Starts a store on the disk, under the same kernel. */
+  /** Opens a store on the disk with the same boot id. */
   interface Restart {
     ChunkStore open() throws IOException;
   }
@@ -29,22 +29,22 @@ final class SecondStart {
     this.random = random;
   }
 
-  /** Tries it on a fork of this host's disk, on which {@code first} has been opened. */
+  /** Runs the check on a fork of this host's disk, on which {@code first} has been opened. */
   void of(Host host, SimulatedDisk fork, ChunkStore first, Restart restart) {
-    List<ChunkHandle> whole =
-        first.chunks().stream().filter(SecondStart::isWhole).map(StoredChunk::handle).toList();
-    if (whole.isEmpty()) {
+    List<ChunkHandle> intact =
+        first.chunks().stream().filter(SecondStart::isIntact).map(StoredChunk::handle).toList();
+    if (intact.isEmpty()) {
       return;
     }
     try {
       fork.killProcess();
-      ChunkHandle chosen = whole.get(random.nextInt(whole.size()));
-      boolean rots = random.nextBoolean() && rot(fork, SeenJournal.nameOf(chosen));
+      ChunkHandle chosen = intact.get(random.nextInt(intact.size()));
+      boolean flipped = random.nextBoolean() && corrupt(fork, SeenJournal.nameOf(chosen));
       ChunkStore second = restart.open();
-      for (ChunkHandle chunk : whole) {
-        boolean rotten = rots && chunk.equals(chosen);
-        if (second.chunk(chunk).filter(SecondStart::isWhole).isPresent() == rotten) {
-          String what = rotten ? "believed with a rotten record" : "lost by a second start";
+      for (ChunkHandle chunk : intact) {
+        boolean corrupted = flipped && chunk.equals(chosen);
+        if (second.chunk(chunk).filter(SecondStart::isIntact).isPresent() == corrupted) {
+          String what = corrupted ? "believed with a rotten record" : "lost by a second start";
           loop.violated("I6", "the copy of chunk " + chunk + " at " + host + " would be " + what);
         }
         if (is(first, chunk, Certainty.UNCERTAIN) && is(second, chunk, Certainty.CERTAIN)) {
@@ -61,12 +61,14 @@ final class SecondStart {
     return store.chunk(chunk).filter(found -> found.image().certainty() == certainty).isPresent();
   }
 
-  private static boolean isWhole(StoredChunk chunk) {
+  private static boolean isIntact(StoredChunk chunk) {
     return chunk.image().certainty() != Certainty.DAMAGED;
   }
 
-  /** Never a record's length: above the watermark that may pass for a write that was cut short. */
-  private boolean rot(SimulatedDisk fork, String journal) throws IOException {
+  /**
+   * Flips a bit, but not in a record's length: above the watermark that can look like a torn write.
+   */
+  private boolean corrupt(SimulatedDisk fork, String journal) throws IOException {
     List<SeenJournal.Entry> entries = SeenJournal.read(fork, journal);
     if (entries.isEmpty()) {
       return false;

@@ -13,15 +13,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Who may seed a version (protocol, sections 4 and 6), judged by the answers to its seal as they
- * left the chunkservers: a member that was certain; or an uncertain one, once all have answered.
+ * Checks a version's seed against the chunkservers' answers to its seal (protocol sections 4 and
+ * 6). The seed must be a certain member, or an uncertain one after all members have answered.
  */
 final class SeedRules {
   private record Asked(ChunkHandle chunk, long version, ServerId server) {}
 
   private final EventLoop loop;
 
-  /** Several, where a server has answered in more than one life. */
+  /** A server that restarts may give several answers. */
   private final Map<Asked, Set<Certainty>> answers = new HashMap<>();
 
   SeedRules(EventLoop loop) {
@@ -36,7 +36,7 @@ final class SeedRules {
         .add(answer.certainty());
   }
 
-  /** The log has named a seed; {@code chunk} is as of that entry. */
+  /** Checks a logged choice of seed. {@code chunk} is the state directly after that entry. */
   void named(Operation.RecoverChange recover, ChunkEntry chunk) {
     ServerId seed = recover.seed().server();
     Set<Certainty> said = said(recover, seed);

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/** A journal as the kernel has it, read by its documented grammar and not by the store's code. */
+/**
+ * Parses a journal as the kernel sees it, from the documented format and without the store's code.
+ */
 final class SeenJournal {
   static final String JOURNAL = ".journal";
   static final String CONTENT = ".data";
@@ -17,12 +19,12 @@ final class SeenJournal {
   /** A record's length and checksum. */
   private static final int PREFIX = 8;
 
-  /** Of a mutation's record, up to the checksums of its payload. */
+  /** The size of a mutation record up to its payload checksums. */
   private static final int HEAD = 95;
 
   private SeenJournal() {}
 
-  /** A record from one position of the file to another, with its first bytes. */
+  /** A record's range in the file, and its first bytes. */
   record Entry(long start, long end, ByteBuffer head) {
     boolean isMutation() {
       return head.get(PREFIX) == 1;
@@ -36,33 +38,33 @@ final class SeenJournal {
       return head.get(PREFIX) == 4;
     }
 
-    /** Of a mutation, a cut, or what is applied. */
+    /** Returns the serial of a mutation, cut or applied record. */
     long serial() {
       return head.getLong(PREFIX + (isMutation() ? 10 : 1));
     }
 
-    /** Of a mutation. */
+    /** Returns the version of a mutation record. */
     long version() {
       return head.getLong(PREFIX + 2);
     }
 
-    /** Bytes of the chunk after a mutation. */
+    /** Returns the chunk's length after a mutation. */
     long chunkLength() {
       return head.getLong(PREFIX + 59);
     }
 
-    /** A mutation has payload, which lies in the data file alone. */
+    /** Returns whether the mutation has a payload that is stored only in the data file. */
     boolean isInPlace() {
       return head.get(PREFIX + 1) == 0 && head.getInt(PREFIX + 83) > 0;
     }
   }
 
   static String nameOf(ChunkHandle chunk) {
-    String folder = HexFormat.of().toHexDigits((byte) chunk.value());
-    return "chunks/" + folder + "/" + Long.toHexString(chunk.value()) + JOURNAL;
+    String directory = HexFormat.of().toHexDigits((byte) chunk.value());
+    return "chunks/" + directory + "/" + Long.toHexString(chunk.value()) + JOURNAL;
   }
 
-  /** Its whole records, in order; none where there is no such file. */
+  /** Returns the journal's complete records in order, or none if the file does not exist. */
   static List<Entry> read(SimulatedDisk disk, String name) {
     List<Entry> entries = new ArrayList<>();
     long length = disk.length(name);

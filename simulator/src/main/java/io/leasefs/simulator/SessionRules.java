@@ -11,20 +11,20 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What E1 and E3 of the protocol ask of a session's holder and of its grantor, each by itself.
+ * Checks a session's holder and grantor separately against E1 and E3 of the protocol.
  *
- * <p>Two leases overlap only where a mistake is larger than all margins together and the next grant
- * follows at once, which takes hundreds of seeds. Here each side is held to its own inequality, on
- * its machine's clocks, whether they keep their bound or not. The arithmetic is not production's,
- * so a mistake in that shows, too.
+ * <p>Two leases overlap only if an error exceeds all margins together and the next grant follows
+ * immediately, which takes hundreds of seeds to hit. So each side is checked against its own
+ * inequality, on its own clocks, whether or not their drift is bounded. The arithmetic is
+ * independent of production's, so that errors there are detected too.
  */
 final class SessionRules {
-  /** For the rounding of simulated clocks. */
+  /** Tolerance for the rounding of simulated clocks. */
   private static final long SLACK_NANOS = 1_000;
 
-  /** One session as the masters have treated it; true times, negative where it has not happened. */
+  /** The masters' view of one session, in true time. Negative means that it has not happened. */
   private static final class Tenure {
-    /** r_k: when the newest heartbeat came that some master has answered with a renewal. */
+    /** r_k: the arrival time of the newest heartbeat that a master answered with a renewal. */
     long received = -1;
 
     long ended = -1;
@@ -34,13 +34,13 @@ final class SessionRules {
   private final LeaseTerms terms;
   private final Map<SessionId, Tenure> tenures = new HashMap<>();
 
-  /** s_k + T - g of the newest renewal that has come, on CLOCK_BOOTTIME of the holder. */
+  /** s_k + T - g of the newest renewal received, on the holder's CLOCK_BOOTTIME. */
   private final Map<ServerId, Long> allowed = new HashMap<>();
 
-  /** By master: the newest term in which its log has applied all of the earlier ones. */
+  /** The newest term in which each master led and had applied all entries of earlier terms. */
   private final Map<ServerId, Long> readyIn = new HashMap<>();
 
-  /** Servers whose disk was put back, and who have not given up its open copies. */
+  /** Servers whose disk was rolled back and that have not yet discarded its open replicas. */
   private final Set<ServerId> oldImages = new HashSet<>();
 
   /** T_G in true time, for the master whose clock is fastest. */
@@ -55,9 +55,9 @@ final class SessionRules {
     this.terms = terms;
   }
 
-  // ---- the holder --------------------------------------------------------------------------
+  // ---- holder -------------------------------------------------------------------------------
 
-  /** The server has another disk: an old image, or an empty one. */
+  /** Records that the server's disk was replaced by an old image or an empty disk. */
   void diskChanged(ServerId server, boolean oldImage) {
     var _ = oldImage ? oldImages.add(server) : oldImages.remove(server);
   }
@@ -68,7 +68,7 @@ final class SessionRules {
     }
   }
 
-  /** A renewal has come, for a heartbeat that was sent at this CLOCK_BOOTTIME. */
+  /** Records a renewal for a heartbeat that was sent at this CLOCK_BOOTTIME. */
   void renewalArrives(ServerId holder, long sentBootNanos) {
     if (oldImages.contains(holder)) {
       loop.violated("I3", holder + " has a session on an old image of its disk");
@@ -76,7 +76,7 @@ final class SessionRules {
     allowed.merge(holder, sentBootNanos + terms.ttlNanos() - terms.guardNanos(), Math::max);
   }
 
-  /** The holder would act until this instant of its process's clock. */
+  /** Checks the time, on its process's clock, until which the holder would use its leases. */
   void holds(ServerId holder, Host host, long endNanos) {
     long now = host.nanos();
     if (endNanos <= now) {
@@ -88,9 +88,9 @@ final class SessionRules {
     }
   }
 
-  // ---- the grantor -------------------------------------------------------------------------
+  // ---- grantor ------------------------------------------------------------------------------
 
-  /** A master may run on this machine. */
+  /** Registers a machine that may run a master. */
   void addGrantor(Host host) {
     double rho = terms.driftPpm() / 1e6;
     long q = terms.readingErrorNanos();
@@ -98,28 +98,28 @@ final class SessionRules {
     promisedNanos = Math.min(promisedNanos, host.trueNanos(validity));
   }
 
-  /** A renewal leaves a master, for a heartbeat that came at this true time. */
+  /** Records that a master renews a session for a heartbeat that arrived at this true time. */
   void renewalLeaves(SessionId session, long receivedNanos) {
     Tenure tenure = tenures.computeIfAbsent(session, s -> new Tenure());
     tenure.received = Math.max(tenure.received, receivedNanos);
-    isKept(session, tenure);
+    checkNotEarly(session, tenure);
   }
 
-  /** The log has ended a session because its time was over. */
+  /** Records that the log has ended an expired session. */
   void expired(SessionId session) {
     Tenure tenure = tenures.computeIfAbsent(session, s -> new Tenure());
     tenure.ended = loop.now();
-    isKept(session, tenure);
+    checkNotEarly(session, tenure);
   }
 
-  private void isKept(SessionId session, Tenure tenure) {
+  private void checkNotEarly(SessionId session, Tenure tenure) {
     long early = tenure.received + promisedNanos - tenure.ended;
     if (tenure.received >= 0 && tenure.ended >= 0 && early > SLACK_NANOS) {
       loop.violated("E1", "session " + session + " ends " + early + " ns before r_k + T_G");
     }
   }
 
-  /** A master's log tells it its role. */
+  /** Called when a master's role changes. */
   void told(ServerId master, OperationLog.Role role) {
     if (role.leading() && role.ready()) {
       readyIn.put(master, role.term());
@@ -143,7 +143,7 @@ final class SessionRules {
     return newestServingTerm;
   }
 
-  /** A master takes over the sessions that its state has. */
+  /** Called when a new leader takes over the sessions in its state. */
   void leads(ServerId master, long term) {
     newestServingTerm = Math.max(newestServingTerm, term);
     if (readyIn.getOrDefault(master, 0L) < term) {

@@ -33,42 +33,42 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client process: opens its files (and makes them where they are not there), appends records
- * with several under way, reads back now and then, and in the end closes.
+ * A client process that opens or creates its files, appends several records at a time, occasionally
+ * reads them back, and finally closes them.
  */
 final class SimulatedClient {
-  /** Records above this make long files. */
+  /** Larger records than this produce long files. */
   private static final int SMALL_RECORD = 1 << 12;
 
   private static final long MILLI = 1_000_000;
-  private static final int MOST_READ = 64 << 20;
+  private static final int MAX_READ_BYTES = 64 << 20;
   private static final int READ_AHEAD = 1 << 14;
 
-  /** Who has written since the faults ended lets so many turns pass between two. */
+  /** After a client's first write since the faults ended, its pauses are this many times longer. */
   private static final int REST_TURNS = 6;
 
-  /** One turn in so many follows the one before at once: frames meet in every queue. */
+  /** One in this many turns follows immediately, so that frames accumulate in every queue. */
   private static final int BURST_ONE_IN = 4;
 
-  /** A longer load has more faults, and no more records than one of this length. */
+  /** A load longer than this has more faults, but not more records. */
   private static final long LOAD_MILLIS = 3_000;
 
   /** A file that this process appends to. */
   private static final class Work {
     private final FilePath path;
     private @Nullable AsyncAppender appender;
-    private int underWay;
+    private int inFlight;
 
-    /** When the newest record that was acknowledged was submitted. */
+    /** When the newest acknowledged record was submitted. */
     private long submittedOfNewest;
 
     private boolean closing;
     private boolean closed;
 
-    /** What its opening carries, and so its frames; 0 = none. */
+    /** The fencing token of its open and its frames, or 0 for none. */
     private long token;
 
-    /** Somebody has opened it with a larger token: nothing of this process is taken any more. */
+    /** Whether another client has opened it with a higher token, so that all writes are refused. */
     private boolean fenced;
 
     Work(FilePath path, long token) {
@@ -93,13 +93,13 @@ final class SimulatedClient {
   private final long thinkNanos;
   private final int readsOneIn;
 
-  /** Readers that are kept open and read again later; null: each read opens the file anew. */
+  /** Readers that are kept open and reused, or null if each read opens the file. */
   private final @Nullable Map<FilePath, AsyncReader> readers;
 
-  /** Files that are made to be deleted; null where no client makes such. */
+  /** The deletion workload, or null if this run has none. */
   private final @Nullable SpareFiles spares;
 
-  /** What it needs for files that are written to with mutations of all kinds. */
+  /** For the workloads that build their own client objects. */
   private final ClientEdges edges;
 
   private final ClientSession session;
@@ -109,19 +109,19 @@ final class SimulatedClient {
   private @Nullable RawWriter rawWriter;
   private @Nullable RawReader rawReader;
 
-  /** From when on it writes seldom to a file that has taken a record: not yet. */
+  /** The time after which one acknowledged record slows the writes to its file. Initially never. */
   private long easesOffFrom = Long.MAX_VALUE;
 
   private int nextNumber = 1;
-  private int nextFolder = 1;
+  private int nextDirectory = 1;
   private boolean finishing;
   private boolean mayHaveLostAnOpening;
   private int reading;
 
   /**
-   * A client that opens a file for each read.
+   * Creates a client that opens a file for each read.
    *
-   * @param writer the number of this process among all that ever write
+   * @param writer the unique number of this process among all writers
    */
   SimulatedClient(
       EventLoop loop, SimulatedWorld world, Life life, Swarm swarm, RecordBook book, int writer) {
@@ -129,9 +129,9 @@ final class SimulatedClient {
   }
 
   /**
-   * @param writer the number of this process among all that ever write
-   * @param keepsReaders half of its reads are by readers that have been open for a while
-   * @param shared files that clients delete while others write to them; null: nobody deletes any
+   * @param writer the unique number of this process among all writers
+   * @param keepsReaders whether half of the reads reuse an open reader
+   * @param shared files that clients delete while others write to them, or null for no deletions
    */
   SimulatedClient(
       EventLoop loop,
@@ -157,11 +157,12 @@ final class SimulatedClient {
     this.openFiles = stack.openFiles;
     this.source = stack.source;
     this.window = 1 + random.nextInt(6);
-    // Who reads, reads all that there is.
-    int seldom = swarm.maxRecordBytes() > SMALL_RECORD ? 40 : swarm.readsOneIn();
-    // Where clocks are wrong strict reads alone are promised anything: all are, and there are more.
-    this.readsOneIn = swarm.clocksInBound() ? seldom : Math.min(seldom, 4);
-    // In a wide world many clients are no more work than a few.
+    // Each read covers the whole file, so long files are read less often.
+    int usualOneIn = swarm.maxRecordBytes() > SMALL_RECORD ? 40 : swarm.readsOneIn();
+    // With unbounded clock drift only strict reads have guarantees, so all reads are strict and
+    // more frequent.
+    this.readsOneIn = swarm.clocksInBound() ? usualOneIn : Math.min(usualOneIn, 4);
+    // In wide runs, the total load does not grow with the number of clients.
     long share = swarm.files() == 0 ? 3 : Math.max(3, swarm.clients());
     long unit = Math.max(MILLI, swarm.loadNanos() / LOAD_MILLIS);
     this.thinkNanos = (20 + random.nextInt(150)) * unit * share / 3;
@@ -181,11 +182,11 @@ final class SimulatedClient {
   }
 
   /**
-   * Reads files that are written to with mutations of all kinds, and may write to one of them.
+   * Starts reading the {@link RawFile}s, and optionally writing to one of them.
    *
-   * @param files of all clients
-   * @param own the one that this process writes to; null: none
-   * @param random a source of chance of its own
+   * @param files the files of all clients
+   * @param own the file that this process writes to, or null for none
+   * @param random a separate random source
    */
   void workRaw(List<RawFile> files, @Nullable RawFile own, Random random) {
     ChunkWrites streams = new ChunkWrites(edges.network());
@@ -209,31 +210,29 @@ final class SimulatedClient {
     }
   }
 
-  /**
-   * All is written. An opening whose answer never came ends only with the session: so that ends.
-   */
+  /** Called after all writes. Ends the session if an unanswered open may have left a file open. */
   void leave() {
     if (mayHaveLostAnOpening || (rawWriter != null && rawWriter.gaveUp())) {
       session.stop();
     }
   }
 
-  /** "Not now" is no definite answer: an attempt that is still on its way may make the file. */
+  /** A retryable error is not definite: an attempt still in flight may create the file. */
   void gaveUpOpening(LeaseFsException why) {
     mayHaveLostAnOpening |= why.code().reaction() != ErrorCode.Reaction.TELL;
   }
 
-  /** Reads such a file at rest, and has it checked. */
+  /** Runs the final audit of a {@link RawFile}. */
   void auditRaw(RawFile file, Runnable done) {
     requireNonNull(rawReader).audit(file, done);
   }
 
-  /** The number of this process among all that ever write. */
+  /** Returns the unique number of this process among all writers. */
   int writer() {
     return writer;
   }
 
-  /** For the next record of this process. */
+  /** Allocates the number of this process's next record. */
   int nextNumber() {
     return nextNumber++;
   }
@@ -284,7 +283,7 @@ final class SimulatedClient {
     open(work);
   }
 
-  /** Opens the file with a token above all others, where it does not write to it already. */
+  /** Opens the file with a new highest token, unless this client already writes to it. */
   void takeOver(FilePath file) {
     boolean writes = works.stream().anyMatch(work -> work.path.equals(file) && !work.closed);
     if (!finishing && !writes) {
@@ -313,7 +312,7 @@ final class SimulatedClient {
           Futures.onDone(
               openFiles.create(request),
               appender -> {
-                work.token = 0; // who makes a file has none
+                work.token = 0; // a file's creator has no token
                 opened(work, appender);
               },
               failure -> openLater(work, failure.toString()));
@@ -337,11 +336,11 @@ final class SimulatedClient {
       finish(work);
       return;
     }
-    if (work.underWay < window) {
+    if (work.inFlight < window) {
       append(work);
     }
     if (swarm.files() > 0 && loop.random().nextInt(20) == 0) {
-      folder();
+      cycleDirectory();
     }
     if (spares != null) {
       spares.turn();
@@ -366,15 +365,15 @@ final class SimulatedClient {
       return;
     }
     Random random = loop.random();
-    int most = random.nextInt(3) == 0 ? swarm.maxRecordBytes() : swarm.maxRecordBytes() / 8;
-    int length = RecordBook.HEADER_BYTES + random.nextInt(most - RecordBook.HEADER_BYTES);
+    int maxBytes = random.nextInt(3) == 0 ? swarm.maxRecordBytes() : swarm.maxRecordBytes() / 8;
+    int length = RecordBook.HEADER_BYTES + random.nextInt(maxBytes - RecordBook.HEADER_BYTES);
     RecordBook.Entry record = book.submit(work.path, writer, nextNumber++, length, work.token);
-    work.underWay++;
+    work.inFlight++;
     long submitted = loop.now();
     Futures.onDone(
         appender.append(record.bytes()),
         written -> {
-          work.underWay--;
+          work.inFlight--;
           if (written.result().isEmpty()) {
             loop.violated("I6", record + " acknowledged without a place");
             return;
@@ -383,12 +382,12 @@ final class SimulatedClient {
           book.acknowledged(record, written.result().get());
           if (loop.random().nextInt(25) == 0 && reading == 0 && !finishing) {
             ReadMode mode = swarm.clocksInBound() ? ReadMode.DEFAULT : ReadMode.STRICT;
-            read(work.path, mode, false, () -> {}); // what was just acknowledged is there
+            read(work.path, mode, false, () -> {}); // must see the new record
           }
           finish(work);
         },
         failure -> {
-          work.underWay--;
+          work.inFlight--;
           book.failed(record, failure.code());
           if (failure.code() == ErrorCode.FENCED && !work.fenced) {
             work.fenced = true;
@@ -399,8 +398,8 @@ final class SimulatedClient {
   }
 
   /**
-   * Who is fenced at a chunk is so at the master (section 5). It asks for the first chunk, which is
-   * there: nothing changes either way.
+   * Checks that a writer fenced at a chunk is also fenced at the master (section 5). It requests
+   * the first chunk, which exists, so the request changes nothing.
    */
   private void addChunkFenced(Work work, AsyncAppender appender) {
     Futures.onDone(
@@ -417,19 +416,19 @@ final class SimulatedClient {
   }
 
   /**
-   * Makes, renames and deletes a folder that nobody else knows of: each is done once, however often
-   * it is sent (I9).
+   * Creates, renames and deletes a private directory. Each change must be applied once, however
+   * often it is sent (I9).
    */
-  private void folder() {
-    FilePath made = FilePath.parse("/folder-" + writer + "-" + nextFolder++);
-    FilePath renamed = FilePath.parse(made.text() + "-renamed");
+  private void cycleDirectory() {
+    FilePath created = FilePath.parse("/folder-" + writer + "-" + nextDirectory++);
+    FilePath renamed = FilePath.parse(created.text() + "-renamed");
     once(
-        "mkdir " + made,
-        (master, id) -> master.mkdir(id, made, false, 0755),
+        "mkdir " + created,
+        (master, id) -> master.mkdir(id, created, false, 0755),
         () ->
             once(
-                "rename " + made,
-                (master, id) -> master.rename(id, made, renamed, false),
+                "rename " + created,
+                (master, id) -> master.rename(id, created, renamed, false),
                 () ->
                     once(
                         "delete " + renamed,
@@ -450,7 +449,7 @@ final class SimulatedClient {
         });
   }
 
-  /** One last record to each file, and then it is closed. */
+  /** Appends one last record to each file and closes it. */
   void finish() {
     finishing = true;
     works.forEach(this::finish);
@@ -474,7 +473,7 @@ final class SimulatedClient {
 
   private void finish(Work work) {
     AsyncAppender appender = work.appender;
-    if (!(finishing || work.fenced) || work.closed || work.underWay > 0 || appender == null) {
+    if (!(finishing || work.fenced) || work.closed || work.inFlight > 0 || appender == null) {
       return;
     }
     if (!work.closing && !work.fenced) {
@@ -506,19 +505,23 @@ final class SimulatedClient {
   private int closes;
 
   /**
-   * The faults have ended: others may have to wait for long until they can write, and all that this
-   * client does meanwhile shows little that is new.
+   * Slows this client down after the faults end. Other clients may take long to write again, and
+   * its further writes meanwhile add little coverage.
    */
   void easeOff(long healed) {
     easesOffFrom = healed;
   }
 
-  /** True where each of its files has taken a record that was submitted since. */
+  /**
+   * Returns whether each file is fenced or has acknowledged a record submitted since the instant.
+   */
   boolean hasWrittenSince(long instant) {
     return works.stream().allMatch(work -> work.fenced || work.submittedOfNewest >= instant);
   }
 
-  /** Of these it has got records through that it has sent since then. */
+  /**
+   * Returns the files that are fenced or have acknowledged a record submitted since the instant.
+   */
   Set<FilePath> writtenSince(long instant) {
     Set<FilePath> written = new TreeSet<>();
     works.forEach(
@@ -530,7 +533,7 @@ final class SimulatedClient {
     return written;
   }
 
-  /** Those of its files that others write to as well. */
+  /** Returns those of its files that other clients also write to. */
   Set<FilePath> shared() {
     Set<FilePath> shared = new TreeSet<>();
     works.forEach(
@@ -542,7 +545,7 @@ final class SimulatedClient {
     return shared;
   }
 
-  /** True when all is written and closed. */
+  /** Returns whether everything is written and closed. */
   boolean isDone() {
     return closes == 0
         && works.stream().allMatch(work -> work.closed)
@@ -554,13 +557,13 @@ final class SimulatedClient {
         && (rawWriter == null || rawWriter.isDone());
   }
 
-  /** What it still waits for, for people. */
+  /** Describes the unfinished work, for failure reports. */
   String waitsFor() {
     StringBuilder text = new StringBuilder();
     for (Work work : works) {
       if (!work.closed || closes > 0) {
         text.append(work.path).append(work.closed ? " closing" : "");
-        text.append(" underWay=").append(work.underWay).append(' ');
+        text.append(" underWay=").append(work.inFlight).append(' ');
         text.append(work.appender == null ? "not open" : work.appender.toString()).append("; ");
       }
     }
@@ -583,22 +586,24 @@ final class SimulatedClient {
     return text.toString();
   }
 
-  // ---- reading -----------------------------------------------------------------------------
+  // ---- reading ------------------------------------------------------------------------------
 
-  /** Reads a file from its start, and has it checked. */
+  /** Reads a file from its start and checks the content. */
   void read(FilePath path, ReadMode mode, boolean whole, Runnable done) {
     reading++;
     boolean byClocks = mode == ReadMode.DEFAULT && !whole;
-    // After an early seal who has an older layout may see the chunk end too early (section 4).
+    // After an early seal, a reader with an older layout may see the chunk end too early (section
+    // 4).
     boolean keeps = readers != null && swarm.writesOn();
     boolean mayBeOld = byClocks && (!swarm.clocksInBound() || keeps);
     boolean again = !whole && (swarm.clocksInBound() ? byClocks : !swarm.writesOn());
-    long must = mayBeOld ? 0 : book.mustReach(path);
+    long minLength = mayBeOld ? 0 : book.mustReach(path);
     int number = book.readBegins(path, mode + " read by " + life.host(), mayBeOld);
     AsyncReader kept = again && readers != null ? readers.get(path) : null;
     if (kept != null && loop.random().nextBoolean()) {
-      // Its layout is as of up to T ago; what lies behind the end that it meets it asks for anew.
-      readOn(kept, number, ByteBuffer.allocate((int) must + READ_AHEAD), must, false, done);
+      // Its layout may be up to T old. It requests a new one when it reaches the end.
+      readOn(
+          kept, number, ByteBuffer.allocate((int) minLength + READ_AHEAD), minLength, false, done);
       return;
     }
     Futures.onDone(
@@ -607,16 +612,27 @@ final class SimulatedClient {
           if (again && readers != null) {
             readers.put(path, reader);
           }
-          readOn(reader, number, ByteBuffer.allocate((int) must + READ_AHEAD), must, whole, done);
+          readOn(
+              reader,
+              number,
+              ByteBuffer.allocate((int) minLength + READ_AHEAD),
+              minLength,
+              whole,
+              done);
         },
         failure -> notRead(path, whole, failure.toString(), done));
   }
 
   private void readOn(
-      AsyncReader reader, int number, ByteBuffer content, long must, boolean whole, Runnable done) {
+      AsyncReader reader,
+      int number,
+      ByteBuffer content,
+      long minLength,
+      boolean whole,
+      Runnable done) {
     ByteBuffer target = content;
     if (!content.hasRemaining()) {
-      if (content.capacity() >= MOST_READ) {
+      if (content.capacity() >= MAX_READ_BYTES) {
         loop.violated("BUG", reader.path() + " has no end");
         return;
       }
@@ -629,20 +645,20 @@ final class SimulatedClient {
         count -> {
           layouts.hasRead(life.host(), reader.file(), source.cache());
           if (count > 0) {
-            readOn(reader, number, filled, must, whole, done);
+            readOn(reader, number, filled, minLength, whole, done);
             return;
           }
           reading--;
           ByteBuffer all = filled.flip();
           loop.note(life.host() + " has read " + reader.path() + ": " + all.limit() + " bytes");
-          if (all.limit() < must) {
+          if (all.limit() < minLength) {
             loop.violated(
                 "I8",
                 reader.path()
                     + " ends at "
                     + all.limit()
                     + " for a reader, "
-                    + must
+                    + minLength
                     + " bytes were acknowledged before");
           }
           book.check(reader.path(), number, all, whole);

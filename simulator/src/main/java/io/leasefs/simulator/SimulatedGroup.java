@@ -28,31 +28,30 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of several masters, as ill-natured as its contract allows: one agreed sequence of entries
- * and terms, which each master applies in its own time.
+ * A replicated log for several masters that is as adversarial as its contract allows: one committed
+ * sequence of entries and terms, which each master applies at its own pace.
  *
- * <p>A leader commits only while it and a majority of masters reach one another. One that is cut
- * off, frozen, killed, or just unlucky, is replaced by another in a later term; how long it goes on
- * believing that it leads is up to chance, and what it then proposes never commits. Of what it had
- * proposed before, some is in the log all the same, up to some point. In some seeds a proposal
- * whose outcome its leader never learnt lies about, and is in the log in a later term of the same
- * process: whoever decided it did so by what it knew in another. Masters fall behind, start again
- * from a checkpoint, or are sent one.
+ * <p>A leader commits only while it is connected to a majority. When it is partitioned, frozen or
+ * killed, and sometimes at random, another is elected in a later term. The old leader believes that
+ * it leads for a random time, and nothing that it then proposes commits. A random prefix of its
+ * earlier proposals does. In some seeds a proposal whose outcome the leader never learned becomes a
+ * <em>stray</em> and commits in a later term of the same process, although it was based on the
+ * state of the earlier term. Masters lag, restart from a checkpoint, or are sent one.
  *
- * <p>This is not Raft, which decides who may be elected by what is on whose disk: here any master
- * that reaches a majority may be, and has what was agreed on. It is more than Raft allows, and what
- * stands above a log may not know the difference.
+ * <p>This is not Raft, which restricts elections by the candidates' logs. Here any master that
+ * reaches a majority may be elected, and obtains all committed entries. This allows more behaviours
+ * than Raft does, and the code above the log must not depend on the difference.
  */
 final class SimulatedGroup {
   private static final long MILLI = 1_000_000;
 
-  /** A follower that is further behind is sent a checkpoint now and then. */
+  /** A follower that lags by more entries than this is sometimes sent a checkpoint. */
   private static final int FAR_BEHIND = 25;
 
-  /** A master writes a checkpoint after so many entries, on average. */
+  /** The average number of entries between a master's checkpoints. */
   private static final int CHECKPOINT_EVERY = 60;
 
-  /** Agreed on; without bytes: the first of a term, which says nothing. */
+  /** A committed entry. Null bytes mark the no-op that starts a term. */
   private static final class Entry {
     private final long term;
     private final byte @Nullable [] bytes;
@@ -63,16 +62,18 @@ final class SimulatedGroup {
     }
   }
 
-  /** What a leader wants to have agreed on. */
+  /** An entry that a leader has proposed. */
   private static final class Proposal {
     private final byte @Nullable [] bytes;
     private final CompletableFuture<OperationLog.Committed> answer;
     private final long submitted;
 
-    /** Another master may have it: it may be in the log although this leader never learns it. */
+    /**
+     * Whether another master may have it, so that it can commit without this leader's knowledge.
+     */
     private boolean sent;
 
-    /** It is in the log. */
+    /** Whether it is committed. */
     private boolean decided;
 
     Proposal(
@@ -87,12 +88,12 @@ final class SimulatedGroup {
     }
   }
 
-  /** What outlives a master's process. */
-  private static final class Seat {
+  /** A master's persistent state, which survives its process. */
+  private static final class MasterState {
     private final Host host;
     private long term;
 
-    /** Entries that are on its disk. */
+    /** The number of entries on its disk. */
     private int held;
 
     private byte @Nullable [] checkpoint;
@@ -102,7 +103,7 @@ final class SimulatedGroup {
 
     private @Nullable Member member;
 
-    Seat(Host host) {
+    MasterState(Host host) {
       this.host = host;
     }
   }
@@ -113,32 +114,32 @@ final class SimulatedGroup {
   private final long lagNanos;
   private final long ttlNanos;
 
-  /** One in so many looks has a leader replaced that is as it should be; 0: none does. */
-  private final int unrest;
+  /** One in this many leader checks replaces a healthy leader; 0 for never. */
+  private final int replaceLeaderOneIn;
 
-  private final Map<String, Seat> seats = new TreeMap<>();
+  private final Map<String, MasterState> seats = new TreeMap<>();
   private final List<Entry> entries = new ArrayList<>();
 
   /** When the newest committed entry of each term was proposed. */
   private final Map<Long, Long> newestProposed = new HashMap<>();
 
-  /** The first state that was seen after so many entries. */
+  /** The first state seen after each number of entries. */
   private final Map<Integer, byte[]> statesAfter = new HashMap<>();
 
   private long term;
   private int elections;
 
-  /** Elected last; it may be dead, or lead no more. */
+  /** The most recently elected master, which may have died or stepped down. */
   private @Nullable Member leader;
 
   private long unhealthySince = -1;
-  private long patience;
+  private long electionDelayNanos;
   private boolean restless;
 
-  /** Nothing is agreed on. */
+  /** Whether commits are suspended. */
   private boolean held;
 
-  /** In some seeds: proposals may be agreed on in a later term of who made them. */
+  /** The random source for stray proposals, or null if this run has none. */
   private @Nullable Random straying;
 
   private Consumer<Operation> strayed = operation -> {};
@@ -146,8 +147,8 @@ final class SimulatedGroup {
   private boolean begun;
 
   /**
-   * How many masters a seed has. Drawn apart from all else, so that what a seed draws does not
-   * depend on it.
+   * Returns the number of masters for a seed, from a separate random source so that it does not
+   * affect the seed's other draws.
    */
   static int size(long seed) {
     int drawn = new Chance(seed ^ 0x6d617374).nextInt(10);
@@ -155,8 +156,8 @@ final class SimulatedGroup {
   }
 
   /**
-   * @param slowestNanos slowest commit, but for the network
-   * @param ttlNanos leaders believe in themselves for longer than that, now and then
+   * @param slowestNanos the longest commit latency, excluding the network
+   * @param ttlNanos the lease TTL; an isolated leader sometimes stays leader for longer than this
    */
   SimulatedGroup(EventLoop loop, Wires wires, List<Host> hosts, long slowestNanos, long ttlNanos) {
     this.loop = loop;
@@ -165,35 +166,35 @@ final class SimulatedGroup {
     this.ttlNanos = ttlNanos;
     Random random = loop.random();
     this.lagNanos = random.nextInt(4) == 0 ? 800 * MILLI : 20 * MILLI;
-    this.unrest = random.nextInt(3) == 0 ? 0 : 10 + random.nextInt(60);
+    this.replaceLeaderOneIn = random.nextInt(3) == 0 ? 0 : 10 + random.nextInt(60);
     for (Host host : hosts) {
-      seats.put(host.name(), new Seat(host));
+      seats.put(host.name(), new MasterState(host));
     }
   }
 
-  // ---- from outside ------------------------------------------------------------------------
+  // ---- control ------------------------------------------------------------------------------
 
-  /** A master's process begins. */
+  /** Adds a master process that is starting. */
   Member start(Life life, ReplicatedState state) {
-    Seat seat = seat(life.host());
+    MasterState seat = seat(life.host());
     Member member = new Member(seat, state, life);
     seat.member = member;
     if (!begun) {
       begun = true;
-      loop.post(0, "masters", this::look);
+      loop.post(0, "masters", this::checkLeader);
     }
     return member;
   }
 
-  private Seat seat(Host host) {
-    Seat seat = seats.get(host.name());
+  private MasterState seat(Host host) {
+    MasterState seat = seats.get(host.name());
     if (seat == null) {
       throw new IllegalArgumentException(host + " is no master's");
     }
     return seat;
   }
 
-  /** How many entries are agreed on. */
+  /** Returns the number of committed entries. */
   int size() {
     return entries.size();
   }
@@ -203,7 +204,7 @@ final class SimulatedGroup {
     return elections;
   }
 
-  /** Proposals may be agreed on in a later term of who made them. */
+  /** Allows proposals to commit in a later term of their proposer. */
   void letStray(Random random) {
     straying = random;
   }
@@ -216,17 +217,17 @@ final class SimulatedGroup {
     strayed = told;
   }
 
-  /** Whether leaders are replaced without need. */
+  /** Sets whether healthy leaders are replaced at random. */
   void setRestless(boolean on) {
     restless = on;
   }
 
-  /** The host of whoever was elected last. */
+  /** Returns the host of the most recently elected master. */
   Optional<Host> leaderHost() {
     return leader == null ? Optional.empty() : Optional.of(leader.seat.host);
   }
 
-  /** The leader leads no more; it knows so, or not yet. */
+  /** Deposes the leader, which either steps down or learns of its successor later. */
   void depose() {
     Member deposed = leader;
     if (deposed == null || !deposed.life.isAlive() || !deposed.role.leading()) {
@@ -242,37 +243,37 @@ final class SimulatedGroup {
     }
   }
 
-  // ---- by hand: a scenario says what else is up to chance ------------------------------------
+  // ---- manual control for scripted scenarios ------------------------------------------------
 
-  /** The master there is elected now; it must run. */
+  /** Elects the master on this host, which must be running. */
   void elect(Host host) {
     elect(memberAt(host), true);
   }
 
   /**
-   * The master there is elected in the term of the leader before it, which no log allows: what
-   * stands above it must not be what keeps two of them apart.
+   * Elects the master on this host in the previous leader's term, which no real log allows. The
+   * code above the log must not be what keeps two such leaders apart.
    */
   void electInTheSameTerm(Host host) {
     elect(memberAt(host), false);
   }
 
-  /** The leader there believes in itself for so long after it has reached a majority last. */
+  /** Sets how long this leader believes that it leads after it last reached a majority. */
   void trust(Host host, long nanos) {
-    memberAt(host).loyaltyNanos = nanos;
+    memberAt(host).isolationTimeoutNanos = nanos;
   }
 
-  /** Whether anything is agreed on from now on. */
+  /** Suspends or resumes commits. */
   void hold(boolean on) {
     held = on;
   }
 
-  /** Whether the master there believes that it leads. */
+  /** Returns whether the master on this host believes that it leads. */
   boolean leads(Host host) {
     return memberAt(host).role.leading();
   }
 
-  /** Whether it knows of an entry of its own term, and of all before. */
+  /** Returns whether the master has applied an entry of its own term and all earlier entries. */
   boolean isReady(Host host) {
     return memberAt(host).role.ready();
   }
@@ -281,7 +282,7 @@ final class SimulatedGroup {
     return memberAt(host).role.term();
   }
 
-  /** How many of the entries that are agreed on the master there has not applied. */
+  /** Returns how many committed entries the master on this host has not applied. */
   int behind(Host host) {
     return entries.size() - memberAt(host).applied;
   }
@@ -294,9 +295,9 @@ final class SimulatedGroup {
     return member;
   }
 
-  // ---- what they know ------------------------------------------------------------------------
+  // ---- state --------------------------------------------------------------------------------
 
-  /** The state of whoever has applied most. */
+  /** Returns the state of the master that has applied the most entries. */
   Optional<ReplicatedState> newest() {
     Member newest = null;
     for (Member member : members()) {
@@ -312,7 +313,7 @@ final class SimulatedGroup {
     return members().stream().anyMatch(member -> member.applied == entries.size());
   }
 
-  /** At the end of a run: each master applies all that is agreed on. */
+  /** Makes every master apply all committed entries. Called at the end of a run. */
   void catchUp() {
     for (Member member : members()) {
       while (member.applied < entries.size()) {
@@ -322,8 +323,8 @@ final class SimulatedGroup {
   }
 
   /**
-   * What is different between states after the same entry, of now and of earlier looks; null where
-   * nothing is. Nobody catches up for it: a master that is cut off must stay behind.
+   * Describes a master whose state differs from the first one seen after the same entry, or returns
+   * null. No master catches up for this check, because a partitioned one must stay behind.
    */
   @Nullable String difference() {
     for (Member member : members()) {
@@ -346,7 +347,7 @@ final class SimulatedGroup {
 
   private List<Member> members() {
     List<Member> members = new ArrayList<>();
-    for (Seat seat : seats.values()) {
+    for (MasterState seat : seats.values()) {
       Member member = seat.member;
       if (member != null && member.life.isAlive()) {
         members.add(member);
@@ -355,7 +356,7 @@ final class SimulatedGroup {
     return members;
   }
 
-  // ---- who leads ---------------------------------------------------------------------------
+  // ---- elections ----------------------------------------------------------------------------
 
   private boolean works(Member member) {
     return member.life.isAlive() && !member.seat.host.isFrozen();
@@ -382,16 +383,16 @@ final class SimulatedGroup {
     return candidates;
   }
 
-  /** Every now and then: does the leader still lead, and who is behind. */
-  private void look() {
-    loop.post(40 * MILLI + loop.random().nextInt(40) * MILLI, "masters", this::look);
+  /** Periodically checks the leader's health and lets lagging followers catch up. */
+  private void checkLeader() {
+    loop.post(40 * MILLI + loop.random().nextInt(40) * MILLI, "masters", this::checkLeader);
     Member now = leader;
     boolean healthy = now != null && works(now) && now.role.leading() && hasMajority(now);
     List<Member> candidates = candidates();
     if (healthy) {
       unhealthySince = -1;
       candidates.remove(now);
-      if (restless && unrest > 0 && loop.random().nextInt(unrest) == 0) {
+      if (restless && replaceLeaderOneIn > 0 && loop.random().nextInt(replaceLeaderOneIn) == 0) {
         electOneOf(candidates);
       } else if (restless && straying != null && straying.nextInt(6) == 0) {
         candidates.removeIf(candidate -> candidate.strays.isEmpty());
@@ -399,8 +400,8 @@ final class SimulatedGroup {
       }
     } else if (unhealthySince < 0) {
       unhealthySince = loop.now();
-      patience = now == null ? 0 : 100 * MILLI + loop.random().nextInt(900) * MILLI;
-    } else if (loop.now() - unhealthySince >= patience) {
+      electionDelayNanos = now == null ? 0 : 100 * MILLI + loop.random().nextInt(900) * MILLI;
+    } else if (loop.now() - unhealthySince >= electionDelayNanos) {
       electOneOf(candidates);
     }
     members().forEach(Member::followSoon);
@@ -422,7 +423,7 @@ final class SimulatedGroup {
       decide(old);
     }
     if (inLaterTerm) {
-      // An election may fail, and its term is gone.
+      // Failed elections use up terms.
       term += 1 + (loop.random().nextInt(4) == 0 ? loop.random().nextInt(5) : 0);
     }
     elections++;
@@ -439,17 +440,17 @@ final class SimulatedGroup {
     members().forEach(Member::followSoon);
   }
 
-  /** What the old leader had under way is in the log up to some point. */
+  /** Commits a random prefix of the proposals that the old leader had sent. */
   private void decide(Member old) {
-    int most = 0;
-    for (Proposal proposal : old.mine) {
+    int limit = 0;
+    for (Proposal proposal : old.pending) {
       if (!proposal.sent) {
         break;
       }
-      most++;
+      limit++;
     }
-    int survivors = loop.random().nextInt(most + 1);
-    for (Proposal proposal : old.mine) {
+    int survivors = loop.random().nextInt(limit + 1);
+    for (Proposal proposal : old.pending) {
       if (survivors-- <= 0) {
         break;
       }
@@ -457,19 +458,19 @@ final class SimulatedGroup {
       proposal.decided = true;
     }
     if (!old.life.isAlive() || !old.role.leading()) {
-      old.mine.clear();
+      old.pending.clear();
     }
   }
 
-  /** One master's part of it, while its process lives. */
+  /** The log as seen by one master process. */
   final class Member implements OperationLog {
-    private final Seat seat;
+    private final MasterState seat;
     private final ReplicatedState state;
     private final Life life;
     private final ServerId self;
-    private final ArrayDeque<Proposal> mine = new ArrayDeque<>();
+    private final ArrayDeque<Proposal> pending = new ArrayDeque<>();
 
-    /** Made in an earlier term, and still on their way into the log. */
+    /** Proposals from an earlier term that may still commit. */
     private final ArrayDeque<Proposal> strays = new ArrayDeque<>();
 
     private final List<RoleListener> listeners = new ArrayList<>();
@@ -481,13 +482,13 @@ final class SimulatedGroup {
     private boolean committing;
     private boolean following;
 
-    /** Since when it has not reached a majority; -1: it does. */
+    /** When it lost contact with the majority, or -1 if it has contact. */
     private long aloneSince = -1;
 
-    /** How long it believes that it leads although it reaches nobody. */
-    private long loyaltyNanos;
+    /** How long it believes that it leads without contact. */
+    private long isolationTimeoutNanos;
 
-    private Member(Seat seat, ReplicatedState state, Life life) {
+    private Member(MasterState seat, ReplicatedState state, Life life) {
       this.seat = seat;
       this.state = state;
       this.life = life;
@@ -502,7 +503,7 @@ final class SimulatedGroup {
       }
     }
 
-    // ---- entries
+    // ---- entries ----------------------------------------------------------------------------
 
     private void install(byte[] checkpoint, int entriesInIt) {
       try {
@@ -541,7 +542,7 @@ final class SimulatedGroup {
       return committed;
     }
 
-    // ---- following
+    // ---- following --------------------------------------------------------------------------
 
     private void followSoon() {
       if (!following && !role.leading() && (applied < entries.size() || role.term() < term)) {
@@ -580,12 +581,12 @@ final class SimulatedGroup {
       followSoon();
     }
 
-    // ---- leading
+    // ---- leading ----------------------------------------------------------------------------
 
     private void lead(long ofTerm) {
-      mine.clear();
+      pending.clear();
       aloneSince = -1;
-      loyaltyNanos =
+      isolationTimeoutNanos =
           loop.random().nextBoolean()
               ? 300 * MILLI + loop.random().nextInt(600) * MILLI
               : (long) (loop.random().nextDouble() * 2.5 * ttlNanos);
@@ -595,17 +596,20 @@ final class SimulatedGroup {
       submit(null, new CompletableFuture<>());
     }
 
-    /** It leads no more, and knows it; what is under way has an unknown outcome. */
+    /** Steps down. Pending proposals have an unknown outcome. */
     private void stepDown() {
-      List<Proposal> lost = List.copyOf(mine);
+      List<Proposal> lost = List.copyOf(pending);
       if (leader != this) {
-        mine.clear();
+        pending.clear();
       }
       become(new Role(role.term(), false, false, Optional.empty()));
       lose(lost);
     }
 
-    /** The term is over: nobody learns what became of them, but of those that are on their way. */
+    /**
+     * Fails the proposals of an ended term with an unknown outcome, except those that become
+     * strays.
+     */
     private void lose(List<Proposal> lost) {
       for (Proposal each : lost) {
         if (leader != this && !each.decided && strays(each)) {
@@ -626,7 +630,7 @@ final class SimulatedGroup {
       }
     }
 
-    /** Decisions by a clock do, for they are those that another term makes wrong. */
+    /** Decisions based on a clock always stray, because a change of term invalidates them. */
     private boolean strays(Proposal proposal) {
       if (straying == null || proposal.bytes == null) {
         return false;
@@ -642,10 +646,10 @@ final class SimulatedGroup {
       return new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "the leader leads no more");
     }
 
-    /** Somebody else has been elected; this one hears of it in its time. */
+    /** Schedules when this master may learn that another has been elected. */
     private void learnLater(boolean first) {
-      int most = first && loop.random().nextBoolean() ? 10 : 400;
-      var _ = loop.post(life, loop.random().nextInt(most) * MILLI, "learn", this::learn);
+      int limit = first && loop.random().nextBoolean() ? 10 : 400;
+      var _ = loop.post(life, loop.random().nextInt(limit) * MILLI, "learn", this::learn);
     }
 
     private void learn() {
@@ -657,7 +661,7 @@ final class SimulatedGroup {
         told |= other != this && works(other) && wires.passes(other.seat.host, seat.host);
       }
       aloneSince = told ? -1 : aloneSince < 0 ? loop.now() : aloneSince;
-      if (told ? loop.random().nextInt(3) > 0 : loop.now() - aloneSince > loyaltyNanos) {
+      if (told ? loop.random().nextInt(3) > 0 : loop.now() - aloneSince > isolationTimeoutNanos) {
         loop.note(this + " learns that it does not lead");
         stepDown();
         followSoon();
@@ -683,7 +687,7 @@ final class SimulatedGroup {
     }
 
     private void submit(byte @Nullable [] bytes, CompletableFuture<Committed> answer) {
-      mine.addLast(new Proposal(bytes, answer, loop.now(), leader == this && reachesAny()));
+      pending.addLast(new Proposal(bytes, answer, loop.now(), leader == this && reachesAny()));
       commitSoon(100_000 + (long) (loop.random().nextDouble() * slowestNanos));
     }
 
@@ -700,7 +704,7 @@ final class SimulatedGroup {
 
     private void commit() {
       committing = false;
-      if (!role.leading() || mine.isEmpty()) {
+      if (!role.leading() || pending.isEmpty()) {
         return;
       }
       if (held) {
@@ -708,17 +712,17 @@ final class SimulatedGroup {
         return;
       }
       if (leader != this) {
-        // Another leads: these hang until this one learns it, or fail.
+        // Another master leads. The proposals either fail or hang until this one learns of it.
         if (loop.random().nextInt(3) == 0) {
-          List<Proposal> lost = List.copyOf(mine);
-          mine.clear();
+          List<Proposal> lost = List.copyOf(pending);
+          pending.clear();
           lose(lost);
         }
         return;
       }
       if (!hasMajority(this)) {
         aloneSince = aloneSince < 0 ? loop.now() : aloneSince;
-        if (loop.now() - aloneSince > loyaltyNanos) {
+        if (loop.now() - aloneSince > isolationTimeoutNanos) {
           loop.note(this + " steps down: it reaches no majority");
           stepDown();
         } else {
@@ -727,7 +731,7 @@ final class SimulatedGroup {
         return;
       }
       aloneSince = -1;
-      mine.forEach(each -> each.sent = true);
+      pending.forEach(each -> each.sent = true);
       while (applied < entries.size()) {
         applyNext();
       }
@@ -742,12 +746,12 @@ final class SimulatedGroup {
           var _ = stray.answer.complete(committed);
         }
       }
-      int count = 1 + loop.random().nextInt(mine.size());
+      int count = 1 + loop.random().nextInt(pending.size());
       for (int i = 0; i < count; i++) {
-        agreed(mine.removeFirst());
+        agreed(pending.removeFirst());
       }
       members().forEach(Member::followSoon);
-      if (!mine.isEmpty()) {
+      if (!pending.isEmpty()) {
         commitSoon(100_000 + (long) (loop.random().nextDouble() * slowestNanos));
       }
     }
@@ -792,7 +796,7 @@ final class SimulatedGroup {
 
     @Override
     public void close() {
-      mine.clear();
+      pending.clear();
     }
 
     @Override

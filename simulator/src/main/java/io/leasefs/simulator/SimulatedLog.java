@@ -16,13 +16,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A master's log in memory: entries become durable, and are applied, some time after they were
- * appended, in order. What was under way when the process died, or when it stepped down, is in the
- * log or not, up to some point: its outcome is unknown. Entries are kept as bytes, and applied from
- * them.
+ * A single master's log in memory. Entries become durable and are applied in order, some time after
+ * they are appended. If the process dies or steps down, a random prefix of the pending entries
+ * survives and their outcome is unknown. Entries are stored encoded, and decoded to apply them.
  */
 final class SimulatedLog implements OperationLog {
-  /** What outlives the process. */
+  /** The persistent state, which survives the process. */
   static final class Kept {
     private final List<Entry> entries = new ArrayList<>();
     private long term;
@@ -45,7 +44,7 @@ final class SimulatedLog implements OperationLog {
     }
   }
 
-  /** An entry; without bytes: the first of a term, which says nothing. */
+  /** A log entry. Null bytes mark the no-op that starts a term. */
   private static final class Entry {
     private final long term;
     private final byte @Nullable [] bytes;
@@ -78,7 +77,7 @@ final class SimulatedLog implements OperationLog {
   private Role role;
   private boolean committing;
 
-  /** Applies all that is in the log; leads only after {@link #lead}. */
+  /** Replays the log. The master leads only after {@link #lead}. */
   SimulatedLog(
       Kept kept, ReplicatedState state, ServerId self, Life life, EventLoop loop, long slowest) {
     this.kept = kept;
@@ -105,14 +104,14 @@ final class SimulatedLog implements OperationLog {
     return state.apply(index, entry.term, OperationCodec.decode(entry.bytes));
   }
 
-  /** A term of its own begins. */
+  /** Starts a new term as leader. */
   void lead() {
     kept.term++;
     become(new Role(kept.term, true, false, Optional.of(self)));
     submit(new Waiting(null, new CompletableFuture<>()));
   }
 
-  /** Leads no more; what is under way has an unknown outcome. */
+  /** Steps down. Pending entries have an unknown outcome. */
   void stepDown() {
     become(new Role(kept.term, false, false, Optional.empty()));
     List<Waiting> lost = new ArrayList<>(waiting);
@@ -124,7 +123,7 @@ final class SimulatedLog implements OperationLog {
     }
   }
 
-  /** The process dies: of what was under way a part is in the log. */
+  /** Called when the process dies. A random prefix of the pending entries survives. */
   void died() {
     cutShort(false);
   }

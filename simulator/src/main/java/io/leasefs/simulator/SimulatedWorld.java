@@ -56,17 +56,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster on simulated machines: masters, chunkservers with their disks, and hosts for clients.
- * Starts, kills, freezes and cuts them off; what runs on them are the production classes.
+ * A cluster of simulated machines that run the production classes: masters, chunkservers with their
+ * disks, and client hosts. Provides the operations to start, kill, freeze and partition them.
  */
 final class SimulatedWorld {
-  /** Tasks of a chunkserver's session. */
+  /** The event name of a chunkserver's session tasks. */
   static final String SESSION = "session";
 
-  /** Tasks of a chunkserver's copies. */
+  /** The event name of a chunkserver's replica tasks. */
   static final String CORE = "core";
 
-  /** Tasks of a master's control loop. */
+  /** The event name of a master's control loop tasks. */
   static final String CONTROL = "control";
 
   private static final long DISK_BYTES = 4L << 30;
@@ -81,8 +81,8 @@ final class SimulatedWorld {
 
   private static final long MILLI = 1_000_000;
 
-  /** Each costs a change of term. */
-  private static final int MOST_LISTS_HELD = 8;
+  /** Limited because each delayed list causes a change of term. */
+  private static final int MAX_LISTS_HELD = 8;
 
   private static final long RESTART_NANOS = 300_000_000;
   private static final long SCRUB_BYTES_PER_SECOND = 64L << 20;
@@ -108,11 +108,11 @@ final class SimulatedWorld {
     private final SimulatedDisk disk;
     private int boot = 1;
 
-    /** Disk operations until the process dies; negative: it does not. */
+    /** Disk operations left until the process dies, or negative for never. */
     private long dieIn = -1;
 
-    /** An error of the disk may come at any time, also while the server starts. */
-    private boolean troubled;
+    /** Whether a disk error may occur at any time, including during start-up. */
+    private boolean hasDiskFaults;
 
     private @Nullable DiskHealth health;
 
@@ -120,7 +120,7 @@ final class SimulatedWorld {
     private long imageIncarnation;
     private String imageDisk = "";
 
-    /** The disk has been put back at some time: masters may refuse it. */
+    /** Whether the disk was ever rolled back, so that masters may refuse the server. */
     private boolean putBack;
 
     private boolean acceptsOldImage;
@@ -143,15 +143,15 @@ final class SimulatedWorld {
       return disk;
     }
 
-    /** Its operator says so, from its next start on. */
+    /** Makes the server accept an old disk image from its next start on, as an operator would. */
     void acceptOldImage() {
       acceptsOldImage = true;
     }
 
-    /** It does not die of itself any more, and its disk works. */
+    /** Clears any scheduled crash and all disk faults. */
     void spare() {
       dieIn = -1;
-      troubled = false;
+      hasDiskFaults = false;
       disk.failForces(ALL_FILES, 0);
       disk.failForces(CHUNKS, 0);
       disk.loseWrites(CONTENT, 0);
@@ -167,37 +167,39 @@ final class SimulatedWorld {
   private final LeaseTerms terms;
   private final Map<String, ChunkNode> chunkNodes = new TreeMap<>();
 
-  /** Files of which a bit was flipped, and where. */
-  private final Map<String, ChunkNode> rotten = new TreeMap<>();
+  /** Files with a flipped bit, and the server that holds each. */
+  private final Map<String, ChunkNode> corruptedFiles = new TreeMap<>();
 
-  private record Copy(ChunkHandle chunk, Member member) {}
+  private record Replica(ChunkHandle chunk, Member member) {}
 
-  /** The newest version that a copy can have started before it last lost power. */
-  private final Map<Copy, Long> lostIn = new HashMap<>();
+  /** The newest version that each replica can have started before it last lost power. */
+  private final Map<Replica, Long> lostIn = new HashMap<>();
 
   private final Map<String, Host> clientHosts = new TreeMap<>();
   private final Map<String, MasterNode> masterNodes = new TreeMap<>();
 
-  /** How long after their end clients' sessions are forgotten; 0: as usual, never in a run. */
+  /**
+   * How long servers remember an ended client session; 0 for the default, which outlasts any run.
+   */
   private long forgetNanos;
 
   private int refusesReadOneIn;
 
-  /** Where reads come once more, later. */
+  /** Replays reads after a delay; null if disabled. */
   private @Nullable LateReads lateReads;
 
-  /** For lists of leases that come late; null: none does. */
+  /** The random source for delaying lease lists; null if disabled. */
   private @Nullable Random lateLists;
 
   private int listsToHold;
 
-  /** There are faults. */
-  private boolean restless;
+  /** Whether faults are being injected. */
+  private boolean injectingFaults;
 
-  /** Told what a master asks its log for. */
+  /** Receives each operation that a master proposes. */
   private BiConsumer<Host, Operation> proposed = (master, operation) -> {};
 
-  /** The log where there are several masters; else it is that of the one. */
+  /** The log of several masters, or null if there is only one. */
   private @Nullable SimulatedGroup group;
 
   private SimulatedLog.Kept kept = new SimulatedLog.Kept();
@@ -210,7 +212,7 @@ final class SimulatedWorld {
   }
 
   /**
-   * @param masters how many
+   * @param masters the number of masters
    */
   SimulatedWorld(EventLoop loop, Swarm swarm, int masters) {
     this.loop = loop;
@@ -225,7 +227,7 @@ final class SimulatedWorld {
       ServerId id = new ServerId("cs" + i);
       SimulatedDisk disk = new SimulatedDisk(loop.random().nextLong(), DISK_BYTES);
       ChunkNode node = new ChunkNode(id, host(id.name(), Host.Role.CHUNKSERVER), disk);
-      disk.setHook(new Disks(node));
+      disk.setHook(new DiskHook(node));
       checks.forces.watch(id, disk);
       chunkNodes.put(id.name(), node);
     }
@@ -247,10 +249,10 @@ final class SimulatedWorld {
     loop.onStep(this::stepped);
   }
 
-  /** What a task may have changed is checked at once. */
+  /** Checks whatever the task that has just run may have changed. */
   private void stepped(Host host, String what) {
     checks.leases.leasesMayHaveEnded();
-    // Leases come and are renewed in tasks of the session alone.
+    // Only session tasks receive and renew leases.
     boolean session = what.equals(SESSION);
     ChunkNode node = session || what.equals(CORE) ? chunkNodes.get(host.name()) : null;
     if (node == null) {
@@ -272,49 +274,51 @@ final class SimulatedWorld {
 
   private Host host(String name, Host.Role role) {
     Random random = loop.random();
-    long most = swarm.clocksInBound() ? terms.driftPpm() * 98 / 100 : WILD_DRIFT_PPM;
+    long maxDrift = swarm.clocksInBound() ? terms.driftPpm() * 98 / 100 : WILD_DRIFT_PPM;
     long drift =
         switch (random.nextInt(4)) {
-          case 0 -> most;
-          case 1 -> -most;
-          default -> random.nextLong(2 * most + 1) - most;
+          case 0 -> maxDrift;
+          case 1 -> -maxDrift;
+          default -> random.nextLong(2 * maxDrift + 1) - maxDrift;
         };
     if (swarm.clocksOpposed()) {
-      drift = role == Host.Role.MASTER ? most : -most;
+      drift = role == Host.Role.MASTER ? maxDrift : -maxDrift;
     }
     Host host = new Host(name, role, loop, random.nextInt(1_000_000) * 1_000_000L, drift);
     wires.add(host);
     return host;
   }
 
-  /** Clients' reads are refused once in so many times: the next copy is asked; 0: never. */
+  /** Fails one in this many client reads, so that the next replica is tried; 0 for none. */
   void setRefusesReads(int oneIn) {
     refusesReadOneIn = oneIn;
   }
 
-  /** Clients' reads come once more, later. */
+  /** Replays some client reads after a delay. */
   void repeatReads(Random random) {
     lateReads = new LateReads(loop, this, random, swarm.ttlNanos());
   }
 
-  /** What a primary tells of what is committed, and all behind it, is held back now and then. */
+  /**
+   * Occasionally delays a primary's answer about the committed length, and the messages after it.
+   */
   void holdAnswers(Random random) {
     wires.holdAnswers(random);
   }
 
   /**
-   * Some full lists of leases come late, and between their sending and their arrival the leader
-   * leads no more, and then again: with only one master the same one, in another term.
+   * Delays some full lease lists, and changes the leader's term while they are in flight. A single
+   * master steps down and leads again.
    */
   void holdLists(Random random) {
     lateLists = random;
-    listsToHold = MOST_LISTS_HELD;
+    listsToHold = MAX_LISTS_HELD;
     wires.onFullList(this::holdList);
   }
 
   private void holdList(Wires.Line line) {
     Random random = lateLists;
-    if (random == null || !restless || listsToHold == 0 || random.nextInt(3) > 0) {
+    if (random == null || !injectingFaults || listsToHold == 0 || random.nextInt(3) > 0) {
       return;
     }
     listsToHold--;
@@ -326,33 +330,33 @@ final class SimulatedWorld {
     loop.post(first + (1 + random.nextInt(20)) * MILLI, "list held", this::leadAgain);
   }
 
-  /** Masters' proposals without an outcome may be in the log in a later term. */
+  /** Allows proposals with an unknown outcome to commit in a later term. */
   void letProposalsStray(Random random) {
     if (group != null) {
       group.letStray(random);
     }
   }
 
-  /** Servers that start from now on forget clients' sessions so long after their end. */
+  /** Makes servers that start from now on forget a client session this long after it ends. */
   void setForgetting(long nanos) {
     forgetNanos = nanos;
   }
 
-  /** Whether they may. */
+  /** Returns whether proposals may commit in a later term. */
   boolean proposalsStray() {
     return group != null && group.proposalsStray();
   }
 
-  /** Who is told of each that is carried out in another term than it was made in, just before. */
-  void onStray(Consumer<Operation> told) {
+  /** Sets a listener that is called just before a proposal is applied in a later term. */
+  void onStray(Consumer<Operation> listener) {
     if (group != null) {
-      group.onStray(told);
+      group.onStray(listener);
     }
   }
 
-  /** Who is told, in the task of the master that asks, what the log is asked for. */
-  void onProposal(BiConsumer<Host, Operation> told) {
-    proposed = told;
+  /** Sets a listener that is called in a master's task for each operation that it proposes. */
+  void onProposal(BiConsumer<Host, Operation> listener) {
+    proposed = listener;
   }
 
   Wires wires() {
@@ -379,12 +383,12 @@ final class SimulatedWorld {
     return requireNonNull(masterNodes.get(id.name())).host;
   }
 
-  /** The first master's. */
+  /** Returns the first master's host. */
   Host masterHost() {
     return masterHosts().getFirst();
   }
 
-  /** One of several masters, half of the time the leader; or the only one. */
+  /** Returns a random master, choosing the leader at least half of the time. */
   Host anyMaster() {
     List<Host> all = masterHosts();
     if (group == null) {
@@ -394,7 +398,7 @@ final class SimulatedWorld {
     return loop.random().nextBoolean() ? group.leaderHost().orElse(any) : any;
   }
 
-  /** The master that was elected last; or the only one. */
+  /** Returns the most recently elected master, or the only one. */
   Host leaderHost() {
     return group == null ? masterHost() : group.leaderHost().orElse(masterHost());
   }
@@ -403,7 +407,7 @@ final class SimulatedWorld {
     return group != null;
   }
 
-  /** What several masters have agreed on, for whoever leads them by the hand. */
+  /** Returns the log of several masters, for scripted scenarios. */
   SimulatedGroup group() {
     return requireNonNull(group, "there is one master");
   }
@@ -413,9 +417,9 @@ final class SimulatedWorld {
     return group == null ? 0 : group.elections();
   }
 
-  /** Whether one of several masters replaces another without need. */
+  /** Sets whether healthy leaders are replaced at random. */
   void setRestless(boolean on) {
-    restless = on;
+    injectingFaults = on;
     if (group != null) {
       group.setRestless(on);
     }
@@ -441,7 +445,7 @@ final class SimulatedWorld {
     return all;
   }
 
-  /** The masters' hard state; of whoever knows most, or the newest process. */
+  /** Returns the most advanced replicated state, or else that of the newest master process. */
   ReplicatedState state() {
     ReplicatedState known = group == null ? state : group.newest().orElse(state);
     if (known == null) {
@@ -451,9 +455,9 @@ final class SimulatedWorld {
   }
 
   /**
-   * What is different between masters; null where nothing is.
+   * Describes a difference between the masters' states, or returns null.
    *
-   * @throws IllegalStateException what is wrong with the state of one
+   * @throws IllegalStateException if a master's state violates its invariant
    */
   @Nullable String masterDifference() {
     if (group != null) {
@@ -463,16 +467,16 @@ final class SimulatedWorld {
     return null;
   }
 
-  /** The run is over: masters that are behind catch up, so that all can be compared. */
+  /** Lets lagging masters catch up at the end of a run, so that all can be compared. */
   void catchUp() {
     if (group != null) {
       group.catchUp();
     }
   }
 
-  // ---- masters -----------------------------------------------------------------------------
+  // ---- masters ------------------------------------------------------------------------------
 
-  /** Starts the first. */
+  /** Starts the first master. */
   void startMaster() {
     startMaster(masterHost());
   }
@@ -481,7 +485,7 @@ final class SimulatedWorld {
     MasterNode node = requireNonNull(masterNodes.get(host.name()));
     ServerId self = node.id;
     Life life = host.begin(this);
-    ReplicatedState fresh = new PassedState(host);
+    ReplicatedState fresh = new PausableState(host);
     SimulatedLog alone =
         group == null
             ? new SimulatedLog(kept, fresh, self, life, loop, swarm.slowLogNanos())
@@ -523,7 +527,7 @@ final class SimulatedWorld {
     }
   }
 
-  /** Ends all masters, and starts the first one alone from a backup. */
+  /** Kills all masters, and starts the first one alone from a backup. */
   void restoreMaster(MasterBackup backup) {
     masterHosts().forEach(this::kill);
     group = null;
@@ -532,11 +536,11 @@ final class SimulatedWorld {
     startMaster();
   }
 
-  /** A state that a task may be stopped before looking at: between two looks it is another. */
-  private final class PassedState extends ReplicatedState {
+  /** A state with a pause point before each read, so that it can change between a task's reads. */
+  private final class PausableState extends ReplicatedState {
     private final Host host;
 
-    PassedState(Host host) {
+    PausableState(Host host) {
       this.host = host;
     }
 
@@ -561,7 +565,7 @@ final class SimulatedWorld {
     }
   }
 
-  /** The leader leads no more. */
+  /** Deposes the leader. */
   void stepDown() {
     if (group != null) {
       group.depose();
@@ -574,7 +578,7 @@ final class SimulatedWorld {
     }
   }
 
-  /** The only master leads again; several settle that among themselves. */
+  /** Makes a single master lead again. Several masters hold an election instead. */
   void leadAgain() {
     SimulatedLog follower = log;
     if (masterHost().life() != null && follower != null && !follower.role().leading()) {
@@ -583,7 +587,7 @@ final class SimulatedWorld {
     }
   }
 
-  /** Asks the leader, if it runs; who wants to know what came of it looks. */
+  /** Sends the request to the leader if it is running, and ignores the result. */
   void drain(ChunkNode node, boolean undo) {
     Host leader = leaderHost();
     AdminApi asked = requireNonNull(masterNodes.get(leader.name())).operators;
@@ -596,7 +600,7 @@ final class SimulatedWorld {
     return state().read(view -> view.server(node.id())).filter(ServerEntry::draining).isPresent();
   }
 
-  // ---- chunkservers ------------------------------------------------------------------------
+  // ---- chunkservers -------------------------------------------------------------------------
 
   void startChunkServer(ChunkNode node) {
     Life life = node.host.begin(node);
@@ -632,7 +636,7 @@ final class SimulatedWorld {
                   life,
                   (peer, at) -> new FarChunkServer(wires, life, at, checks),
                   at -> new FarMaster(wires, life, at, checks),
-                  SimulatedWorld::useAgain),
+                  SimulatedWorld::overwrite),
               new VolumeSet(List.of(store), life),
               ServerRecord.open(node.disk),
               new EventLog(
@@ -647,7 +651,7 @@ final class SimulatedWorld {
               .thenAccept(why -> loop.post(0, "refused", () -> refused(node, life, why)));
       server.start(Endpoints.of(address));
     } catch (IOException | LeaseFsException e) {
-      if (!node.troubled) {
+      if (!node.hasDiskFaults) {
         loop.violated("START", node.id + " does not start: " + e);
         return;
       }
@@ -658,8 +662,8 @@ final class SimulatedWorld {
   }
 
   /**
-   * The process ends, and its supervisor starts it again. Its name may seem to be in use:
-   * heartbeats of the process before can be longer on their way than a lease lasts.
+   * Restarts a server whose registration was refused, as its supervisor would. NAME_IN_USE is
+   * legitimate, because the previous process's heartbeats can be delayed for longer than a lease.
    */
   private void refused(ChunkNode node, Life life, LeaseFsException why) {
     if (why.code() != ErrorCode.NAME_IN_USE && !node.putBack) {
@@ -672,15 +676,15 @@ final class SimulatedWorld {
     }
   }
 
-  /** A payload that nobody reads any more gets other bytes: who reads it all the same sees them. */
-  private static void useAgain(ByteBuffer payload) {
+  /** Overwrites a released payload, so that a use after release is detected. */
+  private static void overwrite(ByteBuffer payload) {
     if (payload.hasArray()) {
       int from = payload.arrayOffset() + payload.position();
       Arrays.fill(payload.array(), from, from + payload.remaining(), (byte) 0x5a);
     }
   }
 
-  /** One of the chunkservers that run, if any does, is ended on paper. */
+  /** Runs a crash rehearsal on a random running chunkserver, if there is one. */
   void rehearse(Rehearsal rehearsal, Random random) {
     List<ChunkNode> running =
         chunkNodes.values().stream().filter(node -> node.host.life() != null).toList();
@@ -690,7 +694,7 @@ final class SimulatedWorld {
     rehearse(rehearsal, running.get(random.nextInt(running.size())));
   }
 
-  /** This chunkserver is, where it runs. */
+  /** Runs a crash rehearsal on this chunkserver, if it is running. */
   void rehearse(Rehearsal rehearsal, ServerId id) {
     rehearse(rehearsal, requireNonNull(chunkNodes.get(id.name())));
   }
@@ -709,7 +713,7 @@ final class SimulatedWorld {
     return "boot-" + node.id + "-" + node.boot;
   }
 
-  /** Starts a server that does not run. */
+  /** Starts the server unless it is running. */
   void restart(ChunkNode node) {
     if (node.host.life() == null) {
       startChunkServer(node);
@@ -726,7 +730,7 @@ final class SimulatedWorld {
     return swarm.scrubs() ? usual.withScrubbing(SCRUB_BYTES_PER_SECOND, SCRUB_ROUND_NANOS) : usual;
   }
 
-  /** Renewals are too many to be told. */
+  /** Adds an event to the digest and the trace. Renewals are too frequent to trace. */
   private void noted(ClusterEvent event) {
     loop.mix(event.kind().name().hashCode());
     loop.mix(event.monotonicNanos());
@@ -752,11 +756,11 @@ final class SimulatedWorld {
                 + event.fields());
   }
 
-  /** At each operation of a disk the process may die, or be stopped. */
-  private final class Disks implements SimulatedDisk.Hook {
+  /** Lets the process die or pause at each disk operation. */
+  private final class DiskHook implements SimulatedDisk.Hook {
     private final ChunkNode node;
 
-    Disks(ChunkNode node) {
+    DiskHook(ChunkNode node) {
       this.node = node;
     }
 
@@ -787,35 +791,35 @@ final class SimulatedWorld {
     }
   }
 
-  /** The process dies at one of its next disk operations, whatever it is doing. */
+  /** Kills the process at one of its next disk operations. */
   void dieAtDisk(ChunkNode node, int within) {
     node.dieIn = loop.random().nextInt(within);
   }
 
-  // ---- disks -------------------------------------------------------------------------------
+  // ---- disks --------------------------------------------------------------------------------
 
-  /** The server of which all that it has acknowledged may be lost. */
+  /** Returns the one server that may lose acknowledged data. */
   ChunkNode unlucky() {
     return chunkNodes.values().iterator().next();
   }
 
-  /** The next forces fail, of all files or of those of chunks. */
+  /** Fails the next few fsyncs, either of all files or only of chunk files. */
   void failForces(ChunkNode node) {
     boolean all = loop.random().nextInt(3) == 0;
     int count = 1 + loop.random().nextInt(3);
     loop.note("FORCES FAIL at " + node.host + (all ? ", " : ", of chunks, ") + count);
-    node.troubled = true;
+    node.hasDiskFaults = true;
     node.disk.failForces(all ? ALL_FILES : CHUNKS, count);
     checks.forces.excuse(node.id);
     checks.acknowledgements.forgets(node.id);
   }
 
-  /** There is hardly any room on the disk, or none. */
+  /** Leaves little or no free space on the disk. */
   void fillDisk(ChunkNode node) {
     long used = node.disk.totalBytes() - node.disk.freeBytes();
     long room = loop.random().nextBoolean() ? loop.random().nextInt(1 << 18) : 0;
     loop.note("FULL is the disk of " + node.host + " but for " + room);
-    node.troubled = true;
+    node.hasDiskFaults = true;
     node.disk.setTotalBytes(used + room);
   }
 
@@ -826,13 +830,13 @@ final class SimulatedWorld {
     }
   }
 
-  /** There is room again. */
+  /** Restores the disk's full capacity. */
   void emptyDisk(ChunkNode node) {
     loop.note("ROOM on the disk of " + node.host);
     node.disk.setTotalBytes(DISK_BYTES);
   }
 
-  /** The next writes of content are lost. */
+  /** Silently drops the next few writes to data files. */
   void loseWrites(ChunkNode node) {
     int count = 1 + loop.random().nextInt(3);
     loop.note("LOST WRITES at " + node.host + ", " + count);
@@ -841,11 +845,11 @@ final class SimulatedWorld {
     checks.acknowledgements.forgets(node.id);
   }
 
-  /** One bit of a chunk changes; no chunk is ever hit at more than one server. */
+  /** Flips one bit in a data file. No chunk is corrupted on more than one server. */
   void flipBit(ChunkNode node) {
     List<String> names = new ArrayList<>();
     for (String name : node.disk.names()) {
-      if (name.endsWith(CONTENT) && rotten.getOrDefault(name, node) == node) {
+      if (name.endsWith(CONTENT) && corruptedFiles.getOrDefault(name, node) == node) {
         names.add(name);
       }
     }
@@ -858,7 +862,7 @@ final class SimulatedWorld {
       if (length > 0) {
         int position = loop.random().nextInt(length);
         loop.note("FLIP at " + node.host + " in " + name + " at " + position);
-        rotten.put(name, node);
+        corruptedFiles.put(name, node);
         node.disk.flipBit(name, position, loop.random().nextInt(8));
       }
     } catch (IOException e) {
@@ -867,16 +871,16 @@ final class SimulatedWorld {
   }
 
   /**
-   * One bit of a chunk's journal changes: of its head or of a record. No journal is hit twice: a
-   * bit of the newest watermark, and then one of a record above the older one, are two faults, and
-   * pass for the end of the journal.
+   * Flips one bit in a journal's header or records. No journal is corrupted twice: a flip in the
+   * newest watermark and another in a record above the older one are a double fault that looks like
+   * the end of the journal.
    */
   void rotJournal(ChunkNode node) {
     List<String> names =
         node.disk.names().stream()
             // Only the scrubber is sure to find a corrupt pack.
             .filter(name -> name.endsWith(JOURNAL) || (swarm.scrubs() && name.startsWith("packs/")))
-            .filter(name -> !rotten.containsKey(name))
+            .filter(name -> !corruptedFiles.containsKey(name))
             .toList();
     if (names.isEmpty()) {
       return;
@@ -892,7 +896,7 @@ final class SimulatedWorld {
                 ? random.nextInt(Math.min(length, JOURNAL_HEAD_BYTES))
                 : JOURNAL_HEAD_BYTES + random.nextInt(length - JOURNAL_HEAD_BYTES);
         loop.note("ROT at " + node.host + " in " + name + " at " + position + " of " + length);
-        rotten.put(name, node);
+        corruptedFiles.put(name, node);
         node.disk.flipBit(name, position, random.nextInt(8));
         checks.forces.excuse(node.id);
         checks.acknowledgements.forgets(node.id);
@@ -903,7 +907,7 @@ final class SimulatedWorld {
     }
   }
 
-  /** The machine comes back with an empty disk. */
+  /** Powers the machine off and wipes its disk. */
   void wipe(ChunkNode node) {
     node.boot++;
     end(node.host, false);
@@ -916,8 +920,8 @@ final class SimulatedWorld {
   }
 
   /**
-   * The machine comes back with an image of its disk that is older than its registration; where
-   * there is none yet, it only loses power.
+   * Powers the machine off and restores a disk image that predates its registration. If there is no
+   * such image yet, only cuts the power.
    */
   void rollBack(ChunkNode node) {
     // The incarnations of a replaced disk say nothing about the age of this disk's image.
@@ -936,7 +940,7 @@ final class SimulatedWorld {
     node.acceptsOldImage = loop.random().nextBoolean();
   }
 
-  /** The machine is switched off, and its disk is as it was. */
+  /** Powers the machine off and restores the disk image. */
   void putBack(ChunkNode node, SimulatedDisk.Image image) {
     node.boot++;
     end(node.host, false);
@@ -949,8 +953,9 @@ final class SimulatedWorld {
   }
 
   /**
-   * Before a server is started; not in the middle of a registration, for that image would belong to
-   * the coming life, and nothing tells an image of the last life from the disk itself.
+   * May take a disk image before a server starts, but not during a registration. That image would
+   * belong to the next incarnation, and an image of the latest incarnation cannot be distinguished
+   * from the disk itself.
    */
   private void takeImage(ChunkNode node) {
     if (swarm.faults().contains(Swarm.Fault.ROLL_BACK)
@@ -964,7 +969,7 @@ final class SimulatedWorld {
     }
   }
 
-  /** Of a line of the disk's own file. */
+  /** Reads a numeric field of the disk's state file. */
   private static long number(SimulatedDisk disk, String name) {
     return Long.parseLong(field(disk, name));
   }
@@ -978,37 +983,37 @@ final class SimulatedWorld {
     }
   }
 
-  // ---- life and death ----------------------------------------------------------------------
+  // ---- crashes and restarts -----------------------------------------------------------------
 
   private void died(Host host) {
     loop.note("DIED " + host + " in the middle of a disk operation");
     kill(host);
   }
 
-  /** The process of this host is gone; its kernel tells whoever was connected. */
+  /** Kills the host's process. Its kernel resets the connections. */
   void kill(Host host) {
     end(host, true);
   }
 
   /**
-   * Whether what the policy of the files promises holds even if this machine loses power now. What
-   * is not synced is safe while the kernel of one member has not restarted (protocol, I6): each has
-   * in its kernel all that was acknowledged, from its version start on. A member that has lost
-   * power has that again with the start of a version that was begun afterwards; it may have started
-   * one before, which becomes active only now.
+   * Returns whether the files' durability guarantee survives a power failure of this machine now.
+   * Unsynced data is safe while one member's kernel has not restarted (I6), because from its
+   * version start on, each member's kernel holds everything acknowledged. A member that has lost
+   * power counts again only in a version begun after the failure, not in an earlier one that
+   * becomes active later.
    */
   boolean mayLosePower(ChunkNode node) {
     if (swarm.cutsInTurn() && group != null && !group.isApplied()) {
       return false; // the visible state may lack chunks that depend on this server
     }
     return !swarm.cutsInTurn()
-        || copiesOf(node).keySet().stream()
+        || replicasOf(node).keySet().stream()
             .filter(
                 chunk ->
                     chunk.active().memberAt(node.id).isPresent() || chunk.pending().isPresent())
             .allMatch(
                 chunk ->
-                    // The next version may be of any of them: none of the others may lack anything.
+                    // Any of them may seed the next version, so all the others must have all data.
                     chunk.pending().isPresent()
                         ? othersOf(node, chunk).allMatch(member -> keeps(chunk, member))
                         : othersOf(node, chunk).anyMatch(member -> keeps(chunk, member)));
@@ -1023,15 +1028,15 @@ final class SimulatedWorld {
   }
 
   private boolean keeps(ChunkEntry chunk, Member member) {
-    // One bit of that server's content may rot, too.
-    boolean rots =
+    // That server's data may also be corrupted.
+    boolean mayBeCorrupt =
         swarm.faults().contains(Swarm.Fault.BIT_FLIP) && member.server().equals(unlucky().id);
-    return !rots
-        && lostIn.getOrDefault(new Copy(chunk.handle(), member), 0L) < chunk.active().version();
+    return !mayBeCorrupt
+        && lostIn.getOrDefault(new Replica(chunk.handle(), member), 0L) < chunk.active().version();
   }
 
-  /** The copies of a server that the log knows: members of their chunks, or to become such. */
-  private Map<ChunkEntry, Member> copiesOf(ChunkNode node) {
+  /** Returns the server's replicas according to the log, both members and learners. */
+  private Map<ChunkEntry, Member> replicasOf(ChunkNode node) {
     Map<ChunkEntry, Member> copies = new LinkedHashMap<>();
     for (ChunkEntry chunk :
         state().read(view -> view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE))) {
@@ -1044,12 +1049,13 @@ final class SimulatedWorld {
     return copies;
   }
 
-  /** The machine of a chunkserver loses power: its disk keeps what was forced, and some more. */
+  /** Cuts a chunkserver's power. Its disk keeps the fsynced data and a random part of the rest. */
   void cutPower(ChunkNode node) {
     if (swarm.cutsInTurn()) {
-      copiesOf(node)
+      replicasOf(node)
           .forEach(
-              (chunk, member) -> lostIn.put(new Copy(chunk.handle(), member), chunk.lastVersion()));
+              (chunk, member) ->
+                  lostIn.put(new Replica(chunk.handle(), member), chunk.lastVersion()));
     }
     node.boot++;
     end(node.host, false);
@@ -1081,7 +1087,7 @@ final class SimulatedWorld {
     loop.abandon(host);
   }
 
-  /** Starts what does not run; not clients. */
+  /** Starts every master and chunkserver that is not running. */
   void startAll() {
     for (Host host : masterHosts()) {
       if (host.life() == null) {
@@ -1092,7 +1098,7 @@ final class SimulatedWorld {
     chunkNodes.values().forEach(this::restart);
   }
 
-  // ---- for clients -------------------------------------------------------------------------
+  // ---- clients ------------------------------------------------------------------------------
 
   List<ServerAddress> masters() {
     return masterNodes.values().stream()

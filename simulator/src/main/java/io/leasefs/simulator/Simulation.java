@@ -26,41 +26,41 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run: a cluster starts, clients write under faults, all harm is undone, everything must come
- * to rest in bounded time, and then every acknowledged record must be where it was said to be, and
- * all copies of a chunk the same.
+ * One simulation run. A cluster starts and clients write under faults. After the faults are
+ * reverted, the cluster must converge in bounded time, with every acknowledged record at its
+ * reported offset and all replicas of each chunk equal.
  *
- * <p>A task of a process runs as one event, in which no time passes and nothing else happens; but
- * for tasks that a fault stops in the middle ({@link Strand}), at the points that are named in
- * {@link Point}. What in production runs on one thread waits for such a task, all else goes on.
+ * <p>Each task runs as one atomic event in which no time passes, unless a fault pauses it at a
+ * {@link Point} (see {@link Strand}). Tasks that share its thread in production wait for a paused
+ * task, and all others continue.
  */
 public final class Simulation {
   private static final long MILLI = 1_000_000;
   private static final long SECOND = 1_000 * MILLI;
 
-  /** How many operations of one file may be put in an order before that is given up. */
+  /** The search budget for one file's linearizability check. */
   private static final long LINEARIZABILITY_STEPS = 100_000;
 
-  /** What costs much to find out is asked every so many events. */
-  private static final int LOOK_EVERY = 200;
+  /** Expensive conditions are evaluated once in this many events. */
+  private static final int POLL_EVERY = 200;
 
-  /** All invariants are checked every so many events; what an event changes is at each. */
+  /** All invariants are checked once in this many events, besides the checks after each event. */
   private static final int CHECK_EVERY = 500;
 
   private static final int REHEARSE_EVERY = 4_000;
 
   /**
-   * A server of which a copy has turned is ended within so many events, if none was for so many.
+   * A replica's transition triggers a rehearsal within this many events, subject to the next limit.
    */
   private static final int SOON = 40;
 
   private static final int REHEARSE_AT_MOST_EVERY = 2_000;
 
-  /** Split further sources of chance off a seed. */
-  private static final long MORE = 0x6c65617365667332L;
+  /** Salts that derive separate random sources from the seed. */
+  private static final long DISK_FAULTS = 0x6c65617365667332L;
 
-  private static final long MOST = 0x6c65617365667333L;
-  private static final long LAST = 0x6c65617365667334L;
+  private static final long WIDE = 0x6c65617365667333L;
+  private static final long RARE_FAULTS = 0x6c65617365667334L;
 
   private static final long FENCES = 0x6c65617365667335L;
   private static final long TERMS = 0x6c65617365667336L;
@@ -75,7 +75,7 @@ public final class Simulation {
   private static final long RESTORE = 0x726573746f726500L;
   private static final long QUOTAS = 0x71756f7461730000L;
 
-  /** In some seeds: clients take it over from one another, each with a larger token. */
+  /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
   private static final FilePath TAKEN_OVER = FilePath.parse("/taken-over");
 
   private final long seed;
@@ -86,12 +86,12 @@ public final class Simulation {
   private final SimulatedWorld world;
   private final RecordBook book;
   private final Map<String, SimulatedClient> clients = new LinkedHashMap<>();
-  private final int mostFaults;
+  private final int maxFaults;
 
-  /** A source of chance of its own, for fences. */
+  /** A separate random source for fencing. */
   private final Random fencing;
 
-  /** Likewise for deletions. */
+  /** A separate random source for deletions. */
   private final Random deleting;
 
   private final Random rehearsing;
@@ -102,10 +102,10 @@ public final class Simulation {
   /** In some seeds: files that clients delete while others write to them. */
   private final @Nullable List<SpareFiles.Spare> spares;
 
-  /** Files that are written to with mutations of all kinds, by the host whose clients do. */
+  /** The files of the raw frame workload, by the host that writes each. */
   private final Map<String, RawFile> rawFiles = new TreeMap<>();
 
-  /** A source of chance of its own, for those. */
+  /** A separate random source for the raw frame workload. */
   private final Random raw;
 
   private final EditWorkload.@Nullable Shared edited;
@@ -118,8 +118,8 @@ public final class Simulation {
   private int writers;
   private boolean finishing;
 
-  /** What a file waits for does not come by itself. */
-  private boolean hopeless;
+  /** Whether a chunk has no healthy replica left, so that the cluster cannot recover by itself. */
+  private boolean unrecoverable;
 
   private long histories;
   private long undecided;
@@ -128,14 +128,14 @@ public final class Simulation {
   private long nextRehearsal = REHEARSE_EVERY;
   private long lastRehearsal;
 
-  /** Whose end is rehearsed next; null: anybody's. */
-  private @Nullable ServerId rehearses;
+  /** The server for the next rehearsal, or null for a random one. */
+  private @Nullable ServerId nextRehearsed;
 
-  private Simulation(long seed, @Nullable Consumer<String> trace, int mostFaults, long mostEvents) {
+  private Simulation(long seed, @Nullable Consumer<String> trace, int maxFaults, long maxEvents) {
     this.seed = seed;
-    this.mostFaults = mostFaults;
+    this.maxFaults = maxFaults;
     this.loop = new EventLoop(seed, trace);
-    loop.cutAfter(mostEvents);
+    loop.cutAfter(maxEvents);
     this.swarm = drawSwarm(seed, loop.random());
     this.workloads = Workload.draw(seed);
     this.masters = SimulatedGroup.size(seed);
@@ -154,14 +154,14 @@ public final class Simulation {
       world.letProposalsStray(straying);
     }
     if (runs(Workload.LATE_MESSAGES)) {
-      comeLate(new Chance(seed ^ LATE));
+      delayMessages(new Chance(seed ^ LATE));
     }
     this.deleting = new Chance(seed ^ DELETIONS);
     this.spares = runs(Workload.DELETIONS) ? new ArrayList<>() : null;
     this.edited = runs(Workload.EDITS) ? new EditWorkload.Shared(new Chance(seed ^ EDITS)) : null;
     this.raw = new Chance(seed ^ RAW);
     if (!swarm.clocksInBound() && raw.nextBoolean()) {
-      workloads.add(Workload.RAW_FRAMES); // they show most where a chunk has two primaries
+      workloads.add(Workload.RAW_FRAMES); // most useful with two primaries
     }
     if (runs(Workload.RAW_FRAMES)) {
       for (int i = raw.nextInt(2); i >= 0; i--) {
@@ -190,9 +190,9 @@ public final class Simulation {
   static Swarm drawSwarm(long seed, Random random) {
     return Swarm.draw(
         random,
-        new Chance(seed ^ MORE),
-        new Chance(seed ^ MOST),
-        new Chance(seed ^ LAST),
+        new Chance(seed ^ DISK_FAULTS),
+        new Chance(seed ^ WIDE),
+        new Chance(seed ^ RARE_FAULTS),
         new Chance(seed ^ TERMS));
   }
 
@@ -200,7 +200,7 @@ public final class Simulation {
     return workloads.contains(workload);
   }
 
-  private void comeLate(Random late) {
+  private void delayMessages(Random late) {
     if (late.nextInt(3) == 0 || (!swarm.clocksInBound() && late.nextBoolean())) {
       world.repeatReads(new Chance(late.nextLong()));
     }
@@ -212,7 +212,7 @@ public final class Simulation {
     }
   }
 
-  /** Runs one seed; the trace gets a line an event. */
+  /** Runs one seed, and passes one line per event to the trace. */
   public static Outcome run(long seed, Consumer<String> trace) {
     return run(seed, trace, Integer.MAX_VALUE, Long.MAX_VALUE);
   }
@@ -223,14 +223,14 @@ public final class Simulation {
   }
 
   /**
-   * Runs the beginning of one seed: no faults after the first so many, and nothing at all after so
-   * many events. At the cut all is checked that holds at any time.
+   * Runs a prefix of one seed, with at most the given numbers of faults and events. At the event
+   * limit, checks the invariants that must always hold.
    *
-   * @param trace gets a line an event
+   * @param trace receives one line per event
    */
   public static Outcome run(
-      long seed, @Nullable Consumer<String> trace, int mostFaults, long mostEvents) {
-    Simulation simulation = new Simulation(seed, trace, mostFaults, mostEvents);
+      long seed, @Nullable Consumer<String> trace, int maxFaults, long maxEvents) {
+    Simulation simulation = new Simulation(seed, trace, maxFaults, maxEvents);
     try {
       return simulation.run();
     } finally {
@@ -239,15 +239,15 @@ public final class Simulation {
   }
 
   /**
-   * The shortest prefix of a failed run, first of its faults and then of its events, that breaks
-   * the same invariant: up to where a run is cut off it is the run that failed, event for event.
+   * Returns the shortest prefix of a failed run that violates the same invariant. The prefix is
+   * identical to the failed run, event for event.
    */
   public static Outcome shortest(Outcome failed) {
     String invariant = failed.violation().orElseThrow().invariant();
     return shortest(failed, outcome -> outcome.breaks(invariant));
   }
 
-  /** The shortest prefix of a run of which this is still true. */
+  /** Returns the shortest prefix of a run that still satisfies the predicate. */
   static Outcome shortest(Outcome failed, Predicate<Outcome> still) {
     Outcome shortest = failed;
     long passes = -1;
@@ -264,8 +264,8 @@ public final class Simulation {
   }
 
   /**
-   * Another run of the same seed, with fewer faults, that breaks the same invariant no later: an
-   * easier one to read, and not always the same failure. Empty where there is none.
+   * Returns a run of the same seed with fewer faults that violates the same invariant no later, if
+   * there is one. It is easier to read, but may be a different failure.
    */
   public static Optional<Outcome> simpler(Outcome failed) {
     String invariant = failed.violation().orElseThrow().invariant();
@@ -285,7 +285,7 @@ public final class Simulation {
   private Outcome run() {
     Chaos chaos =
         new Chaos(
-            loop, world, swarm, mostFaults, spares == null ? null : deleting, this::killClient);
+            loop, world, swarm, maxFaults, spares == null ? null : deleting, this::killClient);
     world.startAll();
     boolean ready = pass(10 * SECOND, () -> liveServers() == swarm.chunkServers());
     if (!ready && !loop.isOver()) {
@@ -314,14 +314,14 @@ public final class Simulation {
       check();
       linearizable();
     }
-    if (restore != null && !hopeless && !loop.isOver()) {
+    if (restore != null && !unrecoverable && !loop.isOver()) {
       restore.restore();
       check();
     }
     return outcome(chaos);
   }
 
-  /** After the faults, all clients must finish and the cluster must come to rest. */
+  /** After the faults, all clients must finish and the cluster must converge. */
   private void recover() {
     for (Host host : world.clientHosts()) {
       if (host.life() == null) {
@@ -332,13 +332,13 @@ public final class Simulation {
     locks.finish();
     clients.values().forEach(client -> client.easeOff(healed));
     awaitWritable(healed);
-    if (!hopeless) {
+    if (!unrecoverable) {
       finish(healed);
     }
-    if (!loop.isOver() && !hopeless) {
+    if (!loop.isOver() && !unrecoverable) {
       rest();
     }
-    if (hopeless) {
+    if (unrecoverable) {
       check();
       linearizable();
     }
@@ -347,7 +347,7 @@ public final class Simulation {
   private void finish(long healed) {
     finishing = true;
     clients.values().forEach(SimulatedClient::finish);
-    // What was begun before the end of the faults may have asked long ago, and ask again late.
+    // Operations started during the faults may be in a long retry backoff.
     boolean done =
         pass(30 * SECOND, () -> clients.values().stream().allMatch(SimulatedClient::isDone));
     converged = loop.now() - healed;
@@ -357,12 +357,11 @@ public final class Simulation {
   }
 
   /**
-   * I19: a file of several writers takes a record within T_G + 5 s, and each client gets one
-   * through before a session's time more has passed: the cluster may have forgotten it meanwhile,
-   * and it then begins anew. The bound is for members that are undamaged and certain, and for
-   * clocks that keep theirs: where copies rot or forget, and one has to be made first, or five
-   * seconds of a master's clock are seven, there is as much time again. As soon as all have written
-   * there is nothing more to wait for.
+   * I19: a file with several writers accepts a record within T_G + 5 s. Each client succeeds within
+   * one more session TTL, because its session may have expired and must be replaced. The bound
+   * assumes intact, certain members and bounded clock drift. It is doubled if replicas may be
+   * corrupt or incomplete and need repair first, or if a master's clock may be too slow. Returns as
+   * soon as all clients have written.
    */
   private void awaitWritable(long healed) {
     long bound = world.terms().grantorValidityNanos() + 5 * SECOND;
@@ -370,31 +369,31 @@ public final class Simulation {
         !swarm.losesAcknowledged()
             && !swarm.faults().contains(Swarm.Fault.BIT_FLIP)
             && swarm.clocksInBound();
-    boolean all = pass(whole ? bound : 2 * bound, everybody(healed));
+    boolean all = pass(whole ? bound : 2 * bound, allHaveWritten(healed));
     if (!all && !loop.isOver()) {
       Set<FilePath> silent = new TreeSet<>();
       clients.values().forEach(client -> silent.addAll(client.shared()));
       clients.values().forEach(client -> silent.removeAll(client.writtenSince(healed)));
-      if (!silent.isEmpty() && silent.stream().noneMatch(this::hasGoodCopy)) {
-        // It waits for an operator, and is owed nothing (protocol, section 4): nor are its writers.
+      if (!silent.isEmpty() && silent.stream().noneMatch(this::hasHealthyReplica)) {
+        // Only an operator can recover the chunk, so liveness is not required (protocol section 4).
         loop.note("NO GOOD COPY of the last chunk of " + silent);
-        hopeless = true;
+        unrecoverable = true;
         return;
       }
       if (!silent.isEmpty()) {
         loop.violated("I19", silent + " cannot be written long after the healing: " + waits());
       }
-      if (!pass(swarm.clientTtlNanos(), everybody(healed)) && !loop.isOver() && !isLost()) {
+      if (!pass(swarm.clientTtlNanos(), allHaveWritten(healed)) && !loop.isOver() && !isLost()) {
         loop.violated("I19", "a client cannot write long after the healing: " + waits());
       }
     }
-    if (!loop.isOver() && !hopeless) {
+    if (!loop.isOver() && !unrecoverable) {
       loop.note("WRITABLE");
     }
   }
 
-  /** Whether a member of its last chunk is neither damaged nor uncertain. */
-  private boolean hasGoodCopy(FilePath path) {
+  /** Returns whether the file's last chunk has a member that is neither corrupt nor uncertain. */
+  private boolean hasHealthyReplica(FilePath path) {
     return world
         .state()
         .read(view -> view.file(view.lookUp(path)))
@@ -404,8 +403,7 @@ public final class Simulation {
   }
 
   /**
-   * Likewise where a disk has lost what it had stored: whether of some chunk no member is left that
-   * is neither damaged nor uncertain.
+   * Returns whether, in a run that may lose data, some chunk has only corrupt or uncertain members.
    */
   private boolean isLost() {
     if (!swarm.losesAcknowledged()) {
@@ -416,15 +414,15 @@ public final class Simulation {
     for (ChunkEntry entry : entries) {
       if (!world.checks().convergence.hasGoodMember(entry)) {
         loop.note("NO GOOD COPY of chunk " + entry.handle());
-        hopeless = true;
+        unrecoverable = true;
         return true;
       }
     }
     return false;
   }
 
-  private BooleanSupplier everybody(long healed) {
-    return seldom(() -> clients.values().stream().allMatch(c -> c.hasWrittenSince(healed)));
+  private BooleanSupplier allHaveWritten(long healed) {
+    return periodically(() -> clients.values().stream().allMatch(c -> c.hasWrittenSince(healed)));
   }
 
   private String waits() {
@@ -433,9 +431,9 @@ public final class Simulation {
     return waits.toString();
   }
 
-  // ---- time --------------------------------------------------------------------------------
+  // ---- time ---------------------------------------------------------------------------------
 
-  /** Lets time pass until the condition holds, or all of it has passed; true where it holds. */
+  /** Runs until the condition holds or the time has passed, and returns whether it holds. */
   private boolean pass(long nanos, BooleanSupplier condition) {
     long limit = loop.now() + nanos;
     while (!loop.isOver() && !condition.getAsBoolean()) {
@@ -459,30 +457,30 @@ public final class Simulation {
   private void rehearse() {
     Optional<ServerId> turned = world.checks().replicas.turned();
     if (loop.steps() >= nextRehearsal) {
-      if (rehearses == null) {
+      if (nextRehearsed == null) {
         world.rehearse(rehearsal, rehearsing);
       } else {
-        world.rehearse(rehearsal, rehearses);
+        world.rehearse(rehearsal, nextRehearsed);
       }
-      rehearses = null;
+      nextRehearsed = null;
       lastRehearsal = loop.steps();
       nextRehearsal = lastRehearsal + REHEARSE_EVERY;
-    } else if (rehearses == null
+    } else if (nextRehearsed == null
         && turned.isPresent()
         && loop.steps() >= lastRehearsal + REHEARSE_AT_MOST_EVERY) {
-      rehearses = turned.get();
+      nextRehearsed = turned.get();
       nextRehearsal = Math.min(nextRehearsal, loop.steps() + rehearsing.nextInt(SOON));
     }
   }
 
-  /** A condition that costs much: asked every so many events, and false in between. */
-  private BooleanSupplier seldom(BooleanSupplier condition) {
+  /** Evaluates an expensive condition only periodically, and returns false in between. */
+  private BooleanSupplier periodically(BooleanSupplier condition) {
     long[] next = {loop.steps()};
     return () -> {
       if (loop.steps() < next[0]) {
         return false;
       }
-      next[0] = loop.steps() + LOOK_EVERY;
+      next[0] = loop.steps() + POLL_EVERY;
       return condition.getAsBoolean();
     };
   }
@@ -494,7 +492,7 @@ public final class Simulation {
             .count();
   }
 
-  // ---- clients -----------------------------------------------------------------------------
+  // ---- clients ------------------------------------------------------------------------------
 
   private void startClient(Host host) {
     writers++;
@@ -555,7 +553,7 @@ public final class Simulation {
     return new Chance(new Chance(new Chance(seed ^ workload).nextLong() + writers).nextLong());
   }
 
-  /** Somebody opens a file with a larger token than the one who writes to it; again and again. */
+  /** Repeatedly has a random client open the file with a higher token than its current writer. */
   private void takeOver() {
     if (finishing) {
       return;
@@ -598,7 +596,7 @@ public final class Simulation {
         });
   }
 
-  // ---- at rest -----------------------------------------------------------------------------
+  // ---- final checks -------------------------------------------------------------------------
 
   private void rest() {
     if (!pass(30 * SECOND, locks::isDone) && !loop.isOver()) {
@@ -623,11 +621,10 @@ public final class Simulation {
     for (RawFile file : rawFiles.values()) {
       audit(reader, file);
     }
-    // A chunk that a killed client has made and nobody has written to is at its primary alone,
-    // until
-    // that client's session is over.
+    // A chunk that a killed client created but never wrote exists only at its primary until that
+    // client's session expires.
     long most = swarm.clientTtlNanos() + 20 * SECOND;
-    boolean same = pass(most, seldom(() -> difference() == null));
+    boolean same = pass(most, periodically(() -> difference() == null));
     String difference = same || loop.isOver() ? null : difference();
     if (difference != null && isLost()) {
       return;
@@ -650,7 +647,7 @@ public final class Simulation {
 
     @Override
     public @Nullable String awaitRest() {
-      return pass(2 * SECOND, seldom(() -> difference() == null)) ? null : difference();
+      return pass(2 * SECOND, periodically(() -> difference() == null)) ? null : difference();
     }
   }
 
@@ -667,7 +664,7 @@ public final class Simulation {
     return true;
   }
 
-  /** A dead client's opening, which keeps the last chunk open, ends with its session. */
+  /** Audits the file. A dead client keeps its last chunk open until the session expires. */
   private void audit(SimulatedClient reader, RawFile file) {
     if (file.isMade()) {
       boolean[] read = {false};
@@ -679,7 +676,7 @@ public final class Simulation {
     }
   }
 
-  /** All that must hold at any time. */
+  /** Checks the invariants that must always hold. */
   private void check() {
     world.checks().all();
     try {
@@ -692,7 +689,7 @@ public final class Simulation {
     }
   }
 
-  /** I8: what clients saw of each file can have happened one operation at a time. */
+  /** I8: checks that each file's history is linearizable. */
   private void linearizable() {
     if (edited != null) {
       Optional<Boolean> verdict = edited.history.isLinearizable((int) LINEARIZABILITY_STEPS);
@@ -714,7 +711,7 @@ public final class Simulation {
     }
   }
 
-  /** What is different between copies that ought to be the same. */
+  /** Describes why the cluster has not converged, or returns null if it has. */
   private @Nullable String difference() {
     List<ChunkEntry> entries =
         world.state().read(view -> view.chunksAfter(new ChunkHandle(0), 10_000));
@@ -746,12 +743,12 @@ public final class Simulation {
     return null;
   }
 
-  /** What is left of files that were deleted for good; null where nothing is. */
+  /** Describes what remains of permanently deleted files, or returns null if nothing does. */
   private @Nullable String garbage() {
-    List<ChunkHandle> doomed = world.state().read(view -> view.doomedChunksInUse(1));
+    List<ChunkHandle> deleted = world.state().read(view -> view.doomedChunksInUse(1));
     List<FileId> files = world.state().read(view -> view.purgeable(1));
-    if (!doomed.isEmpty() || !files.isEmpty()) {
-      return "not purged: chunks " + doomed + ", files " + files;
+    if (!deleted.isEmpty() || !files.isEmpty()) {
+      return "not purged: chunks " + deleted + ", files " + files;
     }
     return world.checks().convergence.ownerless();
   }
@@ -798,7 +795,7 @@ public final class Simulation {
         histories,
         undecided,
         converged,
-        hopeless,
+        unrecoverable,
         violation,
         violation.isPresent() ? loop.newest() : List.of(),
         swarm + ", " + workloads + (masters == 1 ? "" : ", " + masters + " masters"));

@@ -146,9 +146,7 @@ final class SmallFileWorkload {
         path, client.writer(), client.nextNumber(), RecordBook.HEADER_BYTES + random.nextInt(most));
   }
 
-  /**
-   * Nobody else uses these paths, so a final error means that a change was lost or applied twice.
-   */
+  /** No other client uses these paths, so a definite error means a lost or duplicated change. */
   private <T> void await(FilePath path, CompletableFuture<T> step, Consumer<T> then) {
     pending++;
     Futures.onDone(

@@ -14,46 +14,47 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * What one client does with files that are there to be deleted. It makes some, writes to them, and
- * deletes each: while it still writes, when all is acknowledged, or once it has closed it; for
- * good, or into the trash and back; alone or with the folder that it lies in. And it writes to
- * those of others, who delete them meanwhile.
+ * One client's deletion workload. It creates files, writes to them and deletes each: during a
+ * write, after all acknowledgements or after the close; permanently or to the trash and back; alone
+ * or with its directory. It also writes to files that other clients delete meanwhile.
  *
- * <p>What was deleted for good is not there any more, and nothing of it counts as lost. Who still
- * writes to it is told so. What comes back from the trash has everything that was ever
- * acknowledged. All chance is drawn from a source of its own.
+ * <p>A permanently deleted file must be gone, its records do not count as lost, and its remaining
+ * writers must get an error. A file restored from the trash must have every acknowledged record.
+ * The workload has a separate random source.
  */
 final class SpareFiles {
   private static final long MILLI = 1_000_000;
 
-  /** In one turn of so many a file is made; and in one of so many another's is written to. */
-  private static final int MAKES_ONE_IN = 16;
+  /**
+   * One in this many turns creates a file. The next constant is for opening another client's file.
+   */
+  private static final int CREATE_ONE_IN = 16;
 
   private static final int VISITS_ONE_IN = 8;
 
-  /** A client writes to no more of them at once. */
-  private static final int MOST_AT_ONCE = 3;
+  /** The most files that a client writes to at once. */
+  private static final int MAX_OPEN_FILES = 3;
 
-  /** Once nothing goes wrong any more, a deleted file is sealed and dropped in less. */
+  /** Without faults, a deleted file is sealed and purged within this time. */
   private static final long SEALED_NANOS = 5_000 * MILLI;
 
-  private static final int MOST_RECORDS = 8;
-  private static final int MOST_BYTES = 5_000;
+  private static final int MAX_RECORDS = 8;
+  private static final int MAX_BYTES = 5_000;
 
-  /** A file that somebody will delete. */
+  /** A file that will be deleted. */
   static final class Spare {
     private final FilePath path;
 
-    /** What is deleted: the file, or the folder that it lies in. */
+    /** The path to delete: the file or its directory. */
     private final FilePath top;
 
-    /** Somebody has asked for its deletion: from then on it may not be there. */
-    private boolean doomed;
+    /** Whether its deletion was requested, so that it may be missing. */
+    private boolean deleteRequested;
 
-    /** Somebody has ever: an answer that says that it is not there may be from that time. */
-    private boolean everDoomed;
+    /** Whether its deletion was ever requested. A NOT_FOUND answer may date from that time. */
+    private boolean everDeleteRequested;
 
-    /** It was told that the file is deleted for good. */
+    /** Whether its permanent deletion was acknowledged. */
     private boolean deleted;
 
     private long deletedAt;
@@ -69,13 +70,13 @@ final class SpareFiles {
     }
   }
 
-  /** One opening of one of them. */
+  /** One open of a file for writing. */
   private static final class Writing {
     private final Spare spare;
     private final AsyncAppender appender;
     private final boolean mine;
     private int left;
-    private int underWay;
+    private int inFlight;
     private boolean last;
     private boolean closed;
 
@@ -95,19 +96,19 @@ final class SpareFiles {
   private final OpenFiles openFiles;
   private final SimulatedClient client;
 
-  /** Files of all clients that others may write to, too. */
+  /** The files that any client may write to. */
   private final List<Spare> shared;
 
   private final Random random;
   private final List<Writing> writings = new ArrayList<>();
   private final List<Spare> trashed = new ArrayList<>();
-  private int made;
+  private int created;
   private int busy;
   private boolean finishing;
 
   /**
-   * @param client the process whose files these are
-   * @param shared files of all clients that others may write to, too
+   * @param client the process that owns these files
+   * @param shared the files that any client may write to
    */
   SpareFiles(
       EventLoop loop,
@@ -130,25 +131,25 @@ final class SpareFiles {
     this.random = random;
   }
 
-  /** Once in a while something is begun. */
+  /** Occasionally creates a file or opens another client's. */
   void turn() {
-    if (finishing || writings.size() + busy >= MOST_AT_ONCE) {
+    if (finishing || writings.size() + busy >= MAX_OPEN_FILES) {
       return;
     }
-    if (random.nextInt(MAKES_ONE_IN) == 0) {
+    if (random.nextInt(CREATE_ONE_IN) == 0) {
       make();
     } else if (!shared.isEmpty() && random.nextInt(VISITS_ONE_IN) == 0) {
       visit(shared.get(random.nextInt(shared.size())));
     }
   }
 
-  // ---- making and writing ------------------------------------------------------------------
+  // ---- creating and writing -----------------------------------------------------------------
 
   private void make() {
-    String name = "spare-" + client.writer() + "-" + ++made;
-    boolean inFolder = random.nextInt(3) == 0;
+    String name = "spare-" + client.writer() + "-" + ++created;
+    boolean inDirectory = random.nextInt(3) == 0;
     FilePath top = FilePath.parse("/" + name);
-    Spare spare = new Spare(inFolder ? FilePath.parse("/" + name + "/file") : top, top);
+    Spare spare = new Spare(inDirectory ? FilePath.parse("/" + name + "/file") : top, top);
     CreateFile request =
         new CreateFile(
             spare.path, true, swarm.replication(), 1 << 20, swarm.durability(), 0644, true);
@@ -161,7 +162,7 @@ final class SpareFiles {
           if (random.nextBoolean()) {
             shared.add(spare);
           }
-          write(new Writing(spare, appender, true, random.nextInt(MOST_RECORDS)));
+          write(new Writing(spare, appender, true, random.nextInt(MAX_RECORDS)));
         },
         failure -> {
           busy--;
@@ -179,7 +180,7 @@ final class SpareFiles {
         openFiles.openForWrite(spare.path, 0),
         appender -> {
           busy--;
-          write(new Writing(spare, appender, false, 1 + random.nextInt(3 * MOST_RECORDS)));
+          write(new Writing(spare, appender, false, 1 + random.nextInt(3 * MAX_RECORDS)));
         },
         failure -> {
           busy--;
@@ -192,7 +193,7 @@ final class SpareFiles {
   }
 
   private void mayBeMissing(Spare spare, ErrorCode code) {
-    if (code == ErrorCode.NOT_FOUND && !spare.everDoomed) {
+    if (code == ErrorCode.NOT_FOUND && !spare.everDeleteRequested) {
       loop.violated("I6", spare + " is not found, and nobody has deleted it");
     }
   }
@@ -203,7 +204,7 @@ final class SpareFiles {
     step(writing);
   }
 
-  /** A record, a pause, and so on; then what is to become of the file. */
+  /** Appends the next record after each pause, and finally deletes or closes the file. */
   private void step(Writing writing) {
     if (writing.closed) {
       return;
@@ -214,13 +215,13 @@ final class SpareFiles {
     }
     if (writing.left-- > 0) {
       append(writing);
-    } else if (writing.mine && !writing.spare.doomed) {
+    } else if (writing.mine && !writing.spare.deleteRequested) {
       end(writing);
-    } else if (!writing.mine && !writing.spare.doomed) {
+    } else if (!writing.mine && !writing.spare.deleteRequested) {
       close(writing, () -> {});
       return;
     } else if (random.nextInt(8) == 0) {
-      // Who goes on after that is told in the end that it is gone.
+      // A writer that continues instead will eventually get NOT_FOUND.
       close(writing, () -> {});
       return;
     } else {
@@ -236,14 +237,14 @@ final class SpareFiles {
   private void append(Writing writing) {
     Spare spare = writing.spare;
     boolean gone = spare.deleted && finishing && loop.now() - spare.deletedAt >= SEALED_NANOS;
-    int length = RecordBook.HEADER_BYTES + random.nextInt(MOST_BYTES);
+    int length = RecordBook.HEADER_BYTES + random.nextInt(MAX_BYTES);
     RecordBook.Entry record =
         book.submit(spare.path, client.writer(), client.nextNumber(), length, 0);
-    writing.underWay++;
+    writing.inFlight++;
     Futures.onDone(
         writing.appender.append(record.bytes()),
         written -> {
-          writing.underWay--;
+          writing.inFlight--;
           if (written.result().isEmpty()) {
             loop.violated("I6", record + " acknowledged without a place");
             return;
@@ -258,7 +259,7 @@ final class SpareFiles {
           }
         },
         failure -> {
-          writing.underWay--;
+          writing.inFlight--;
           book.failed(record, failure.code());
           mayBeMissing(spare, failure.code());
           if (gone && failure.code() != ErrorCode.NOT_FOUND) {
@@ -294,28 +295,28 @@ final class SpareFiles {
         });
   }
 
-  // ---- deleting ----------------------------------------------------------------------------
+  // ---- deleting -----------------------------------------------------------------------------
 
   private void end(Writing writing) {
     Spare spare = writing.spare;
     switch (random.nextInt(4)) {
       case 0 -> {
-        append(writing); // it may come before the deletion or after it
+        append(writing); // races with the deletion
         delete(spare);
       }
       case 1 -> delete(spare);
       case 2 -> close(writing, () -> delete(spare));
       default -> toTrash(spare);
     }
-    if (spare.doomed) {
-      writing.left = random.nextInt(MOST_RECORDS);
+    if (spare.deleteRequested) {
+      writing.left = random.nextInt(MAX_RECORDS);
     }
     if (random.nextBoolean()) {
       client.read(spare.path, ReadMode.DEFAULT, false, () -> {});
     }
   }
 
-  private boolean isFolder(Spare spare) {
+  private boolean isDirectory(Spare spare) {
     return !spare.top.equals(spare.path);
   }
 
@@ -325,13 +326,13 @@ final class SpareFiles {
     Futures.onDone(
         router.change(
             "delete " + spare.top,
-            (master, id) -> master.delete(id, spare.top, isFolder(spare), true)),
+            (master, id) -> master.delete(id, spare.top, isDirectory(spare), true)),
         done -> {
           busy--;
           spare.deleted = true;
           spare.deletedAt = loop.now();
           loop.note(life.host() + " has deleted " + spare);
-          isAway(spare);
+          checkAbsent(spare);
         },
         failure -> {
           busy--;
@@ -343,12 +344,12 @@ final class SpareFiles {
   }
 
   private void gone(Spare spare) {
-    spare.doomed = true;
-    spare.everDoomed = true;
+    spare.deleteRequested = true;
+    spare.everDeleteRequested = true;
     book.mayBeGone(spare.path);
   }
 
-  private void isAway(Spare spare) {
+  private void checkAbsent(Spare spare) {
     Futures.onDone(
         router.ask("stat " + spare.path, master -> master.stat(spare.path)),
         status -> loop.violated("I9", spare + " was deleted and is there: " + status),
@@ -361,7 +362,7 @@ final class SpareFiles {
     Futures.onDone(
         router.change(
             "delete " + spare.top,
-            (master, id) -> master.delete(id, spare.top, isFolder(spare), false)),
+            (master, id) -> master.delete(id, spare.top, isDirectory(spare), false)),
         done -> {
           busy--;
           trashed.add(spare);
@@ -378,7 +379,7 @@ final class SpareFiles {
         });
   }
 
-  /** Only who sets a master's wall clock by a day has the trash emptied before. */
+  /** Restores the file. The trash expires earlier only if a master's wall clock jumps by a day. */
   private void restore(Spare spare) {
     if (!trashed.remove(spare)) {
       return;
@@ -390,7 +391,7 @@ final class SpareFiles {
           busy--;
           loop.note(life.host() + " has got back " + spare);
           book.isBack(spare.path);
-          spare.doomed = false;
+          spare.deleteRequested = false;
           client.read(spare.path, ReadMode.DEFAULT, false, () -> {});
         },
         failure -> {
@@ -403,9 +404,9 @@ final class SpareFiles {
         });
   }
 
-  // ---- the end -----------------------------------------------------------------------------
+  // ---- finishing ----------------------------------------------------------------------------
 
-  /** All that is in the trash comes back, one last record to each file, and then it is closed. */
+  /** Restores everything in the trash, appends one last record to each file, and closes it. */
   void finish() {
     finishing = true;
     List.copyOf(trashed).forEach(this::restore);
@@ -419,22 +420,22 @@ final class SpareFiles {
     if (!writing.last) {
       writing.last = true;
       append(writing);
-    } else if (writing.underWay == 0) {
+    } else if (writing.inFlight == 0) {
       close(writing, () -> {});
     }
   }
 
-  /** True when nothing is open any more. */
+  /** Returns whether all files are closed and all requests answered. */
   boolean isDone() {
     return busy == 0 && writings.isEmpty();
   }
 
-  /** What it still waits for, for people. */
+  /** Describes the unfinished work, for failure reports. */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();
     for (Writing writing : writings) {
-      text.append(writing.appender).append(" underWay=").append(writing.underWay).append("; ");
+      text.append(writing.appender).append(" underWay=").append(writing.inFlight).append("; ");
     }
     return busy == 0 ? text.toString() : text + "busy=" + busy + "; ";
   }

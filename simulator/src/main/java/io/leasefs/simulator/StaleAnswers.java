@@ -6,8 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A fault of one way between two peers: now and then the answer to a reader's question is lost, and
- * the answer to the question before it comes once more, as it does where that was asked twice.
+ * A fault in one direction between two peers. It occasionally replaces the answer to a query for
+ * the committed length with the previous query's answer, as if one were lost and the other
+ * duplicated.
  */
 final class StaleAnswers {
   private static final int ONE_IN = 4;
@@ -19,7 +20,7 @@ final class StaleAnswers {
     this.wires = wires;
   }
 
-  /** What arrives for this message; a question that is repeated gets its own answer. */
+  /** Returns the message to deliver in place of this one. A repeated query gets its own answer. */
   PeerMessage arriving(PeerMessage message) {
     if (!(message instanceof PeerMessage.CommittedAnswer answer) || !wires.doubles()) {
       return message;

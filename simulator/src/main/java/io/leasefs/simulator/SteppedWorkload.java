@@ -19,7 +19,7 @@ abstract class SteppedWorkload {
   private boolean done;
 
   /**
-   * @param name of the violation that an unexpected error causes
+   * @param name the invariant name under which unexpected errors are reported
    * @param expected the definite errors that a step may end with
    */
   SteppedWorkload(
@@ -57,8 +57,8 @@ abstract class SteppedWorkload {
   }
 
   private void pause() {
-    long most = random.nextInt(3) == 0 ? client.swarm.wireNanos() : 2 * meanPauseNanos;
-    var _ = client.life.after(random.nextLong(1 + most), this::next);
+    long maxNanos = random.nextInt(3) == 0 ? client.swarm.wireNanos() : 2 * meanPauseNanos;
+    var _ = client.life.after(random.nextLong(1 + maxNanos), this::next);
   }
 
   private void next() {

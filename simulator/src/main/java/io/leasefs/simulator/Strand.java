@@ -11,23 +11,22 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stack besides the event loop's, for a task that may be stopped in the middle: it goes on where
- * it stood, with what it had checked before. Of the loop and its strands exactly one runs at any
- * time, and each hands over to the other by name; so a run is as it would be on one thread, event
- * for event.
+ * A thread for a task that may be paused, so that it resumes with its stack and any stale checks
+ * intact. Exactly one of the event loop and its strands runs at a time, with explicit handoffs, so
+ * the run is as deterministic as on a single thread.
  *
- * <p>A task that holds a lock is not stopped: in production the others would wait for it, and here
- * they would wait for ever. It is stopped at the next such point at which it holds none.
+ * <p>A task that holds a lock is not paused: in production other threads would wait for it, but
+ * here they would deadlock. It pauses at the next matching point at which it holds no lock.
  */
 final class Strand {
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-  /** The one lock in what runs here that is no monitor. */
+  /** The only class in the simulated code whose lock is not a monitor. */
   private static final String GUARDED_STATE = "ReplicatedState";
 
   private static final StackWalker STACK = StackWalker.getInstance();
 
-  /** What is thrown in it is for the loop to judge. */
+  /** What the task threw, for the event loop to handle. */
   private @Nullable Throwable thrown;
 
   private final EventLoop loop;
@@ -35,7 +34,7 @@ final class Strand {
   private final Semaphore mayRun = new Semaphore(0);
   private final Semaphore hasStopped = new Semaphore(0);
 
-  /** What must wait until the task is done: it would run on the same thread in production. */
+  /** Events that wait for this task, because they share its thread in production. */
   private final List<EventLoop.Event> behind = new ArrayList<>();
 
   private EventLoop.@Nullable Event event;
@@ -47,14 +46,14 @@ final class Strand {
 
   Strand(EventLoop loop) {
     this.loop = loop;
-    this.thread = new Thread(this::live, "simulation-strand");
+    this.thread = new Thread(this::runTasks, "simulation-strand");
     thread.setDaemon(true);
     thread.start();
   }
 
-  // ---- on the loop's thread ----------------------------------------------------------------
+  // ---- on the event loop's thread -----------------------------------------------------------
 
-  /** The next task that it runs. */
+  /** Assigns the next task. */
   void take(EventLoop.Event next, Host at) {
     event = next;
     host = at;
@@ -64,13 +63,13 @@ final class Strand {
     hasBeenStopped = false;
   }
 
-  /** Lets it run until its task stops or is done. */
+  /** Runs the task until it pauses or completes. */
   void go() {
     mayRun.release();
     hasStopped.acquireUninterruptibly();
   }
 
-  /** From here on every point that its task passes is its end. */
+  /** Makes the task abort at its next pause point. */
   void die() {
     dying = true;
   }
@@ -79,7 +78,7 @@ final class Strand {
     return dying;
   }
 
-  /** Its task was stopped at some point. */
+  /** Returns whether the current task has ever been paused. */
   boolean hasBeenStopped() {
     return hasBeenStopped;
   }
@@ -104,15 +103,15 @@ final class Strand {
     return behind;
   }
 
-  /** Ends its thread; its task is done. */
+  /** Ends the thread. Its task must have completed. */
   void close() {
     closed = true;
     mayRun.release();
   }
 
-  // ---- on its own --------------------------------------------------------------------------
+  // ---- on the strand's thread ---------------------------------------------------------------
 
-  private void live() {
+  private void runTasks() {
     while (true) {
       mayRun.acquireUninterruptibly();
       if (closed) {
@@ -128,8 +127,10 @@ final class Strand {
     }
   }
 
-  /** Its task passes a point; what there is more to say of it is said where it stops. */
-  void pass(Point point, String what, String more) {
+  /**
+   * Called at each pause point. {@code what} and {@code detail} describe the pause in the trace.
+   */
+  void pass(Point point, String what, String detail) {
     if (dying) {
       throw new ProcessDied(host().name());
     }
@@ -139,7 +140,7 @@ final class Strand {
     }
     host().setAim(null);
     hasBeenStopped = true;
-    loop.stopped(this, point, point + " " + what + (more.isEmpty() ? "" : " " + more), aim);
+    loop.stopped(this, point, point + " " + what + (detail.isEmpty() ? "" : " " + detail), aim);
     hasStopped.release();
     mayRun.acquireUninterruptibly();
     if (dying) {

@@ -7,39 +7,41 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * What one seed draws: sizes, terms, kinds of faults and how often they come.
+ * The parameters that a seed draws: sizes, lease terms, and the kinds and rates of faults.
  *
- * <p>Half of the seeds are <em>wide</em>: 3 to 7 chunkservers, 2 to 8 clients, 2 to 4 files that
- * several clients write to at once, records of up to 128 KiB in some, so that chunks come to their
- * ends; and, each in two of five, the faults of {@link #OF_WIDE_SEEDS}: clocks, tasks stopped in
- * the middle, clogged ways, journals that rot. The other half has 3 to 5 chunkservers and 2 to 4
- * clients, and draws what it drew before there were wide ones.
+ * <p>Half of the seeds are <em>wide</em>: 3 to 7 chunkservers, 2 to 8 clients, 2 to 4 files with
+ * concurrent writers, and sometimes records of up to 128 KiB so that chunks fill up. They enable
+ * each fault in {@link #OF_WIDE_SEEDS} with probability 2/5: clock faults, task pauses, clogged
+ * links and journal corruption. The other seeds have 3 to 5 chunkservers and 2 to 4 clients.
  *
- * @param chunkServers how many
- * @param clients how many
- * @param replication goal of the files
- * @param durability of the files
- * @param ttlNanos T
- * @param clientTtlNanos of clients' sessions
+ * @param chunkServers the number of chunkservers
+ * @param clients the number of clients
+ * @param replication the files' replication factor
+ * @param durability the files' durability policy
+ * @param ttlNanos T, the TTL of server sessions
+ * @param clientTtlNanos the TTL of client sessions
  * @param loadNanos how long clients work under faults
- * @param faults kinds that come
- * @param everyNanos pause between two faults, on average
- * @param loss chance that a call's message is lost
- * @param doubling chance that a call arrives twice
- * @param wireNanos usual delay between two hosts, at most
- * @param slowLogNanos slowest commit of the master's log
- * @param maxRecordBytes largest record
- * @param writesOn writers go on in a new chunk while a primary is silent
- * @param clocksInBound clocks drift no more than the terms allow; else only writes are safe
- * @param powerCuts most chunkservers that ever lose power; where files are not synced and it is
- *     more than one, they lose it in turn, and each chunk always keeps a member that has not
- * @param scrubs chunkservers look for damage all the time
- * @param files how many are written to by several clients; 0: one, and one by every other client
- * @param readsOneIn a client reads once in so many turns
- * @param lingers what is on a stream when its client's side breaks may still arrive
- * @param clocksOpposed masters' clocks are as fast as the terms allow, and all others as slow
- * @param heartbeatNanos h
- * @param driftPpm rho: what clocks may drift, as servers are told, in parts per million
+ * @param faults the enabled kinds of faults
+ * @param everyNanos the average time between two faults
+ * @param loss the probability that a call's message is lost
+ * @param doubling the probability that a call is duplicated
+ * @param wireNanos the maximum normal delay between two hosts
+ * @param slowLogNanos the longest commit latency of the master's log
+ * @param maxRecordBytes the largest record
+ * @param writesOn whether writers continue in a new chunk while a primary is unresponsive
+ * @param clocksInBound whether clock drift is within the lease terms; otherwise only writes are
+ *     safe
+ * @param powerCuts how many chunkservers may lose power. If files are not synced, they lose it in
+ *     turn, so that each chunk always has a member that has not
+ * @param scrubs whether chunkservers scrub continuously
+ * @param files the number of files with several writers; 0 means one shared file, and a private
+ *     file for every second client
+ * @param readsOneIn a client reads in one of this many turns
+ * @param lingers whether a stream's messages may still arrive after its client side breaks
+ * @param clocksOpposed whether masters' clocks are as fast as the terms allow, and all others as
+ *     slow
+ * @param heartbeatNanos h, the heartbeat interval
+ * @param driftPpm rho, the drift bound that servers are configured with, in parts per million
  */
 record Swarm(
     int chunkServers,
@@ -69,88 +71,84 @@ record Swarm(
   private static final long MILLI = 1_000_000;
   private static final long SECOND = 1_000 * MILLI;
 
-  /** What may go wrong. */
+  /** A kind of fault. */
   enum Fault {
     /** A chunkserver's process is killed, and starts again later. */
     KILL_CHUNKSERVER,
     /** A chunkserver's machine loses power. */
     POWER_CUT,
-    /** All machines of chunkservers lose power at once; only where files are synced. */
+    /** All chunkserver machines lose power at once. Only used with synced files. */
     POWER_OUT,
     /** A chunkserver dies in the middle of a task, at a disk operation. */
     DIE_AT_DISK,
     KILL_MASTER,
     KILL_CLIENT,
-    /** A machine does nothing for a while. */
+    /** A machine freezes for a while. */
     FREEZE,
-    /** Nothing gets from one host to another, one way or both ways. */
+    /** The link between two hosts drops all messages, in one or both directions. */
     CUT,
     /** One host is cut off from all others. */
     ISOLATE,
     /** All streams between two hosts break. */
     RESET,
-    /** One way between two hosts is slow. */
+    /** One direction between two hosts is slow. */
     SLOW,
-    /** The master leads no more, and then does again, in a later term. */
+    /** The leader steps down, and a leader is elected in a later term. */
     STEP_DOWN,
-    /** A disk answers nothing for a while. */
+    /** A disk stalls for a while. */
     DISK_STALL,
-    /** No harm: an operator has a chunkserver emptied, and thinks better of it later. */
+    /** An operator drains a chunkserver, and cancels the drain later. */
     DRAIN,
-    /** Forces of a disk fail. */
+    /** A disk's fsyncs fail. */
     FSYNC_ERROR,
-    /** A disk has no room for a while. */
+    /** A disk is full for a while. */
     DISK_FULL,
-    /** One bit of a chunk's content rots. */
+    /** One bit of a chunk's content flips. */
     BIT_FLIP,
-    /** A disk tells of a write to a chunk's content that never came. */
+    /** A disk acknowledges a write to a chunk's content but drops it. */
     LOST_WRITE,
-    /** A machine comes back with another, empty disk. */
+    /** A machine restarts with an empty disk. */
     WIPE,
-    /**
-     * A machine comes back with an old image of its disk; it is started again and again, and
-     * accepted in the end.
-     */
+    /** A machine restarts with an old disk image, repeatedly until the image is accepted. */
     ROLL_BACK,
-    /** Somebody sets the wall clock of a machine, by up to a day, forwards or back. */
+    /** A machine's wall clock jumps forwards or back by up to a day. */
     WALL_STEP,
-    /** A machine sleeps: like a freeze, and its monotonic clock stands still meanwhile. */
+    /** A machine is suspended: it freezes, and its monotonic clock stops. */
     SUSPEND,
-    /** A process stands still for a short time, several times in a row. */
+    /** A process pauses briefly, several times in a row. */
     GC_PAUSE,
-    /** A task is stopped in the middle, while other threads of its process go on. */
+    /** A task is paused while the other threads of its process continue. */
     PAUSE_INSIDE,
-    /** One way between two hosts holds everything back, and then lets it go at once. */
+    /** One direction between two hosts holds all messages, and then delivers them at once. */
     CLOG,
-    /** One bit of a chunk's journal rots. */
+    /** One bit of a chunk's journal flips. */
     JOURNAL_ROT,
-    /** Servers fall into two groups that do not see each other; clients see them all. */
+    /** The servers are partitioned into two groups. Clients reach both. */
     SPLIT,
-    /** A grant is long on its way, and with it all that its server is told after it. */
+    /** A grant is delayed, along with all later messages from its master to its server. */
     GRANT_HELD,
-    /** A client's stream breaks just behind a frame, which arrives late. */
+    /** A client's stream breaks directly after a frame, which arrives late. */
     FRAME_LATE,
     /**
-     * At the moment when it matters: the master has just asked its log for a step of a change, or
-     * for the end of a session, and one of those whom that concerns dies, stops, is cut off or is
-     * heard again, or the master leads no more.
+     * A fault directly after the master proposes a reconfiguration step or the end of a session: an
+     * affected server dies, freezes, is partitioned or reconnects, or the master steps down.
      */
     AT_DECISION
   }
 
-  /** Those that every seed may draw; the others come in a share of the seeds. */
+  /** The faults that every seed may draw. The others occur only in some seeds. */
   private static final Set<Fault> EVERYWHERE = EnumSet.range(Fault.KILL_CHUNKSERVER, Fault.DRAIN);
 
   private static final Set<Fault> OF_DISKS = EnumSet.range(Fault.FSYNC_ERROR, Fault.ROLL_BACK);
 
   private static final Set<Fault> OF_WIDE_SEEDS = EnumSet.range(Fault.WALL_STEP, Fault.SPLIT);
 
-  /** After one of these a server lacks what it has acknowledged, whatever the files' policy. */
+  /** Faults that lose acknowledged data on a server, whatever the files' durability policy. */
   private static final Set<Fault> LOSING =
       EnumSet.of(
           Fault.FSYNC_ERROR, Fault.LOST_WRITE, Fault.WIPE, Fault.ROLL_BACK, Fault.JOURNAL_ROT);
 
-  /** A world that is not wide. */
+  /** Creates parameters that are not wide. */
   Swarm(
       int chunkServers,
       int clients,
@@ -197,37 +195,37 @@ record Swarm(
         LeaseTerms.ofTtl(ttlNanos).driftPpm());
   }
 
-  /** What servers are told of leases. */
+  /** Returns the lease terms that servers are configured with. */
   LeaseTerms terms() {
     LeaseTerms usual = LeaseTerms.ofTtl(ttlNanos);
     return new LeaseTerms(
         ttlNanos,
         heartbeatNanos,
-        Math.min(usual.rpcTimeoutNanos(), mostBeats(usual) - heartbeatNanos),
+        Math.min(usual.rpcTimeoutNanos(), maxHeartbeatNanos(usual) - heartbeatNanos),
         driftPpm,
         usual.readingErrorNanos(),
         usual.guardNanos(),
         usual.stallNanos());
   }
 
-  /** Of h and the time for a heartbeat together, by E2. */
-  private static long mostBeats(LeaseTerms terms) {
+  /** Returns E2's upper bound on the sum of h and the heartbeat timeout. */
+  private static long maxHeartbeatNanos(LeaseTerms terms) {
     return (terms.ttlNanos() - terms.guardNanos()) / 3;
   }
 
   /**
-   * Draws all.
+   * Draws all parameters. Each group has its own random source, so that changing one group does not
+   * affect a seed's other draws.
    *
-   * @param more for what was added later, apart: the rest of a seed keeps its meaning
-   * @param most for what was added after that, likewise: half of the seeds are wide, with more of
-   *     everything and kinds of faults that the others do not have
-   * @param last likewise: whether several servers lose power where files are not synced (not in
-   *     seeds in which a disk loses what it has stored, which is a second fault), clocks that drift
-   *     apart, grants that are held back, frames that come late
-   * @param terms likewise: in half of the seeds h and rho are not the usual ones; faults at the
-   *     moment of a decision
+   * @param diskRandom draws the disk faults
+   * @param wideRandom draws whether the seed is wide, and its larger sizes and additional faults
+   * @param rareRandom draws opposed clocks, delayed grants, late frames, and whether several
+   *     servers lose power with unsynced files (never with disks that lose data, which would be a
+   *     double fault)
+   * @param terms draws {@link Fault#AT_DECISION}, and unusual h and rho in half of the seeds
    */
-  static Swarm draw(Random random, Random more, Random most, Random last, Random terms) {
+  static Swarm draw(
+      Random random, Random diskRandom, Random wideRandom, Random rareRandom, Random terms) {
     Durability durability = random.nextBoolean() ? Durability.REPLICATED : Durability.SYNCED;
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     for (Fault fault : EVERYWHERE) {
@@ -241,17 +239,17 @@ record Swarm(
     if (faults.isEmpty()) {
       faults.add(Fault.KILL_CHUNKSERVER);
     }
-    if (more.nextBoolean()) {
+    if (diskRandom.nextBoolean()) {
       for (Fault fault : OF_DISKS) {
-        if (more.nextInt(5) < 2) {
+        if (diskRandom.nextInt(5) < 2) {
           faults.add(fault);
         }
       }
     }
-    boolean wide = most.nextBoolean();
+    boolean wide = wideRandom.nextBoolean();
     if (wide) {
       for (Fault fault : OF_WIDE_SEEDS) {
-        if (most.nextInt(5) < 2) {
+        if (wideRandom.nextInt(5) < 2) {
           faults.add(fault);
         }
       }
@@ -259,16 +257,16 @@ record Swarm(
     boolean turns =
         durability == Durability.REPLICATED
             && faults.stream().noneMatch(LOSING::contains)
-            && last.nextInt(3) > 0;
-    boolean opposed = last.nextInt(6) == 0;
-    if (last.nextInt(4) == 0) {
+            && rareRandom.nextInt(3) > 0;
+    boolean opposed = rareRandom.nextInt(6) == 0;
+    if (rareRandom.nextInt(4) == 0) {
       faults.add(Fault.GRANT_HELD);
     }
-    if (last.nextInt(4) == 0) {
+    if (rareRandom.nextInt(4) == 0) {
       faults.add(Fault.FRAME_LATE);
     }
     int narrowServers = 3 + random.nextInt(3);
-    int chunkServers = wide ? 3 + most.nextInt(5) : narrowServers;
+    int chunkServers = wide ? 3 + wideRandom.nextInt(5) : narrowServers;
     if (turns) {
       faults.add(Fault.POWER_CUT);
     }
@@ -277,20 +275,21 @@ record Swarm(
     long heartbeat = usual.heartbeatNanos();
     long drift = usual.driftPpm();
     if (terms.nextBoolean()) {
-      heartbeat = ttl / 30 + (long) (terms.nextDouble() * (mostBeats(usual) - ttl / 30 - ttl / 20));
+      heartbeat =
+          ttl / 30 + (long) (terms.nextDouble() * (maxHeartbeatNanos(usual) - ttl / 30 - ttl / 20));
       drift = new long[] {1_000, drift, 30_000, 80_000}[terms.nextInt(4)];
     }
     if (terms.nextInt(3) == 0) {
       faults.add(Fault.AT_DECISION);
     }
     if (opposed) {
-      drift = terms.nextBoolean() ? 30_000 : 80_000; // more than the guard would hide
+      drift = terms.nextBoolean() ? 30_000 : 80_000; // exceeds the guard time
     }
     int narrowClients = 2 + random.nextInt(3);
     Swarm drawn =
         new Swarm(
             chunkServers,
-            wide ? 2 + most.nextInt(7) : narrowClients,
+            wide ? 2 + wideRandom.nextInt(7) : narrowClients,
             random.nextInt(4) == 0 ? 2 : 3,
             durability,
             ttl,
@@ -302,27 +301,27 @@ record Swarm(
             random.nextBoolean() ? 0 : random.nextDouble() * 0.05,
             random.nextInt(3) > 0 ? MILLI / 2 : (1 + random.nextInt(60)) * MILLI,
             random.nextInt(5) == 0 ? 100 * MILLI : 2 * MILLI,
-            recordBytes(random.nextInt(4) == 0 ? 1 << 16 : 1 << 12, wide, most, terms),
+            recordBytes(random.nextInt(4) == 0 ? 1 << 16 : 1 << 12, wide, wideRandom, terms),
             random.nextBoolean(),
             random.nextInt(8) > 0,
             durability == Durability.SYNCED || turns ? chunkServers : 1,
             faults.contains(Fault.BIT_FLIP) || faults.contains(Fault.LOST_WRITE),
-            wide ? 2 + most.nextInt(3) : 0,
-            wide && most.nextBoolean() ? 3 : 15,
-            wide && most.nextBoolean(),
+            wide ? 2 + wideRandom.nextInt(3) : 0,
+            wide && wideRandom.nextBoolean() ? 3 : 15,
+            wide && wideRandom.nextBoolean(),
             opposed,
             heartbeat,
             drift);
-    return drawn.clocksInBound() ? drawn : drawn.withTwoPrimaries(last.nextBoolean());
+    return drawn.clocksInBound() ? drawn : drawn.withTwoPrimaries(rareRandom.nextBoolean());
   }
 
   /**
-   * Clocks are wrong, so that two may hold the lease of a chunk at once: it does no harm, and to
-   * show that it has to happen.
+   * Adds partitions to a run with unbounded clock drift, so that two servers do hold a chunk's
+   * lease at once. That must be safe, and can only be checked if it happens.
    */
   private Swarm withTwoPrimaries(boolean opposed) {
-    Set<Fault> more = EnumSet.copyOf(faults);
-    more.add(Fault.SPLIT);
+    Set<Fault> withSplit = EnumSet.copyOf(faults);
+    withSplit.add(Fault.SPLIT);
     return new Swarm(
         chunkServers,
         clients,
@@ -331,7 +330,7 @@ record Swarm(
         ttlNanos,
         clientTtlNanos,
         loadNanos,
-        more,
+        withSplit,
         everyNanos,
         loss,
         doubling,
@@ -350,27 +349,27 @@ record Swarm(
         driftPpm);
   }
 
-  /** Where records are large, chunks come to their ends. */
-  private static int recordBytes(int narrow, boolean wide, Random most, Random terms) {
-    boolean large = wide && most.nextInt(4) == 0;
+  /** Draws the maximum record size. Large records fill chunks. */
+  private static int recordBytes(int narrow, boolean wide, Random wideRandom, Random terms) {
+    boolean large = wide && wideRandom.nextInt(4) == 0;
     return large || terms.nextInt(5) == 0 ? 1 << 17 : narrow;
   }
 
-  /** In some seeds so short that clients which only stand still for a while lose their sessions. */
+  /** Draws the client TTL, sometimes so short that a briefly frozen client loses its session. */
   private static long clientTtl(long usual, Random terms) {
     return terms.nextInt(4) == 0 ? 2 * SECOND : usual;
   }
 
   /**
-   * True where some server may lose what it has acknowledged: then always the same one, for a chunk
-   * may have no more than two members, and one of them must keep it. Or several, but in turn.
+   * Returns whether a server may lose acknowledged data. It is always the same server, or several
+   * in turn, because a chunk may have only two members and one must keep the data.
    */
   boolean losesAcknowledged() {
     return faults.stream().anyMatch(LOSING::contains)
         || (durability == Durability.REPLICATED && faults.contains(Fault.POWER_CUT));
   }
 
-  /** Several servers lose power, and with it what they have acknowledged. */
+  /** Returns whether several servers lose power, and with it acknowledged data. */
   boolean cutsInTurn() {
     return durability == Durability.REPLICATED && powerCuts > 1;
   }

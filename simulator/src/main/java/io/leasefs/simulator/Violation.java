@@ -1,10 +1,10 @@
 package io.leasefs.simulator;
 
 /**
- * Something that must never be.
+ * A violated invariant.
  *
- * @param invariant by its name in the protocol, such as I1
- * @param message with the values
+ * @param invariant its name in the protocol, such as I1
+ * @param message a description with the offending values
  */
 public record Violation(String invariant, String message) {
   @Override

@@ -11,41 +11,40 @@ import io.leasefs.common.model.ServerId;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Told of what leaves a process and binds it. */
+/** Observes the messages that processes send and receive, for the invariant checks. */
 interface Watch {
-  /** Who is told of the times of renewals. */
+  /** Returns the rules that check the timing of renewals. */
   SessionRules sessions();
 
   ReplyRules replies();
 
-  /** A heartbeat leaves a chunkserver. */
+  /** Called when a chunkserver sends a heartbeat. */
   void sent(Heartbeat.Request request);
 
   /**
-   * A response leaves a master.
+   * Called when a master sends a heartbeat response.
    *
-   * @param to who asked
-   * @param incarnation as which it asked
+   * @param to the heartbeat's sender
+   * @param incarnation that sender's incarnation
    */
   void answered(ServerId to, long incarnation, Heartbeat.Response response);
 
   /**
-   * A response that renews a session leaves a master.
+   * Called when a master sends a response that renews a session.
    *
-   * @param receivedNanos true time at which the request that it answers had come
+   * @param receivedNanos the true time at which the heartbeat arrived
    */
   void renews(Heartbeat.Response response, long receivedNanos);
 
   /**
-   * The chunks of which the log gives this server the lease, and does not ask it back; null: not
-   * known.
+   * Returns the chunks on which the log gives this server an unrevoked lease, or null if unknown.
    */
   @Nullable Set<ChunkHandle> given(ServerId to);
 
   /**
-   * A response arrives at a chunkserver.
+   * Called when a response arrives at a chunkserver.
    *
-   * @param given as it was when the response left, where it renews
+   * @param given for a renewal, the result of {@link #given} when the response was sent
    */
   void heard(
       ServerId by,
@@ -54,24 +53,24 @@ interface Watch {
       Heartbeat.Response response,
       @Nullable Set<ChunkHandle> given);
 
-  /** A request for a file's layout leaves a client. */
+  /** Called when a client sends a layout request. */
   void asksForLayout(Host client);
 
-  /** A frame arrives at a chunkserver. */
+  /** Called when a frame arrives at a chunkserver. */
   void arrives(Frame frame);
 
-  /** The answer to a frame leaves a chunkserver. */
+  /** Called when a chunkserver answers a frame. */
   void acknowledges(ServerId server, NamedAnswer answer);
 
-  /** A message to a peer leaves a chunkserver. */
+  /** Called when a chunkserver sends a message to a peer. */
   void sends(ServerId from, PeerMessage message);
 
-  /** It arrives at one. */
+  /** Called when a peer's message arrives at a chunkserver. */
   void arrives(ServerId at, PeerMessage message);
 
-  /** A read arrives at a chunkserver. */
+  /** Called when a read arrives at a chunkserver. */
   ReadRules.Came arrives(ServerId at, ReadRequest request);
 
-  /** It has been served. */
+  /** Called when a read has been served. */
   void served(ReadRules.Came read, ReadEnd end);
 }

@@ -5,21 +5,21 @@ import io.leasefs.master.log.OperationLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** A log of which somebody is told what it is asked for, in the task that asks, and its roles. */
+/** A log that reports its role changes, and each proposal from within the proposing task. */
 final class WatchedLog implements OperationLog {
   private final OperationLog log;
-  private final Consumer<Operation> asked;
+  private final Consumer<Operation> proposals;
   private final RoleListener roles;
 
-  WatchedLog(OperationLog log, Consumer<Operation> asked, RoleListener roles) {
+  WatchedLog(OperationLog log, Consumer<Operation> proposals, RoleListener roles) {
     this.log = log;
-    this.asked = asked;
+    this.proposals = proposals;
     this.roles = roles;
   }
 
   @Override
   public CompletableFuture<Committed> append(Operation operation) {
-    asked.accept(operation);
+    proposals.accept(operation);
     return log.append(operation);
   }
 

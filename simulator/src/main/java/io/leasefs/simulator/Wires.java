@@ -21,24 +21,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between hosts. What goes one way may be cut, or held back and let go at once, while
- * the other way works; calls get lost and doubled, streams stall and break; nothing of two streams
- * keeps an order.
+ * The simulated network. Each direction between two hosts can be cut or clogged independently.
+ * Calls are lost and duplicated, streams stall and break, and different streams are not ordered.
  */
 final class Wires {
-  /** What a client's mutation is called on its stream. */
+  /** The message name of a client's mutation. */
   static final String FRAME = "frame";
 
-  /** And what a primary tells a secondary that asks what is committed. */
+  /** The message name of a primary's answer to a query for the committed length. */
   private static final String ANSWER = PeerMessage.CommittedAnswer.class.getSimpleName();
 
   private static final int ANSWERS_HELD_ONE_IN = 12;
-  private static final int MOST_HELD_MILLIS = 700;
+  private static final int MAX_HELD_MILLIS = 700;
 
   private static final long MICRO = 1_000;
   private static final long MILLI = 1_000_000;
 
-  /** One way between two hosts. */
+  /** One direction between two hosts. */
   private record Pair(Host from, Host to) {}
 
   private final EventLoop loop;
@@ -47,33 +46,33 @@ final class Wires {
   private final Set<Pair> cuts = new LinkedHashSet<>();
   private final Map<Pair, Long> slow = new LinkedHashMap<>();
 
-  /** What is held back on its way, in the order in which it would have come. */
+  /** The messages held on each clogged link, in arrival order. */
   private final Map<Pair, List<Runnable>> clogged = new LinkedHashMap<>();
 
   private final List<Line> lines = new ArrayList<>();
 
-  /** Chance that a message of a call is lost; a stream only falters. */
+  /** The probability that a call's message is lost. A stream only stalls. */
   private double loss;
 
-  /** Chance that a call arrives twice. */
+  /** The probability that a call is duplicated. */
   private double doubling;
 
-  /** What is on a stream when its client's side breaks may still arrive. */
+  /** Whether a stream's messages may still arrive after its client side breaks. */
   private boolean lingers;
 
-  /** So many streams break behind the next frame that is sent on them. */
+  /** How many streams are to break directly after their next frame. */
   private int framesToBreakBehind;
 
-  /** A source of chance of its own, where primaries' answers to secondaries are held back. */
+  /** The random source for delaying primaries' answers to secondaries; null if disabled. */
   private @Nullable Random holding;
 
-  /** Told of the stream on which a server is about to list its leases. */
+  /** Receives the stream on which a server is about to list its leases. */
   private Consumer<Line> listing = line -> {};
 
   private long messages;
 
   /**
-   * @param usualNanos what a message takes at most, if nothing is wrong
+   * @param usualNanos the maximum delay of a message without faults
    */
   Wires(EventLoop loop, long usualNanos) {
     this.loop = loop;
@@ -90,36 +89,35 @@ final class Wires {
   }
 
   /**
-   * Now and then a stream stalls with what a primary tells a secondary of what is committed, and
-   * all behind it.
+   * Occasionally stalls a stream at a primary's answer about the committed length.
    *
-   * @param random a source of chance of its own
+   * @param random a separate random source
    */
   void holdAnswers(Random random) {
     holding = random;
   }
 
-  /** Who is told of the stream on which a server is about to list its leases. */
-  void onFullList(Consumer<Line> told) {
-    listing = told;
+  /** Sets the listener for streams on which a server is about to list its leases. */
+  void onFullList(Consumer<Line> listener) {
+    listing = listener;
   }
 
-  /** A heartbeat is about to be sent that lists all leases of its server. */
+  /** Called before a heartbeat that lists all of its server's leases is sent. */
   void listsLeases(Line line) {
     listing.accept(line);
   }
 
-  /** From now on the far side of a broken stream goes on for a while with what it has got. */
+  /** Sets whether the server side of a broken stream keeps processing its messages for a while. */
   void setLingers(boolean lingers) {
     this.lingers = lingers;
   }
 
-  /** Whether messages may arrive twice at present. */
+  /** Returns whether messages may currently be duplicated. */
   boolean doubles() {
     return doubling > 0;
   }
 
-  /** True time. */
+  /** Returns the true time. */
   long now() {
     return loop.now();
   }
@@ -137,9 +135,9 @@ final class Wires {
     return host;
   }
 
-  // ---- harm --------------------------------------------------------------------------------
+  // ---- faults -------------------------------------------------------------------------------
 
-  /** Nothing gets from one to the other. */
+  /** Drops all messages in one direction. */
   void cut(Host from, Host to) {
     cuts.add(new Pair(from, to));
   }
@@ -148,7 +146,7 @@ final class Wires {
     cuts.remove(new Pair(from, to));
   }
 
-  /** What goes from one to the other takes so much longer; 0 = as usual. */
+  /** Adds up to this much delay in one direction; 0 removes it. */
   void slow(Host from, Host to, long nanos) {
     if (nanos == 0) {
       slow.remove(new Pair(from, to));
@@ -157,15 +155,15 @@ final class Wires {
     }
   }
 
-  /** What would get from one to the other is held back from now on. */
+  /** Holds all messages in one direction until {@link #unclog}. */
   void clog(Host from, Host to) {
     clogged.putIfAbsent(new Pair(from, to), new ArrayList<>());
   }
 
   /**
-   * All that was held back arrives at once.
+   * Delivers all held messages at once.
    *
-   * @param shuffled in any order; but what one stream carries keeps its own
+   * @param shuffled whether to reorder them; each stream keeps its own order
    */
   void unclog(Host from, Host to, boolean shuffled) {
     List<Runnable> held = clogged.remove(new Pair(from, to));
@@ -182,13 +180,13 @@ final class Wires {
     }
   }
 
-  /** Puts by what has come to the end of a way that is clogged; false where that is not. */
+  /** Holds an arriving message if its link is clogged, and returns whether it did. */
   private boolean holds(Host from, Host to, Runnable arrival) {
     List<Runnable> held = clogged.isEmpty() ? null : clogged.get(new Pair(from, to));
     return held != null && held.add(arrival);
   }
 
-  /** A task of a process that is gone runs to its end: what it sends is not sent. */
+  /** Returns whether the running task's process has died, so that its messages are dropped. */
   boolean isEnding() {
     return loop.isEnding();
   }
@@ -203,12 +201,14 @@ final class Wires {
     }
   }
 
-  /** The next stream on which a client sends a frame breaks at its side; the frame comes late. */
+  /**
+   * Breaks the client side of the next stream that carries a frame, and delivers the frame late.
+   */
   void breakBehindFrame() {
     framesToBreakBehind++;
   }
 
-  /** All streams between two hosts end, with what is under way on them. */
+  /** Resets all streams between two hosts, dropping their messages in flight. */
   void reset(Host one, Host other) {
     for (Line line : List.copyOf(lines)) {
       Host from = line.client.host();
@@ -218,15 +218,15 @@ final class Wires {
     }
   }
 
-  /** A process is gone: its streams end at the other side, at once or when it has been missed. */
+  /** Ends a dead process's streams at the other side, by a reset or after a timeout. */
   void gone(Life life, boolean answered) {
     for (Line line : List.copyOf(lines)) {
       if (line.client == life || line.server == life) {
         Host other = line.client == life ? line.far : line.client.host();
-        boolean told = answered && passes(life.host(), other);
-        long after = told ? delay(life.host(), other) : missedNanos();
+        boolean notified = answered && passes(life.host(), other);
+        long after = notified ? delay(life.host(), other) : missedNanos();
         lines.remove(line);
-        line.over(after, false, told ? "reset by peer" : "no sign of life");
+        line.over(after, false, notified ? "reset by peer" : "no sign of life");
       }
     }
   }
@@ -235,7 +235,7 @@ final class Wires {
     return 500 * MILLI + loop.random().nextInt(4_000) * MILLI;
   }
 
-  /** Whether anything gets from one to the other. */
+  /** Returns whether messages pass in this direction. */
   boolean passes(Host from, Host to) {
     return cuts.isEmpty() || !cuts.contains(new Pair(from, to));
   }
@@ -244,7 +244,7 @@ final class Wires {
     return loss > 0 && loop.random().nextDouble() < loss;
   }
 
-  /** A stream sends again what was lost; that takes a while. */
+  /** Draws whether a stream stalls to retransmit a lost packet. */
   private boolean falters() {
     return loss > 0 && loop.random().nextDouble() < loss / 10;
   }
@@ -257,12 +257,12 @@ final class Wires {
     return usual + late + (slower == null ? 0 : (long) (random.nextDouble() * slower));
   }
 
-  // ---- calls -------------------------------------------------------------------------------
+  // ---- calls --------------------------------------------------------------------------------
 
-  /** What a process does when a call arrives. */
+  /** The server-side handler of a call. */
   interface Served<S, T> extends Function<S, CompletableFuture<T>> {}
 
-  /** One question, at most one answer, a deadline. */
+  /** Makes a unary call with a deadline. */
   <S, T> CompletableFuture<T> call(
       Life from,
       ServerAddress address,
@@ -338,14 +338,14 @@ final class Wires {
               if (failure == null) {
                 back(to, from, what, () -> answer.complete(value));
               } else {
-                LeaseFsException told = told(to, what, failure);
-                back(to, from, what, () -> answer.completeExceptionally(told));
+                LeaseFsException error = wireError(to, what, failure);
+                back(to, from, what, () -> answer.completeExceptionally(error));
               }
             });
   }
 
-  /** What crosses the wire of a failure; anything but the one exception is a bug. */
-  private LeaseFsException told(Host at, String what, Throwable failure) {
+  /** Converts a failure to what the client receives. An internal or foreign exception is a bug. */
+  private LeaseFsException wireError(Host at, String what, Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
@@ -363,27 +363,28 @@ final class Wires {
   private void back(Host from, Life to, String what, Runnable task) {
     loop.pass(from, Point.BEFORE_SEND, "answer", what);
     if (passes(from, to.host()) && !lost()) {
-      var _ = loop.post(to, delay(from, to.host()), "answer " + what, () -> came(from, to, task));
+      var _ =
+          loop.post(to, delay(from, to.host()), "answer " + what, () -> deliver(from, to, task));
     }
     loop.pass(from, Point.AFTER_SEND, "answer", what);
   }
 
-  private void came(Host from, Life to, Runnable task) {
+  private void deliver(Host from, Life to, Runnable task) {
     if (!holds(from, to.host(), () -> ifAlive(to, task))) {
       task.run();
     }
   }
 
-  /** What was held back on its way to a process finds another one, or none. */
+  /** Drops a held message if its process has died since. */
   private static void ifAlive(Life to, Runnable task) {
     if (to.isAlive()) {
       task.run();
     }
   }
 
-  // ---- streams -----------------------------------------------------------------------------
+  // ---- streams ------------------------------------------------------------------------------
 
-  /** What one side of a stream is told when it ends. */
+  /** Notifies one side that its stream has broken. */
   interface Broken {
     void broken(String why);
   }
@@ -391,19 +392,19 @@ final class Wires {
   /** The server's side of a stream, once it has been accepted. */
   record Accepted<E>(E end, Runnable close) {}
 
-  /** A stream from a process to whoever serves at an address. */
+  /** A stream from a process to the server at an address. */
   final class Line {
     private final Life client;
     private final Host far;
     private final String what;
-    private final Way down;
-    private final Way up;
+    private final Direction down;
+    private final Direction up;
     private final Broken clientBroken;
     private @Nullable Life server;
     private @Nullable Runnable serverBroken;
     private boolean ended;
 
-    /** Its client's side has broken; the server's side has not noticed, and takes what was sent. */
+    /** Whether the client side has broken while the server side still receives what was sent. */
     private boolean lingering;
 
     private Line(Life client, Host far, String what, Broken clientBroken) {
@@ -411,15 +412,15 @@ final class Wires {
       this.far = far;
       this.what = what;
       this.clientBroken = clientBroken;
-      this.down = new Way(this, client.host(), far);
-      this.up = new Way(this, far, client.host());
+      this.down = new Direction(this, client.host(), far);
+      this.up = new Direction(this, far, client.host());
     }
 
     Host far() {
       return far;
     }
 
-    /** What is sent to the server, from now on too, comes no sooner. */
+    /** Delays all messages to the server, including new ones, until this much time has passed. */
     void holdDown(long nanos) {
       down.heldUntil = Math.max(down.heldUntil, loop.now() + nanos);
     }
@@ -428,43 +429,43 @@ final class Wires {
       return ended;
     }
 
-    /** From the client to the server. */
+    /** Sends from the client to the server. */
     void down(String message, Runnable task) {
       down.put(message, task);
     }
 
-    /** From the server to the client. */
+    /** Sends from the server to the client. */
     void up(String message, Runnable task) {
       up.put(message, task);
     }
 
-    /** The client closes it; the server is told in order. */
+    /** Closes the client side. The server sees the close after all earlier messages. */
     void close() {
       down.put(
           "close " + what,
           () -> {
             lines.remove(this);
             ended = true;
-            Runnable told = serverBroken;
-            if (told != null) {
-              told.run();
+            Runnable listener = serverBroken;
+            if (listener != null) {
+              listener.run();
             }
           });
     }
 
-    /** The server has said all there is to say. */
+    /** Completes the stream after the server's last message. */
     void done() {
       lines.remove(this);
       ended = true;
     }
 
-    /** It breaks in the middle: both sides notice by themselves. */
+    /** Breaks the stream. Both sides detect that independently. */
     void cut(String why) {
       lines.remove(this);
       over(loop.random().nextInt(2_000) * MICRO, false, why);
     }
 
-    /** It breaks at the client's side, and what is on its way to the server comes late. */
+    /** Breaks the client side, and delivers its messages in flight late. */
     private void breakLate() {
       lines.remove(this);
       over(loop.random().nextInt(2_000) * MICRO, true, "no sign of life");
@@ -477,8 +478,8 @@ final class Wires {
       ended = true;
       var _ = loop.post(client, afterNanos, "broken " + what, () -> clientBroken.broken(why));
       Life serving = server;
-      Runnable told = serverBroken;
-      if (serving != null && told != null) {
+      Runnable listener = serverBroken;
+      if (serving != null && listener != null) {
         lingering = late || (lingers && loop.random().nextBoolean());
         long later = lingering ? loop.random().nextInt(4_000) * MILLI : 0;
         down.holdBack(later, late);
@@ -489,14 +490,14 @@ final class Wires {
                 "broken " + what,
                 () -> {
                   lingering = false;
-                  told.run();
+                  listener.run();
                 });
       }
     }
   }
 
-  /** One direction of a stream: in order, or not at all. */
-  private final class Way {
+  /** One direction of a stream. Messages arrive in order or not at all. */
+  private final class Direction {
     private record Message(long due, String what, Runnable task) {}
 
     private final Line line;
@@ -506,9 +507,9 @@ final class Wires {
     private long last;
     private long stalledSince = -1;
     private long heldUntil;
-    private long patience;
+    private long stallLimitNanos;
 
-    Way(Line line, Host from, Host to) {
+    Direction(Line line, Host from, Host to) {
       this.line = line;
       this.from = from;
       this.to = to;
@@ -521,7 +522,7 @@ final class Wires {
       }
       Random held = holding;
       if (held != null && what.equals(ANSWER) && held.nextInt(ANSWERS_HELD_ONE_IN) == 0) {
-        heldUntil = Math.max(heldUntil, loop.now() + held.nextInt(MOST_HELD_MILLIS) * MILLI);
+        heldUntil = Math.max(heldUntil, loop.now() + held.nextInt(MAX_HELD_MILLIS) * MILLI);
       }
       last = Math.max(last + 1, loop.now() + delay(from, to));
       queue.add(new Message(last, what, task));
@@ -535,15 +536,15 @@ final class Wires {
       loop.pass(from, Point.AFTER_SEND, what, "");
     }
 
-    /** What is under way comes late. */
-    void holdBack(long mostNanos, boolean surely) {
-      if (mostNanos > 0 && (surely || loop.random().nextBoolean())) {
-        heldUntil = loop.now() + (long) (loop.random().nextDouble() * mostNanos);
+    /** Delays the messages in flight. */
+    void holdBack(long maxNanos, boolean surely) {
+      if (maxNanos > 0 && (surely || loop.random().nextBoolean())) {
+        heldUntil = loop.now() + (long) (loop.random().nextDouble() * maxNanos);
       }
     }
 
     private void pump(long delayNanos) {
-      // Not bound to a process: a stream may come before who serves it is known.
+      // Posted to the host, because the serving process is unknown until the stream arrives.
       loop.post(to, delayNanos, "arrive", this::arrive);
     }
 
@@ -575,7 +576,7 @@ final class Wires {
       message.task().run();
     }
 
-    /** Who runs at the far end; a stream that finds nobody is refused. */
+    /** Returns the server process, or refuses the stream and returns null if none is running. */
     private @Nullable Life accepting() {
       if (line.server != null) {
         return line.server;
@@ -597,13 +598,13 @@ final class Wires {
       long now = loop.now();
       if (stalledSince < 0) {
         stalledSince = now;
-        patience = missedNanos();
+        stallLimitNanos = missedNanos();
       }
       if (line.ended) {
-        pump(20 * MILLI + loop.random().nextInt(180) * MILLI); // it lingers
+        pump(20 * MILLI + loop.random().nextInt(180) * MILLI); // still lingering
         return;
       }
-      if (now - stalledSince > patience) {
+      if (now - stalledSince > stallLimitNanos) {
         line.cut("no sign of life");
       } else {
         pump(20 * MILLI + loop.random().nextInt(180) * MILLI);
@@ -611,7 +612,7 @@ final class Wires {
     }
   }
 
-  /** Opens a stream; the first message finds who serves it. */
+  /** Opens a stream. Its first message binds it to the server process. */
   <S, E> Stream<E> open(
       Life from,
       ServerAddress address,
@@ -640,7 +641,7 @@ final class Wires {
     return stream;
   }
 
-  /** The client's side: what it sends arrives at the server's end, in order. */
+  /** The client side of a stream. Its messages reach the server side in order. */
   static final class Stream<E> {
     private final Line line;
     private @Nullable E end;

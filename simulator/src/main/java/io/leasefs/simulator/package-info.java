@@ -1,8 +1,7 @@
 /**
- * A whole cluster in one deterministic world: the assembled production classes of master,
- * chunkserver and client on one event loop with virtual time, a network that cuts, delays and
- * breaks, disks that tear, and checkers that accept no excuse. One thread runs everything; the same
- * seed gives the same run.
+ * Deterministic simulation of a whole cluster. The production master, chunkserver and client
+ * classes run on one event loop with virtual time, a faulty network, faulty disks and invariant
+ * checks. Only one thread runs at a time, and the same seed gives the same run.
  */
 @NullMarked
 package io.leasefs.simulator;

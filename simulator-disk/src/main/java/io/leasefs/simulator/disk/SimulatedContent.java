@@ -9,32 +9,33 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of one simulated file, twice: as the kernel has them, and as the platter would give
- * them back after a power cut. A sector is either old or new, never mixed.
+ * The bytes of one simulated file, both as the kernel sees them and as they would be on the platter
+ * after a power failure. Sector writes are atomic.
  *
- * <p>Not thread-safe: the disk's lock guards it, and that of each disk with a copy.
+ * <p>Not thread-safe. It is guarded by its disk's lock, and shared pages by those of the disks with
+ * a copy.
  */
 final class SimulatedContent {
   static final int SECTOR = 512;
 
-  /** What two copies share until one of them changes it; whole sectors. */
+  /** The unit of copy-on-write sharing, a multiple of the sector size. */
   private static final int PAGE = 4096;
 
   private static final byte[] ZEROS = new byte[PAGE];
 
-  /** As the kernel has them; null, and what lies beyond: zeros. Zeros beyond the length. */
+  /** The kernel's view. Null or missing pages are zeros, as is everything beyond the length. */
   private byte[] @Nullable [] pages;
 
-  /** Pages that another copy may have as well: none writes to such a one. */
+  /** Pages that may be shared with a copy and must be cloned before a write. */
   private final BitSet shared;
 
-  /** Of sectors in which the platter may differ: what it has; those without have zeros there. */
+  /** The platter's content of the sectors in {@link #old}. A missing entry means zeros. */
   private final Map<Integer, byte[]> platter;
 
   /** Sectors in which the platter may differ. */
   private final BitSet old;
 
-  /** Sectors that the next force makes durable. After a failed force it forgets them. */
+  /** Sectors that the next fsync makes durable. A failed fsync clears this set. */
   private final BitSet dirty;
 
   private long length;
@@ -67,12 +68,12 @@ final class SimulatedContent {
     return length;
   }
 
-  /** The length that the platter has. */
+  /** Returns the durable length. */
   long forcedLength() {
     return oldLength;
   }
 
-  /** Puts {@code count} bytes into the target; zeros where there is nothing. */
+  /** Reads {@code count} bytes into the target, with zeros for unwritten ranges. */
   void read(long position, ByteBuffer target, int count) {
     long end = position + count;
     for (long at = position; at < end; ) {
@@ -84,7 +85,7 @@ final class SimulatedContent {
     }
   }
 
-  /** Takes {@code count} bytes from the source. */
+  /** Writes {@code count} bytes from the source. */
   void write(long position, ByteBuffer source, int count) {
     long end = position + count;
     if (count > 0) {
@@ -113,13 +114,13 @@ final class SimulatedContent {
     return (position + SECTOR - 1) / SECTOR * SECTOR;
   }
 
-  /** The page with this position; null: zeros. */
+  /** Returns the page that contains this position, or null if it is all zeros. */
   private byte @Nullable [] page(long position) {
     int index = (int) (position / PAGE);
     return index < pages.length ? pages[index] : null;
   }
 
-  /** The page with this position, to be changed. */
+  /** Returns an unshared, writable page that contains this position. */
   private byte[] own(long position) {
     int index = Math.toIntExact(position / PAGE);
     if (index >= pages.length) {
@@ -137,7 +138,7 @@ final class SimulatedContent {
     return page;
   }
 
-  /** Zeros in a range. */
+  /** Zeroes a range. */
   private void clear(long from, long to) {
     for (long at = from; at < to; ) {
       int offset = (int) (at % PAGE);
@@ -149,11 +150,11 @@ final class SimulatedContent {
     }
   }
 
-  /** The sectors of a range are about to change; the platter's content is remembered. */
+  /** Saves the platter's content of a range that is about to change. */
   private void change(long from, long to) {
     int first = (int) (from / SECTOR);
     int end = (int) (sectorEnd(to) / SECTOR);
-    // Most sectors are new: there is nothing to remember of them.
+    // Most sectors are new and have no content to save.
     int known = (int) Math.min(end, sectorEnd(length) / SECTOR);
     for (int sector = old.nextClearBit(first);
         sector < known;
@@ -175,7 +176,9 @@ final class SimulatedContent {
     platter.keySet().removeIf(sector -> !old.get(sector));
   }
 
-  /** A failed force: some sectors made it, and no later force will try the others again. */
+  /**
+   * Simulates a failed fsync: some sectors become durable, and no later fsync retries the others.
+   */
   void failForce(Random random) {
     for (int sector = dirty.nextSetBit(0); sector >= 0; sector = dirty.nextSetBit(sector + 1)) {
       if (random.nextBoolean()) {
@@ -189,7 +192,7 @@ final class SimulatedContent {
     }
   }
 
-  /** After a power cut: of each grain the old or the new content, chosen at random. */
+  /** Simulates a power failure: each grain keeps its old or new content at random. */
   void cutPower(Random random, int grainBytes, double keepChance) {
     int sectorsInGrain = grainBytes / SECTOR;
     long lastGrain = -1;
@@ -206,7 +209,7 @@ final class SimulatedContent {
     }
     boolean keepLength = random.nextDouble() < keepChance;
     length = keepLength ? length : oldLength;
-    // what lies beyond the end must read as zeros when the file grows again
+    // Bytes beyond the end must read as zeros when the file grows again.
     clear(length, (long) pages.length * PAGE);
     settle();
   }
@@ -221,7 +224,7 @@ final class SimulatedContent {
     }
   }
 
-  /** What there is now is what there is on the platter. */
+  /** Makes the current content durable. */
   void settle() {
     old.clear();
     dirty.clear();
@@ -234,9 +237,9 @@ final class SimulatedContent {
     platter.computeIfPresent(
         (int) (position / SECTOR),
         (sector, before) -> {
-          byte[] rotten = before.clone();
-          rotten[(int) (position % SECTOR)] ^= (byte) (1 << bit);
-          return rotten;
+          byte[] flipped = before.clone();
+          flipped[(int) (position % SECTOR)] ^= (byte) (1 << bit);
+          return flipped;
         });
   }
 }

@@ -17,17 +17,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A {@link Disk} in memory with the weakest behaviour that its contract allows, by a seed.
+ * An in-memory {@link Disk} with the weakest behaviour that its contract allows, driven by a seed.
  *
- * <p>{@link #killProcess} keeps all that was written. {@link #cutPower} keeps what was forced and,
- * of the rest, a random choice: per sector or page for bytes, per operation for names. Both break
- * every open file; reopen after them. Faults: {@link #setTotalBytes} (ENOSPC, with a part written),
- * {@link #failForces}, {@link #flipBit}, {@link #loseWrites}, {@link #dieAfter} (a crash at any
- * operation), {@link #setHook} (stalls, and errors of one's own), {@link #image} and {@link
- * #restore} (an old image put back), {@link #wipe}.
+ * <p>{@link #killProcess} keeps everything written. {@link #cutPower} keeps what was fsynced and a
+ * random part of the rest: per sector or page for data, and per operation for directory entries.
+ * Both invalidate every open file. The other faults are {@link #setTotalBytes} (ENOSPC after a
+ * partial write), {@link #failForces}, {@link #flipBit}, {@link #loseWrites}, {@link #dieAfter} (a
+ * crash at any operation), {@link #setHook} (stalls and custom errors), {@link #image} and {@link
+ * #restore} (a rollback), and {@link #wipe}.
  */
 public final class SimulatedDisk implements Disk {
-  /** What is about to happen, for {@link Hook}. */
+  /** The kind of operation that a {@link Hook} is called for. */
   public enum Operation {
     OPEN,
     READ,
@@ -45,36 +45,38 @@ public final class SimulatedDisk implements Disk {
   /** Called around each operation, outside the disk's lock; may throw, wait or let time pass. */
   @FunctionalInterface
   public interface Hook {
-    /** The name is the file's or folder's. */
+    /** Called before an operation on the named file or directory. */
     void before(Operation operation, String name) throws IOException;
 
-    /** It has succeeded. */
+    /** Called after an operation has succeeded. */
     default void after(Operation operation, String name) {}
 
-    /** A file's force fails as was asked for. Under the disk's lock: it must not wait. */
+    /**
+     * Called when an injected fsync failure occurs. Runs under the disk's lock and must not block.
+     */
     default void forceFails(String name) {}
   }
 
-  /** An old state of the whole disk. */
+  /** A snapshot of the whole disk. */
   public static final class Image {
     private final Map<String, SimulatedContent> files = new TreeMap<>();
-    private final TreeSet<String> folders = new TreeSet<>();
+    private final TreeSet<String> directories = new TreeSet<>();
 
     private Image() {}
   }
 
   private static final long UNKNOWN = -1;
 
-  private record Naming(String folder, String from, String to, SimulatedContent content) {}
+  private record Naming(String directory, String from, String to, SimulatedContent content) {}
 
   private final Random random;
   private long totalBytes;
 
   // All guarded by this.
   private final TreeMap<String, SimulatedContent> files = new TreeMap<>();
-  private final TreeSet<String> folders = new TreeSet<>();
+  private final TreeSet<String> directories = new TreeSet<>();
 
-  /** Names as a power cut would leave them, before the undecided {@link #namings}. */
+  /** The durable directory entries, before the unsynced {@link #namings}. */
   private final TreeMap<String, SimulatedContent> durableNames = new TreeMap<>();
 
   private final List<Naming> namings = new ArrayList<>();
@@ -82,7 +84,7 @@ public final class SimulatedDisk implements Disk {
   private int writesToLose;
   private String writesToLosePart = "";
 
-  /** Of all files together; {@link #UNKNOWN}: to be counted. */
+  /** The total size of all files, or {@link #UNKNOWN} if it must be recounted. */
   private long usedBytes = UNKNOWN;
 
   private long generation;
@@ -93,19 +95,19 @@ public final class SimulatedDisk implements Disk {
 
   /** The seed decides what a power cut keeps and where a write is torn. */
   public SimulatedDisk(long seed, long totalBytes) {
-    // Neighbouring small seeds begin alike in java.util.Random; spread them.
+    // Consecutive small seeds give similar first values in java.util.Random, so spread them.
     this.random = new Random(seed * 0x9E3779B97F4A7C15L);
     this.totalBytes = totalBytes;
   }
 
-  // ---------------------------------------------------------------- faults
+  // ---- faults -------------------------------------------------------------------------------
 
-  /** The process dies: its files are closed, all that it wrote stays. */
+  /** Simulates a process crash: closes its files and keeps everything that it wrote. */
   public synchronized void killProcess() {
     reopen();
   }
 
-  /** The power fails, and comes back: see the class. */
+  /** Simulates a power failure and restart, as described for the class. */
   public synchronized void cutPower() {
     double keepChance = new double[] {0, 0.5, 0.9, 1}[random.nextInt(4)];
     int grain = random.nextBoolean() ? SimulatedContent.SECTOR : 4096;
@@ -133,40 +135,40 @@ public final class SimulatedDisk implements Disk {
   }
 
   /**
-   * The process dies at an operation: {@code count} operations from now succeed, then each one
-   * fails (a write after a part of it) until {@link #killProcess} or {@link #cutPower}.
+   * Schedules a crash. The next {@code count} operations succeed, and then all fail until {@link
+   * #killProcess} or {@link #cutPower}. The write at which the process dies may be partial.
    */
   public synchronized void dieAfter(long count) {
     dieAt = operations + count;
   }
 
-  /** True once {@link #dieAfter} has struck. */
+  /** Returns whether the crash scheduled by {@link #dieAfter} has occurred. */
   public synchronized boolean isDead() {
     return dead;
   }
 
-  /** Operations that change something, since the last crash. */
+  /** Returns the number of modifying operations since the last crash. */
   public synchronized long operations() {
     return operations;
   }
 
-  /** The disk becomes smaller or larger; above it writes fail. */
+  /** Sets the disk's capacity. Writes that exceed it fail. */
   public synchronized void setTotalBytes(long bytes) {
     totalBytes = bytes;
   }
 
-  /** The next {@code count} forces of files whose name contains the part fail. */
+  /** Fails the next {@code count} fsyncs of files whose name contains {@code namePart}. */
   public synchronized void failForces(String namePart, int count) {
     failingForces.put(namePart, count);
   }
 
-  /** The next {@code count} writes to files whose name contains the part are answered but lost. */
+  /** Silently drops the next {@code count} writes to files whose name contains {@code namePart}. */
   public synchronized void loseWrites(String namePart, int count) {
     writesToLosePart = namePart;
     writesToLose = count;
   }
 
-  /** Rots one bit of a file, on the platter and in the cache. */
+  /** Flips one bit of a file, both on the platter and in the cache. */
   public synchronized void flipBit(String name, long position, int bit) throws IOException {
     SimulatedContent content = content(name);
     if (position < 0 || position >= content.length()) {
@@ -175,24 +177,21 @@ public final class SimulatedDisk implements Disk {
     content.flipBit(position, bit);
   }
 
-  /** Called around each operation from now on. */
+  /** Sets the hook that is called around each operation. */
   public void setHook(Hook newHook) {
     hook = newHook;
   }
 
-  /** A copy of everything, as if it were all durable. */
+  /** Returns a snapshot in which everything counts as durable. */
   public synchronized Image image() {
     Image image = new Image();
     files.forEach((name, content) -> image.files.put(name, content.copy()));
     image.files.values().forEach(SimulatedContent::settle);
-    image.folders.addAll(folders);
+    image.directories.addAll(directories);
     return image;
   }
 
-  /**
-   * Another disk that has what this one has, durable or not, and no faults to come: what happens to
-   * one of them is not seen by the other.
-   */
+  /** Returns an independent copy of this disk, with its unsynced state but no scheduled faults. */
   public synchronized SimulatedDisk fork(long seed) {
     SimulatedDisk other = new SimulatedDisk(seed, Long.MAX_VALUE / 4);
     IdentityHashMap<SimulatedContent, SimulatedContent> copies = new IdentityHashMap<>();
@@ -205,36 +204,36 @@ public final class SimulatedDisk implements Disk {
     for (Naming naming : namings) {
       other.namings.add(
           new Naming(
-              naming.folder(),
+              naming.directory(),
               naming.from(),
               naming.to(),
               copies.computeIfAbsent(naming.content(), SimulatedContent::copy)));
     }
-    other.folders.addAll(folders);
+    other.directories.addAll(directories);
     return other;
   }
 
-  /** Puts an old image back, as a restored virtual disk would; open files break. */
+  /** Restores an old image, like a virtual disk's rollback. Invalidates open files. */
   public synchronized void restore(Image image) {
     files.clear();
     image.files.forEach((name, content) -> files.put(name, content.copy()));
-    folders.clear();
-    folders.addAll(image.folders);
+    directories.clear();
+    directories.addAll(image.directories);
     settleNames();
     reopen();
   }
 
-  /** Another, empty disk in its place; open files break. */
+  /** Replaces the disk with an empty one. Invalidates open files. */
   public synchronized void wipe() {
     restore(new Image());
   }
 
-  /** All names of files, sorted. */
+  /** Returns all file names, sorted. */
   public synchronized List<String> names() {
     return List.copyOf(files.keySet());
   }
 
-  /** A file's bytes, as the kernel has them. */
+  /** Returns a file's bytes as the kernel sees them. */
   public synchronized byte[] bytes(String name) throws IOException {
     SimulatedContent content = content(name);
     byte[] bytes = new byte[(int) content.length()];
@@ -242,7 +241,7 @@ public final class SimulatedDisk implements Disk {
     return bytes;
   }
 
-  /** Some bytes of a file, unseen by hook and faults; zeros where there are none. */
+  /** Reads part of a file without hooks or faults, with zeros for missing bytes. */
   public synchronized ByteBuffer peek(String name, long position, int count) {
     ByteBuffer bytes = ByteBuffer.allocate(count);
     SimulatedContent content = files.get(name);
@@ -252,19 +251,19 @@ public final class SimulatedDisk implements Disk {
     return bytes.clear();
   }
 
-  /** Bytes of a file, as the kernel has it; 0 where there is none. */
+  /** Returns a file's length as the kernel sees it, or 0 if it does not exist. */
   public synchronized long length(String name) {
     SimulatedContent content = files.get(name);
     return content == null ? 0 : content.length();
   }
 
-  /** Bytes that a file had when it was last forced; 0 where there is none. */
+  /** Returns a file's length at its last fsync, or 0 if it does not exist. */
   public synchronized long forcedLength(String name) {
     SimulatedContent content = files.get(name);
     return content == null ? 0 : content.forcedLength();
   }
 
-  // ---------------------------------------------------------------- the contract
+  // ---- Disk ---------------------------------------------------------------------------------
 
   @Override
   public DiskFile open(String name, boolean create) throws IOException {
@@ -282,10 +281,10 @@ public final class SimulatedDisk implements Disk {
           throw new IOException("open " + name + ": no such file");
         }
         change("open", name);
-        requireFolder(name);
+        requireDirectory(name);
         content = new SimulatedContent();
         files.put(name, content);
-        namings.add(new Naming(folder(name), "", name, content));
+        namings.add(new Naming(directory(name), "", name, content));
       } else {
         check("open", name);
       }
@@ -295,7 +294,7 @@ public final class SimulatedDisk implements Disk {
 
   @Override
   public synchronized boolean exists(String name) {
-    return files.containsKey(name) || folders.contains(name);
+    return files.containsKey(name) || directories.contains(name);
   }
 
   @Override
@@ -306,7 +305,7 @@ public final class SimulatedDisk implements Disk {
       SimulatedContent content = files.remove(name);
       usedBytes = UNKNOWN;
       if (content != null) {
-        namings.add(new Naming(folder(name), name, "", content));
+        namings.add(new Naming(directory(name), name, "", content));
       }
     }
     hook.after(Operation.DELETE, name);
@@ -317,12 +316,12 @@ public final class SimulatedDisk implements Disk {
     hook.before(Operation.RENAME, from);
     synchronized (this) {
       change("rename", from);
-      requireFolder(to);
+      requireDirectory(to);
       SimulatedContent content = content(from);
       files.remove(from);
       files.put(to, content);
       usedBytes = UNKNOWN;
-      namings.add(new Naming(folder(to), from, to, content));
+      namings.add(new Naming(directory(to), from, to, content));
     }
     hook.after(Operation.RENAME, to);
   }
@@ -332,22 +331,22 @@ public final class SimulatedDisk implements Disk {
     hook.before(Operation.CREATE_FOLDER, name);
     synchronized (this) {
       change("create folder", name);
-      for (String folder = name; !folder.isEmpty(); folder = folder(folder)) {
-        folders.add(folder);
+      for (String directory = name; !directory.isEmpty(); directory = directory(directory)) {
+        directories.add(directory);
       }
     }
     hook.after(Operation.CREATE_FOLDER, name);
   }
 
   @Override
-  public List<String> list(String folder) throws IOException {
-    hook.before(Operation.LIST, folder);
+  public List<String> list(String directory) throws IOException {
+    hook.before(Operation.LIST, directory);
     synchronized (this) {
-      check("list", folder);
-      String prefix = folder.isEmpty() ? "" : folder + "/";
+      check("list", directory);
+      String prefix = directory.isEmpty() ? "" : directory + "/";
       TreeSet<String> names = new TreeSet<>();
       addBelow(prefix, files.navigableKeySet(), names);
-      addBelow(prefix, folders, names);
+      addBelow(prefix, directories, names);
       return List.copyOf(names);
     }
   }
@@ -364,19 +363,19 @@ public final class SimulatedDisk implements Disk {
   }
 
   @Override
-  public void forceFolder(String folder) throws IOException {
-    hook.before(Operation.FORCE_FOLDER, folder);
+  public void forceFolder(String directory) throws IOException {
+    hook.before(Operation.FORCE_FOLDER, directory);
     synchronized (this) {
-      change("force folder", folder);
-      failWhereAsked("force folder", folder);
+      change("force folder", directory);
+      failIfScheduled("force folder", directory);
       for (Naming naming : namings) {
-        if (naming.folder().equals(folder)) {
+        if (naming.directory().equals(directory)) {
           apply(durableNames, naming);
         }
       }
-      namings.removeIf(naming -> naming.folder().equals(folder));
+      namings.removeIf(naming -> naming.directory().equals(directory));
     }
-    hook.after(Operation.FORCE_FOLDER, folder);
+    hook.after(Operation.FORCE_FOLDER, directory);
   }
 
   @Override
@@ -386,7 +385,7 @@ public final class SimulatedDisk implements Disk {
       change("force all", "");
       for (Map.Entry<String, SimulatedContent> file : files.entrySet()) {
         try {
-          failWhereAsked("force all", file.getKey());
+          failIfScheduled("force all", file.getKey());
         } catch (IOException e) {
           file.getValue().failForce(random);
           throw e;
@@ -408,7 +407,7 @@ public final class SimulatedDisk implements Disk {
     return totalBytes;
   }
 
-  // ---------------------------------------------------------------- inside, under the lock
+  // ---- called under the lock ----------------------------------------------------------------
 
   private long usedBytes() {
     if (usedBytes == UNKNOWN) {
@@ -417,14 +416,16 @@ public final class SimulatedDisk implements Disk {
     return usedBytes;
   }
 
-  /** What was open under a name may have another one by now, or none. */
+  /**
+   * Updates the used bytes. An open file may have been renamed or deleted, which needs a recount.
+   */
   private void resized(String name, SimulatedContent content, long before) {
     if (usedBytes != UNKNOWN) {
       usedBytes = files.get(name) == content ? usedBytes + content.length() - before : UNKNOWN;
     }
   }
 
-  /** A name's change, applied to whichever names survived before it. */
+  /** Applies a directory change to whichever entries survived before it. */
   private static void apply(Map<String, SimulatedContent> names, Naming naming) {
     if (!naming.from().isEmpty() && names.get(naming.from()) == naming.content()) {
       names.remove(naming.from());
@@ -440,15 +441,15 @@ public final class SimulatedDisk implements Disk {
     durableNames.putAll(files);
   }
 
-  private static String folder(String name) {
+  private static String directory(String name) {
     int slash = name.lastIndexOf('/');
     return slash < 0 ? "" : name.substring(0, slash);
   }
 
-  private void requireFolder(String name) throws IOException {
-    String folder = folder(name);
-    if (!folder.isEmpty() && !folders.contains(folder)) {
-      throw new IOException(name + ": no such folder");
+  private void requireDirectory(String name) throws IOException {
+    String directory = directory(name);
+    if (!directory.isEmpty() && !directories.contains(directory)) {
+      throw new IOException(name + ": no such directory");
     }
   }
 
@@ -466,7 +467,7 @@ public final class SimulatedDisk implements Disk {
     }
   }
 
-  /** True where the operation is the one that the process dies in. */
+  /** Counts an operation and returns whether the process is dead. */
   private boolean diesNow() {
     if (operations++ >= dieAt) {
       dead = true;
@@ -480,7 +481,7 @@ public final class SimulatedDisk implements Disk {
     }
   }
 
-  private void failWhereAsked(String operation, String name) throws IOException {
+  private void failIfScheduled(String operation, String name) throws IOException {
     for (Map.Entry<String, Integer> failing : failingForces.entrySet()) {
       if (failing.getValue() > 0 && name.contains(failing.getKey())) {
         failing.setValue(failing.getValue() - 1);
@@ -585,7 +586,7 @@ public final class SimulatedDisk implements Disk {
         checkOpen("force");
         change("force", name);
         try {
-          failWhereAsked("force", name);
+          failIfScheduled("force", name);
         } catch (IOException e) {
           content.failForce(random);
           hook.forceFails(name);

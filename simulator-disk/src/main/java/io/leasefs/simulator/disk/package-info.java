@@ -1,6 +1,6 @@
 /**
- * A disk in memory that forgets what was not forced, tears, rots, fills up and stalls, by a seed:
- * for tests and for the simulator. Thread-safe; nothing but an injected hook blocks.
+ * A seeded in-memory disk for tests and the simulator. It loses unsynced data, tears writes, flips
+ * bits, fills up and stalls. Thread-safe; only an injected hook blocks.
  */
 @NullMarked
 package io.leasefs.simulator.disk;

@@ -73,7 +73,7 @@ public final class EditHistory {
     operations.add(new Timed(call, start, now()));
   }
 
-  /** Whether some order explains all answers; empty if that takes more than so many states. */
+  /** Whether some order explains all answers; empty if the search exceeds {@code maxStates}. */
   public Optional<Boolean> isLinearizable(int maxStates) {
     Set<Visit> seen = new HashSet<>();
     // Unanswered changes are tried last, because most of them never took effect.

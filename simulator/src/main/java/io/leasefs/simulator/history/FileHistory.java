@@ -6,11 +6,11 @@ import java.util.Locale;
 import java.util.function.LongSupplier;
 
 /**
- * What clients did with one file, and what they were told: calls and answers in the order in which
- * they happened, which is the order of the calls of these methods.
+ * The client operations on one file and their results. The order in which these methods are called
+ * defines the order of calls and answers.
  */
 public final class FileHistory {
-  /** Not answered, or not known. */
+  /** The answer time of an unanswered operation. */
   public static final long NEVER = Long.MAX_VALUE;
 
   /** One append or one read of the whole file. */
@@ -41,32 +41,32 @@ public final class FileHistory {
       return read;
     }
 
-    /** A read that only promises some state of the file that once was. */
+    /** Returns whether the read may return any earlier state of the file. */
     boolean mayBeOld() {
       return mayBeOld;
     }
 
-    /** Of the record of an append, in bytes. */
+    /** Returns the length of an append's record, in bytes. */
     long length() {
       return length;
     }
 
-    /** When it was called: before this nothing of it can have happened. */
+    /** Returns the logical time of the call, before which the operation has no effect. */
     long called() {
       return called;
     }
 
-    /** When it was answered: by then it had happened; {@link #NEVER}: it may happen still. */
+    /** Returns the logical time of the answer, or {@link #NEVER} if it may still take effect. */
     long answered() {
       return answered;
     }
 
-    /** Where an append was told to lie; negative: nothing was told. */
+    /** Returns an append's acknowledged offset, or a negative value if it has none. */
     long offset() {
       return offset;
     }
 
-    /** True for an append of which was said that it never happens. */
+    /** Returns whether the append definitely failed. */
     boolean isRefused() {
       return refused;
     }
@@ -100,20 +100,20 @@ public final class FileHistory {
   private long instant;
 
   /**
-   * Nothing yet.
+   * Creates an empty history.
    *
-   * @param clock nanoseconds since the beginning; only for people: the order is that of the calls
+   * @param clock nanoseconds since the start, used only in reports
    */
   public FileHistory(LongSupplier clock) {
     this.clock = clock;
   }
 
   /**
-   * An append is called.
+   * Records the call of an append.
    *
-   * @param name made into text only for people
-   * @param length of its record, at least 1
-   * @return its number
+   * @param name its description, used only in reports
+   * @param length the length of its record, at least 1
+   * @return the operation's number
    */
   public int append(Object name, long length) {
     if (length < 1) {
@@ -123,7 +123,7 @@ public final class FileHistory {
     return operations.size() - 1;
   }
 
-  /** An append is acknowledged. */
+  /** Records an append's acknowledgement. */
   public void placed(int append, long offset) {
     Operation operation = operations.get(append);
     operation.answered = ++instant;
@@ -131,22 +131,22 @@ public final class FileHistory {
     operation.offset = offset;
   }
 
-  /** An append has failed for certain: its record is never in the file. */
+  /** Records that an append definitely failed, so that its record must never be in the file. */
   public void refused(int append) {
     operations.get(append).refused = true;
   }
 
   /**
-   * A read of the whole file is called.
+   * Records the call of a read of the whole file.
    *
-   * @param mayBeOld it promises only a state that once was
+   * @param mayBeOld whether it may return any earlier state
    */
   public int read(Object name, boolean mayBeOld) {
     operations.add(new Operation(name, true, mayBeOld, 0, ++instant, clock.getAsLong()));
     return operations.size() - 1;
   }
 
-  /** A read is answered with the records of these appends. */
+  /** Records that a read returned the records of these appends. */
   public void saw(int read, List<Integer> appends) {
     Operation operation = operations.get(read);
     operation.answered = ++instant;

@@ -13,48 +13,47 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether all that clients saw of a file can have happened one at a time, each operation at some
- * instant between its call and its answer. The file is the simplest there is: an append puts its
- * record at the end and tells where that was, a read tells all records.
+ * Checks whether a file's history is linearizable: whether each operation can have taken effect at
+ * one instant between its call and its answer. The model is an append-only file. An append adds its
+ * record at the end and returns the offset, and a read returns all records.
  *
  * <h2>Search</h2>
  *
- * <p>As by Wing and Gong (1993): depth first through the orders that the calls and answers allow.
- * As by Lowe (2017): what has been reached once, the same operations done and the same content, is
- * not searched again; and an operation is put in its place only when an answer needs it there
- * ("just in time"). An append whose answer never came may be put anywhere after its call, or
- * nowhere.
+ * <p>Following Wing and Gong (1993), the search is depth first through the orders that the calls
+ * and answers allow. Following Lowe (2017), a state with the same linearized operations and the
+ * same content is searched only once, and an operation is linearized only when an answer requires
+ * it ("just in time"). An unanswered append may take effect at any time after its call, or never.
  *
- * <h2>What makes it quick</h2>
+ * <h2>Optimizations</h2>
  *
- * <p>Content never changes, so where a record lies is known as soon as an answer or any read has
- * told it, and at that place no other is tried. A read changes nothing, so it is done as soon as
- * the content is what it saw. Contents are nodes of one tree: equal ones are the same node.
+ * <p>Written content never changes, so once an answer or a read has shown a record's offset, no
+ * other record is tried there. A read changes nothing, so it is linearized as soon as the content
+ * matches what it saw. Contents are nodes of one tree, and equal contents are the same node.
  */
 public final class Linearizability {
-  /** No more operations than these are told to people. */
-  private static final int MOST_TOLD = 12;
+  /** The most operations that an explanation lists. */
+  private static final int MAX_LISTED = 12;
 
-  /** What may be tried for each that is to be left out of an explanation. */
-  private static final long MOST_LEFT_OUT = 10_000;
+  /** The search budget for each attempt to shorten an explanation. */
+  private static final long SHRINK_BUDGET = 10_000;
 
-  /** What came of it. */
+  /** The outcome of a check. */
   public enum Kind {
     LINEARIZABLE,
     NOT_LINEARIZABLE,
-    /** More had to be tried than was allowed. */
+    /** The search exceeded its budget. */
     UNKNOWN
   }
 
   /**
-   * The answer.
+   * The result of a check.
    *
-   * @param steps how many operations were put in their place
-   * @param explanation few operations that no order explains, where there is none
+   * @param steps how many operations were linearized during the search
+   * @param explanation a small set of operations that no order explains, if the check failed
    */
   public record Verdict(Kind kind, long steps, String explanation) {}
 
-  /** One content: a record behind another content. */
+  /** A file's content: its parent node's content followed by one record. */
   private static final class Content {
     private final int id;
     private final long length;
@@ -62,7 +61,7 @@ public final class Linearizability {
     private final @Nullable Content sibling;
     private @Nullable Content child;
 
-    /** Reads that saw just this. */
+    /** The reads that saw exactly this content. */
     private final List<Integer> reads = new ArrayList<>();
 
     private Content(int id, long length, int append, @Nullable Content sibling) {
@@ -73,7 +72,7 @@ public final class Linearizability {
     }
   }
 
-  /** How far a search has come: the event that is next, and what is done though not answered. */
+  /** A search state: the next event, the content, and the operations already linearized. */
   private record Point(int event, int content, BitSet done) {}
 
   private record Branch(int event, Content content, BitSet done) {}
@@ -85,10 +84,12 @@ public final class Linearizability {
   private final TreeMap<Long, Integer> placed = new TreeMap<>();
   private final long[] places;
 
-  /** Appends of which nobody knows where they lie. */
-  private final List<Integer> homeless = new ArrayList<>();
+  /** Appends whose offset is unknown. */
+  private final List<Integer> unplaced = new ArrayList<>();
 
-  /** Calls and answers in order: twice the operation, and one more where it is the answer. */
+  /**
+   * Calls and answers in order, each encoded as twice the operation's index, plus 1 for an answer.
+   */
   private final int[] events;
 
   private int contents = 1;
@@ -106,10 +107,10 @@ public final class Linearizability {
   }
 
   /**
-   * Judges a history.
+   * Checks a history.
    *
-   * @param budget how many operations may be put in their place before it is given up: steps, not
-   *     time, so that the answer is always the same
+   * @param budget how many operations may be linearized before the search gives up; counted in
+   *     steps instead of time, so that the result is deterministic
    */
   public static Verdict check(FileHistory history, long budget) {
     return new Linearizability(history, budget).judge();
@@ -124,7 +125,7 @@ public final class Linearizability {
     return new Verdict(kind, needed, kind == Kind.NOT_LINEARIZABLE ? explanation() : "");
   }
 
-  // ---- what is known beforehand ------------------------------------------------------------
+  // ---- known offsets ------------------------------------------------------------------------
 
   private void learn() {
     for (int i = 0; i < operations.size(); i++) {
@@ -132,18 +133,18 @@ public final class Linearizability {
       if (operation.isRead() && operation.answered() != FileHistory.NEVER) {
         Content content = empty;
         for (int append : operation.content()) {
-          lies(append, content.length);
-          content = behind(content, append);
+          recordOffset(append, content.length);
+          content = extend(content, append);
         }
         seenBy[i] = content;
         content.reads.add(i);
       } else if (operation.offset() >= 0) {
-        lies(i, operation.offset());
+        recordOffset(i, operation.offset());
       }
     }
     for (int i = 0; i < operations.size(); i++) {
       if (!operations.get(i).isRead() && places[i] < 0) {
-        homeless.add(i);
+        unplaced.add(i);
       }
     }
     Map.Entry<Long, Integer> before = null;
@@ -156,7 +157,7 @@ public final class Linearizability {
     }
   }
 
-  private void lies(int append, long place) {
+  private void recordOffset(int append, long place) {
     if (places[append] >= 0 && places[append] != place && contradiction == null) {
       contradiction = operations.get(append) + " lies at " + places[append] + " and at " + place;
     }
@@ -181,16 +182,16 @@ public final class Linearizability {
     }
   }
 
-  private Content behind(Content content, int append) {
+  private Content extend(Content content, int append) {
     for (Content each = content.child; each != null; each = each.sibling) {
       if (each.append == append) {
         return each;
       }
     }
     long length = content.length + operations.get(append).length();
-    Content made = new Content(contents++, length, append, content.child);
-    content.child = made;
-    return made;
+    Content created = new Content(contents++, length, append, content.child);
+    content.child = created;
+    return created;
   }
 
   private int[] inOrder() {
@@ -205,13 +206,13 @@ public final class Linearizability {
     return ordered.values().stream().mapToInt(Integer::intValue).toArray();
   }
 
-  // ---- the search --------------------------------------------------------------------------
+  // ---- search -------------------------------------------------------------------------------
 
   /**
-   * Looks for an order.
+   * Searches for a valid order.
    *
-   * @param free operations of which the history is to say nothing: appends may happen at any time,
-   *     reads need not be explained
+   * @param free unconstrained operations: these appends may happen at any time, and these reads are
+   *     ignored
    */
   private Kind search(BitSet free) {
     Set<Point> reached = new HashSet<>();
@@ -248,7 +249,9 @@ public final class Linearizability {
     return Kind.NOT_LINEARIZABLE;
   }
 
-  /** The next event that is the answer to something not done yet; the number of all: none. */
+  /**
+   * Returns the next answer to an operation not yet linearized, or the number of events if none.
+   */
   private int needed(int from, Content content, BitSet done, BitSet free) {
     int event = from;
     for (; event < events.length; event++) {
@@ -264,13 +267,13 @@ public final class Linearizability {
       } else if (!done.get(operation)) {
         return event;
       } else if (operations.get(operation).isRead()) {
-        done.clear(operation); // it is over: two ways to here differ no more in it
+        done.clear(operation); // finished, so it must not distinguish search states
       }
     }
     return event;
   }
 
-  /** The appends that can be put behind this content before that event. */
+  /** Returns the appends that can follow this content before that event. */
   private List<Integer> candidates(int event, Content content, BitSet done, BitSet free) {
     int wanted = events[event] >> 1;
     Content seen = seenBy[wanted];
@@ -282,10 +285,10 @@ public final class Linearizability {
       int append = known.getValue();
       return possible(append, event, done, free) ? List.of(append) : List.of();
     }
-    long room = known == null ? Long.MAX_VALUE : known.getKey() - content.length;
+    long gap = known == null ? Long.MAX_VALUE : known.getKey() - content.length;
     List<Integer> next = new ArrayList<>();
-    for (int append : homeless) {
-      if (operations.get(append).length() <= room && possible(append, event, done, free)) {
+    for (int append : unplaced) {
+      if (operations.get(append).length() <= gap && possible(append, event, done, free)) {
         next.add(append);
       }
     }
@@ -308,12 +311,12 @@ public final class Linearizability {
 
   private Content put(int append, int event, Content content, BitSet done, BitSet free) {
     done.set(append);
-    Content longer = behind(content, append);
+    Content longer = extend(content, append);
     finished(longer, done, instantOf(events[event]), free);
     return longer;
   }
 
-  /** Reads that were called by then, or may be older, and saw just this. */
+  /** Linearizes the reads that saw exactly this content and were called by then or may be stale. */
   private void finished(Content content, BitSet done, long instant, BitSet free) {
     for (int read : content.reads) {
       Operation operation = operations.get(read);
@@ -324,13 +327,13 @@ public final class Linearizability {
     }
   }
 
-  // ---- for people --------------------------------------------------------------------------
+  // ---- explanations -------------------------------------------------------------------------
 
-  /** Leaves out what can be left out without an order being found. */
+  /** Describes a failure, omitting the operations without which there is still no valid order. */
   private String explanation() {
     BitSet free = new BitSet();
     int size = operations.size();
-    budget = Math.min(budget, MOST_LEFT_OUT);
+    budget = Math.min(budget, SHRINK_BUDGET);
     for (int piece = Math.max(1, size / 2); ; piece /= 2) {
       for (int from = 0; from < size; from += piece) {
         BitSet without = (BitSet) free.clone();
@@ -346,13 +349,13 @@ public final class Linearizability {
       }
     }
     StringBuilder text = new StringBuilder("no order explains");
-    int told = 0;
-    for (int i = 0; i < size && told < MOST_TOLD; i++) {
+    int listed = 0;
+    for (int i = 0; i < size && listed < MAX_LISTED; i++) {
       Operation operation = operations.get(i);
       if (!free.get(i)) {
-        text.append(told == 0 ? ": " : "; ").append(operation);
+        text.append(listed == 0 ? ": " : "; ").append(operation);
         text.append(!operation.isRead() && places[i] >= 0 ? " and lies at " + places[i] : "");
-        told++;
+        listed++;
       }
     }
     return text.toString();

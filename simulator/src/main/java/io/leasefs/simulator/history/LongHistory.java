@@ -8,33 +8,33 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of one file, of any length, judged in windows by {@link Linearizability}: memory and
- * time grow with the history, not with its square.
+ * Checks an arbitrarily long file history in windows with {@link Linearizability}, so that memory
+ * and time grow linearly instead of quadratically.
  *
- * <h2>Why the windows say together what the whole would say</h2>
+ * <h2>Why checking windows is equivalent to checking the whole</h2>
  *
- * <p>Content never changes, so the records' places name the one order of the file's states, and a
- * read's length names the state that it saw. That order explains the history unless something was
- * answered before something else was called that comes earlier in it (Herlihy and Wing, 1990).
- * Where both are in one window, that window's check finds it. Where they are not, it is found in
- * the later window: that begins with one append which stands for everything earlier, and was called
- * when the last of that was called.
+ * <p>Written content never changes, so the records' offsets determine the order of the file's
+ * states, and a read's length identifies the state that it saw. That order explains the history
+ * unless some operation was answered before one that precedes it in the order was called (Herlihy
+ * and Wing, 1990). If both are in one window, that window's check finds them. Otherwise the later
+ * window does: it starts with one append that represents everything earlier and has the latest of
+ * their call times.
  *
- * <p>Of reads that saw the same state two are kept, the one that was called last and the one that
- * was answered first. No other could be answered too early, or called too late, without them.
+ * <p>Of the reads that saw the same state, only the last called and the first answered are kept. If
+ * any other was answered too early or called too late, so was one of these.
  *
- * <p>Where nobody knows what lies at some place, all appends of which nothing is known may, in each
- * window anew.
+ * <p>If a window has a range with unknown content, any append with an unknown offset may fill it.
+ * Each window decides that independently.
  */
 public final class LongHistory {
   /**
    * An append.
    *
-   * @param name made into text only for people
-   * @param offset where it lies; negative: nobody knows
+   * @param name its description, used only in reports
+   * @param offset its offset, or negative if unknown
    * @param length at least 1
-   * @param called nanoseconds since the beginning
-   * @param answered likewise; {@link FileHistory#NEVER}: nothing was told
+   * @param called nanoseconds since the start
+   * @param answered nanoseconds since the start, or {@link FileHistory#NEVER} if unanswered
    */
   public record Append(Object name, long offset, long length, long called, long answered) {
     private long end() {
@@ -45,31 +45,31 @@ public final class LongHistory {
   /**
    * A read up to the end of the file.
    *
-   * @param name made into text only for people
+   * @param name its description, used only in reports
    * @param end the length that it saw
-   * @param called nanoseconds since the beginning; earlier where it may be as old as that
-   * @param answered likewise
+   * @param called nanoseconds since the start, minus the staleness that the read is allowed
+   * @param answered nanoseconds since the start
    */
   public record Read(Object name, long end, long called, long answered) {}
 
   /**
-   * What came of it.
+   * The result of a check.
    *
-   * @param windows how many were judged
-   * @param undecided of how many it was not found out within the budget
-   * @param impossible what no order explains; nothing is judged behind it
+   * @param windows how many windows were checked
+   * @param undecided how many of them exceeded the budget
+   * @param impossible what no order explains; later windows are not checked
    */
   public record Result(long windows, long undecided, Optional<String> impossible) {}
 
   /** One call or answer of an operation in a window. */
   private record Event(long at, boolean isAnswer, int operation) {}
 
-  /** Calls before answers of the same instant: they may have overlapped. */
+  /** At the same instant calls precede answers, because the operations may have overlapped. */
   private static final Comparator<Event> ORDER =
       Comparator.comparingLong(Event::at).thenComparing(Event::isAnswer);
 
   private final List<Append> placed = new ArrayList<>();
-  private final List<Append> homeless = new ArrayList<>();
+  private final List<Append> unplaced = new ArrayList<>();
   private final List<Read> reads;
   private final int size;
   private final long budget;
@@ -78,27 +78,27 @@ public final class LongHistory {
   private long undecided;
   private @Nullable String impossible;
 
-  /** Where the next window begins. */
+  /** The offset at which the next window begins. */
   private long begin;
 
-  /** What was called last of all that comes before it. */
+  /** The operation with the latest call in all earlier windows. */
   private @Nullable Object lastCalled;
 
   private long lastCall = Long.MIN_VALUE;
 
   private LongHistory(List<Append> appends, List<Read> reads, int size, long budget) {
-    appends.forEach(append -> (append.offset() < 0 ? homeless : placed).add(append));
+    appends.forEach(append -> (append.offset() < 0 ? unplaced : placed).add(append));
     placed.sort(Comparator.comparingLong(Append::offset));
-    this.reads = telling(reads);
+    this.reads = significant(reads);
     this.size = size;
     this.budget = budget;
   }
 
   /**
-   * Judges a history.
+   * Checks a history.
    *
-   * @param size most appends in a window
-   * @param budget of each window, see {@link Linearizability#check}
+   * @param size the maximum number of appends in a window
+   * @param budget the budget of each window; see {@link Linearizability#check}
    */
   public static Result check(List<Append> appends, List<Read> reads, int size, long budget) {
     LongHistory history = new LongHistory(appends, reads, size, budget);
@@ -106,22 +106,22 @@ public final class LongHistory {
     return new Result(history.windows, history.undecided, Optional.ofNullable(history.impossible));
   }
 
-  private static List<Read> telling(List<Read> reads) {
+  private static List<Read> significant(List<Read> reads) {
     TreeMap<Long, Read> calledLast = new TreeMap<>();
     TreeMap<Long, Read> answeredFirst = new TreeMap<>();
     for (Read read : reads) {
       calledLast.merge(read.end(), read, (a, b) -> b.called() > a.called() ? b : a);
       answeredFirst.merge(read.end(), read, (a, b) -> b.answered() < a.answered() ? b : a);
     }
-    List<Read> telling = new ArrayList<>();
+    List<Read> significant = new ArrayList<>();
     for (Read read : calledLast.values()) {
-      telling.add(read);
+      significant.add(read);
       Read first = answeredFirst.get(read.end());
       if (first != null && !first.equals(read)) {
-        telling.add(first);
+        significant.add(first);
       }
     }
-    return telling;
+    return significant;
   }
 
   private void judge() {
@@ -169,7 +169,7 @@ public final class LongHistory {
     }
     Linearizability.Verdict verdict =
         Linearizability.check(
-            window(inPlace, hasGap(inPlace) ? homeless : List.of(), seen), budget);
+            window(inPlace, hasGap(inPlace) ? unplaced : List.of(), seen), budget);
     switch (verdict.kind()) {
       case LINEARIZABLE -> {}
       case UNKNOWN -> undecided++;
@@ -188,7 +188,9 @@ public final class LongHistory {
     return false;
   }
 
-  /** The operations are numbered: those in place, those without a place, the reads. */
+  /**
+   * Builds a window's history. Operations are indexed as placed appends, unplaced ones, then reads.
+   */
   private static FileHistory window(List<Append> inPlace, List<Append> anywhere, List<Read> seen) {
     List<Append> appends = new ArrayList<>(inPlace);
     appends.addAll(anywhere);
@@ -197,7 +199,7 @@ public final class LongHistory {
       Append append = appends.get(i);
       events.add(new Event(append.called(), false, i));
       if (append.offset() >= 0) {
-        events.add(new Event(append.answered(), true, i)); // never: after all others
+        events.add(new Event(append.answered(), true, i)); // NEVER sorts last
       }
     }
     for (int i = 0; i < seen.size(); i++) {
@@ -209,7 +211,7 @@ public final class LongHistory {
     int calls = 0;
     for (Event event : events) {
       if (!event.isAnswer()) {
-        numbers[event.operation()] = calls++; // as the history will number them
+        numbers[event.operation()] = calls++; // as FileHistory will number it
       }
     }
     List<Integer> content = new ArrayList<>();
@@ -237,7 +239,7 @@ public final class LongHistory {
     return history;
   }
 
-  /** How many of them lie below that place. */
+  /** Returns how many of the appends end at or before this offset. */
   private static int upTo(List<Append> inPlace, long end) {
     int from = 0;
     int to = inPlace.size();

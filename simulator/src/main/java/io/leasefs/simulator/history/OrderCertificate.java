@@ -5,25 +5,24 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * One chunk's records in the order that their answers name, by (version, serial): what shows,
- * without any search, that they took effect one after the other. Each serial is one record's; with
- * the serials grow versions and offsets, and no two records overlap; and a record that was sent
- * after another one was acknowledged has the larger serial.
+ * Checks without a search that one chunk's records took effect in the (version, serial) order that
+ * their answers report. Each serial belongs to one record, versions and offsets grow with the
+ * serial, no two records overlap, and a record sent after another was acknowledged has the larger
+ * serial.
  */
 public final class OrderCertificate {
   private record Place(Object record, long version, long offset, int length) {}
 
   private final TreeMap<Long, Place> bySerial = new TreeMap<>();
 
-  /** When the highest acknowledged serial became so high. */
+  /** The highest acknowledged serial, by the time at which it was reached. */
   private final TreeMap<Long, Long> highestAt = new TreeMap<>();
 
   /**
-   * A record is acknowledged.
+   * Records and checks an acknowledgement.
    *
-   * @param submitted when it was sent for the first time; nanoseconds of true time, like {@code
-   *     now}
-   * @return what is wrong with it
+   * @param submitted when the record was first sent, in nanoseconds of true time like {@code now}
+   * @return the violation, if any
    */
   public Optional<String> acknowledged(
       Object record, long version, long serial, long offset, int length, long submitted, long now) {
@@ -34,16 +33,16 @@ public final class OrderCertificate {
     }
     Map.Entry<Long, Place> before = bySerial.lowerEntry(serial);
     if (before != null && !follows(before.getValue(), place)) {
-      return Optional.of(told(serial, place) + " comes after " + told(before));
+      return Optional.of(describe(serial, place) + " comes after " + describe(before));
     }
     Map.Entry<Long, Place> after = bySerial.higherEntry(serial);
     if (after != null && !follows(place, after.getValue())) {
-      return Optional.of(told(after) + " comes after " + told(serial, place));
+      return Optional.of(describe(after) + " comes after " + describe(serial, place));
     }
     Map.Entry<Long, Long> known = highestAt.lowerEntry(submitted);
     if (known != null && known.getValue() >= serial) {
       return Optional.of(
-          told(serial, place)
+          describe(serial, place)
               + " was sent after serial "
               + known.getValue()
               + " had been acknowledged");
@@ -59,11 +58,11 @@ public final class OrderCertificate {
     return first.version <= second.version && first.offset + first.length <= second.offset;
   }
 
-  private static String told(Map.Entry<Long, Place> entry) {
-    return told(entry.getKey(), entry.getValue());
+  private static String describe(Map.Entry<Long, Place> entry) {
+    return describe(entry.getKey(), entry.getValue());
   }
 
-  private static String told(long serial, Place place) {
+  private static String describe(long serial, Place place) {
     return "serial " + serial + ", " + place;
   }
 }

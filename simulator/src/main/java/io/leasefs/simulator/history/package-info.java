@@ -1,7 +1,4 @@
-/**
- * Histories of files, and whether they can have happened: for the simulator and for real servers
- * alike. Pure.
- */
+/** Linearizability checks of file histories, for both the simulator and real servers. No I/O. */
 @NullMarked
 package io.leasefs.simulator.history;
 
