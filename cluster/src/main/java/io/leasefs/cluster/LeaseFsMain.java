@@ -8,11 +8,11 @@ import java.lang.reflect.InvocationTargetException;
 import java.util.Arrays;
 import java.util.Map;
 
-/** The program {@code leasefs}: one command a run. */
+/** The entry point of {@code leasefs}, which runs one command. */
 public final class LeaseFsMain {
   /**
-   * Mains of the services. They have settings, not options, and read them themselves. By name, so
-   * that a short command loads nothing of them.
+   * The main classes of the services, which parse their own settings. They are given by name so
+   * that other commands do not load them.
    */
   private static final Map<String, String> SERVICES =
       Map.of(
@@ -30,7 +30,7 @@ public final class LeaseFsMain {
     System.exit(cli(Streams.ofProcess()).run(arguments));
   }
 
-  /** All commands, reading and writing these streams. */
+  /** Returns the CLI with all commands, using these streams. */
   public static Cli cli(Streams streams) {
     CommandCatalogue catalogue = CommandCatalogue.ofClient();
     catalogue.add(Group.SERVICES, "master", "io.leasefs.cluster.cli.ServiceCommand$MasterCommand");

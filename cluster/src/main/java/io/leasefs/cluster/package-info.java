@@ -1,4 +1,4 @@
-/** A whole cluster in one place: the command, mini-cluster, demo, bench, simulator. */
+/** The entry point of the {@code leasefs} command, which includes the servers and all tools. */
 @NullMarked
 package io.leasefs.cluster;
 

@@ -59,7 +59,7 @@ record Lane(FilePath path, List<Bar> bars, List<Gap> gaps) {
     return new Lane(path, bars, gaps);
   }
 
-  /** The end of its last lease or gap; the maximum while one goes on. */
+  /** The end of its last lease or gap, or {@link Long#MAX_VALUE} while one is ongoing. */
   long lastActive() {
     return Stream.concat(bars.stream().map(Bar::to), gaps.stream().map(Gap::to))
         .mapToLong(to -> to.orElse(Long.MAX_VALUE))

@@ -24,7 +24,7 @@ import java.util.TreeMap;
 final class Overview {
   private static final int MAX_SECONDS = 3600;
 
-  /** One more than the page shows, so that it can tell when a list goes on. */
+  /** One more than the page shows, so that it can detect a truncated list. */
   private static final int MAX_ROWS = 101;
 
   record View(

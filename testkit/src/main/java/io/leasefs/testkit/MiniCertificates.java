@@ -16,7 +16,7 @@ final class MiniCertificates {
 
   private MiniCertificates() {}
 
-  /** Renews those of the servers and the administrator. An existing CA is kept. */
+  /** Renews the certificates of the servers and the administrator. An existing CA is kept. */
   static void issueAll(MiniConfig config) {
     List<Identity> all = new ArrayList<>(List.of(new Identity(ADMIN, Role.ADMIN)));
     for (int i = 1; i <= config.masters(); i++) {

@@ -11,17 +11,17 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * How a mini-cluster is made.
+ * The configuration of a mini-cluster.
  *
- * @param folder where all its data and logs lie
- * @param temporary whether the folder goes with the cluster; not where the cluster cannot start,
- *     for its logs say why
- * @param chunkServers how many, 1 to 32, named cs1, cs2 ...; each in a rack of its own pair
- * @param masterFlags more flags of the master, such as {@code --lease-ttl 3s}
- * @param chunkServerFlags more flags of each chunkserver
- * @param ownFlags more flags of single servers, by name: master, master2, cs1
- * @param jvmFlags more flags of each JVM
- * @param masters how many, 1 to 5, named master, master2 ...
+ * @param folder the directory for all its data and logs
+ * @param temporary whether the directory is deleted with the cluster; it is kept if the cluster
+ *     fails to start, because its logs show why
+ * @param chunkServers the number of chunkservers, 1 to 32, named cs1, cs2 and so on, two to a rack
+ * @param masterFlags additional flags for each master, such as {@code --lease-ttl 3s}
+ * @param chunkServerFlags additional flags for each chunkserver
+ * @param ownFlags additional flags for individual servers, by name: master, master2, cs1
+ * @param jvmFlags additional flags for each JVM
+ * @param masters the number of masters, 1 to 5, named master, master2 and so on
  * @param secure whether it uses mutual TLS, with its own CA in the subdirectory certs
  */
 public record MiniConfig(
@@ -34,24 +34,24 @@ public record MiniConfig(
     List<String> jvmFlags,
     int masters,
     boolean secure) {
-  private static final int MOST = 32;
-  private static final int MOST_MASTERS = 5;
+  private static final int MAX_CHUNKSERVERS = 32;
+  private static final int MAX_MASTERS = 5;
 
   /**
-   * Checked and copied.
+   * Validates and copies the values.
    *
-   * @throws LeaseFsException where there are too few or too many chunkservers
+   * @throws LeaseFsException if the number of chunkservers or masters is out of range
    */
   public MiniConfig {
-    if (chunkServers < 1 || chunkServers > MOST) {
+    if (chunkServers < 1 || chunkServers > MAX_CHUNKSERVERS) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "a mini-cluster has 1 to " + MOST + " chunkservers, not " + chunkServers);
+          "a mini-cluster has 1 to " + MAX_CHUNKSERVERS + " chunkservers, not " + chunkServers);
     }
-    if (masters < 1 || masters > MOST_MASTERS) {
+    if (masters < 1 || masters > MAX_MASTERS) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "a mini-cluster has 1 to " + MOST_MASTERS + " masters, not " + masters);
+          "a mini-cluster has 1 to " + MAX_MASTERS + " masters, not " + masters);
     }
     masterFlags = List.copyOf(masterFlags);
     chunkServerFlags = List.copyOf(chunkServerFlags);
@@ -59,7 +59,7 @@ public record MiniConfig(
     jvmFlags = List.copyOf(jvmFlags);
   }
 
-  /** Without TLS. */
+  /** Creates a configuration without TLS. */
   public MiniConfig(
       Path folder,
       boolean temporary,
@@ -81,7 +81,7 @@ public record MiniConfig(
         false);
   }
 
-  /** With one master. */
+  /** Creates a configuration with one master and without TLS. */
   public MiniConfig(
       Path folder,
       boolean temporary,
@@ -93,7 +93,7 @@ public record MiniConfig(
     this(folder, temporary, chunkServers, masterFlags, chunkServerFlags, ownFlags, jvmFlags, 1);
   }
 
-  /** In this folder, which stays. */
+  /** Returns a configuration that uses this directory and keeps it. */
   public static MiniConfig in(
       Path folder, int chunkServers, List<String> masterFlags, List<String> chunkServerFlags) {
     return new MiniConfig(
@@ -106,7 +106,7 @@ public record MiniConfig(
         List.of());
   }
 
-  /** In a new folder of this system's, whose name begins so, and which stays if wanted. */
+  /** Returns a configuration in a new temporary directory, which is deleted unless {@code keep}. */
   public static MiniConfig inNewFolder(
       String prefix,
       boolean keep,
@@ -125,9 +125,9 @@ public record MiniConfig(
   }
 
   /**
-   * The masters' flags for this T, checked here and not by servers that end at once.
+   * Returns the master flags for a lease TTL, after validating it so that no server has to.
    *
-   * @throws LeaseFsException where no master would take it, with the inequality
+   * @throws LeaseFsException with the violated inequality, if a master would reject the TTL
    */
   public static List<String> leaseTtl(long ttlNanos) {
     try {
@@ -138,7 +138,7 @@ public record MiniConfig(
     return List.of("--lease-ttl", ttlNanos / 1_000_000 + "ms");
   }
 
-  /** The same with more flags of each JVM. */
+  /** Returns a copy with these JVM flags. */
   public MiniConfig withJvmFlags(String... flags) {
     return new MiniConfig(
         folder,
@@ -152,7 +152,7 @@ public record MiniConfig(
         secure);
   }
 
-  /** The same with more flags of single servers. */
+  /** Returns a copy with these flags for individual servers. */
   public MiniConfig withOwnFlags(Map<String, List<String>> flags) {
     return new MiniConfig(
         folder,
@@ -166,7 +166,7 @@ public record MiniConfig(
         secure);
   }
 
-  /** The same with this many masters. An existing cluster with fewer is grown. */
+  /** Returns a copy with this many masters. An existing cluster with fewer is grown. */
   public MiniConfig withMasters(int count) {
     return new MiniConfig(
         folder,
@@ -180,7 +180,7 @@ public record MiniConfig(
         secure);
   }
 
-  /** The same with or without mutual TLS. */
+  /** Returns a copy with or without mutual TLS. */
   public MiniConfig withSecure(boolean tls) {
     return new MiniConfig(
         folder,

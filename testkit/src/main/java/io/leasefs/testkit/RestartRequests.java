@@ -10,34 +10,36 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * How one process asks the one that runs a mini-cluster to start a server again: a file {@code
- * restart/NAME} in the cluster's folder, which becomes {@code restart/NAME.done} with why it
- * failed, or nothing. Each side one thread.
+ * Lets another process ask a mini-cluster's process to restart a server. The request is the file
+ * {@code restart/NAME} in the cluster's directory. The reply is {@code restart/NAME.done}, which
+ * holds the error message or is empty. Each side must use a single thread.
  */
 public final class RestartRequests {
   private static final String DONE = ".done";
 
-  private final Path folder;
+  private final Path directory;
 
   public RestartRequests(Path clusterFolder) {
-    this.folder = clusterFolder.resolve("restart");
+    this.directory = clusterFolder.resolve("restart");
   }
 
-  /** Asks for a server, by a name that is a file's name. */
+  /** Requests a server's restart. Its name must be a valid file name. */
   public void ask(String server) throws IOException {
-    Files.createDirectories(folder);
-    Files.deleteIfExists(folder.resolve(server + DONE));
-    Files.writeString(folder.resolve(server), "");
+    Files.createDirectories(directory);
+    Files.deleteIfExists(directory.resolve(server + DONE));
+    Files.writeString(directory.resolve(server), "");
   }
 
-  /** Takes a request back; false where it has been answered or is being carried out. */
+  /** Cancels a request. Returns false if it is already in progress or answered. */
   public boolean cancel(String server) throws IOException {
-    return Files.deleteIfExists(folder.resolve(server));
+    return Files.deleteIfExists(directory.resolve(server));
   }
 
-  /** Present once it is answered: empty where the server runs, else why not. */
+  /**
+   * Consumes the reply, if there is one yet: an empty string on success, else the error message.
+   */
   public Optional<String> answer(String server) throws IOException {
-    Path done = folder.resolve(server + DONE);
+    Path done = directory.resolve(server + DONE);
     try {
       String answer = Files.readString(done);
       Files.delete(done);
@@ -50,7 +52,7 @@ public final class RestartRequests {
   /** Takes the next request. */
   public Optional<String> take() throws IOException {
     TreeMap<String, Path> requests = new TreeMap<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       for (Path file : files) {
         String name = file.getFileName().toString();
         if (!name.contains(".")) {
@@ -58,7 +60,7 @@ public final class RestartRequests {
         }
       }
     } catch (NoSuchFileException e) {
-      return Optional.empty(); // nobody has ever asked
+      return Optional.empty(); // no request was ever made
     }
     for (String server : requests.keySet()) {
       if (cancel(server)) {
@@ -68,10 +70,10 @@ public final class RestartRequests {
     return Optional.empty();
   }
 
-  /** Answers the request that was taken. */
+  /** Replies to the request that was taken. {@code why} is empty on success. */
   public void answer(String server, String why) throws IOException {
-    Path fresh = folder.resolve(server + DONE + ".new");
+    Path fresh = directory.resolve(server + DONE + ".new");
     Files.writeString(fresh, why);
-    Files.move(fresh, folder.resolve(server + DONE), StandardCopyOption.ATOMIC_MOVE);
+    Files.move(fresh, directory.resolve(server + DONE), StandardCopyOption.ATOMIC_MOVE);
   }
 }

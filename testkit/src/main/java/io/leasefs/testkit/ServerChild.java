@@ -21,9 +21,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** One server of a mini-cluster: a child process that can be killed, frozen and started again. */
+/** One server of a mini-cluster: a child process that can be killed, frozen and restarted. */
 public final class ServerChild {
-  /** Exit code of a server whose settings, folder or port cannot be used. */
+  /** The exit code of a server whose settings, directory or port cannot be used. */
   private static final int REFUSED = 2;
 
   private static final int KILLED = 128 + 9;
@@ -45,7 +45,7 @@ public final class ServerChild {
     return name;
   }
 
-  /** Where its log lines go. */
+  /** Returns its log file. */
   public Path log() {
     return log;
   }
@@ -53,7 +53,7 @@ public final class ServerChild {
   /** Starts the process; {@link #awaitReady} waits for it to serve. */
   public void start(List<String> moreFlags) {
     if (isAlive()) {
-      throw new IllegalStateException(name + " runs already");
+      throw new IllegalStateException(name + " is already running");
     }
     List<String> whole = new ArrayList<>(command);
     whole.addAll(moreFlags);
@@ -61,7 +61,7 @@ public final class ServerChild {
     ready = fresh;
     try {
       ProcessBuilder builder = new ProcessBuilder(whole);
-      // What is set for the command of whoever started us is not meant for servers.
+      // The parent command's LEASEFS_ variables do not apply to the servers.
       builder.environment().keySet().removeIf(variable -> variable.startsWith("LEASEFS_"));
       Process started =
           builder.redirectError(ProcessBuilder.Redirect.appendTo(log.toFile())).start();
@@ -84,7 +84,7 @@ public final class ServerChild {
         }
       }
     } catch (IOException e) {
-      // the process has ended: told below
+      // The process has ended, which is reported below.
     }
     fresh.completeExceptionally(ended(started));
     if (!started.isAlive() && started.exitValue() == KILLED) {
@@ -100,7 +100,7 @@ public final class ServerChild {
     }
   }
 
-  /** Throws why it has ended, where it has. */
+  /** Throws with the reason if the process has ended. */
   void checkAlive() {
     if (!isAlive()) {
       throw ended(Objects.requireNonNull(process));
@@ -111,7 +111,7 @@ public final class ServerChild {
     boolean refused = awaitEnd(started, 10) && started.exitValue() == REFUSED;
     return new LeaseFsException(
         refused ? ErrorCode.INVALID_ARGUMENT : ErrorCode.UNREACHABLE,
-        name + " ended before it served: " + lastLogLine(),
+        name + " exited before it was ready: " + lastLogLine(),
         "its log is " + log);
   }
 
@@ -140,7 +140,7 @@ public final class ServerChild {
     }
   }
 
-  /** Waits until it serves; what its ready line said. */
+  /** Waits until the server is ready, and returns the fields of its ready line. */
   public Map<String, String> awaitReady(long limitNanos) {
     try {
       return ready.get(limitNanos, TimeUnit.NANOSECONDS);
@@ -151,21 +151,21 @@ public final class ServerChild {
     } catch (TimeoutException e) {
       throw new LeaseFsException(
           ErrorCode.TIMED_OUT,
-          name + " does not serve after " + limitNanos / 1_000_000_000 + " s",
+          name + " is not ready after " + limitNanos / 1_000_000_000 + " s",
           "its log is " + log);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new LeaseFsException(ErrorCode.TIMED_OUT, "interrupted while " + name + " starts");
+      throw new LeaseFsException(ErrorCode.TIMED_OUT, "interrupted while starting " + name);
     }
   }
 
-  /** Where it listens; it must be ready. */
+  /** Returns the server's address. It must be ready. */
   public ServerAddress address() {
     return ServerAddress.parse(
         Objects.requireNonNull(awaitReady(1).get("address"), "no address= in the ready line"));
   }
 
-  /** What its ready line says of this; it must be ready. */
+  /** Returns a field of the server's ready line. It must be ready. */
   public String fact(String key) {
     return Objects.requireNonNull(awaitReady(1).get(key), "not in the ready line: " + key);
   }
@@ -178,39 +178,39 @@ public final class ServerChild {
     return Objects.requireNonNull(process).pid();
   }
 
-  /** SIGKILL; returns once it is gone. */
+  /** Sends SIGKILL and waits for the process to end. */
   public void kill() {
     Process running = Objects.requireNonNull(process);
     running.destroyForcibly();
     awaitEnd(running, 10);
   }
 
-  /** SIGTERM, then SIGKILL if it has not ended within so many seconds. */
+  /** Sends SIGTERM, and then SIGKILL if the process has not ended within the given time. */
   public void stop(long seconds) {
     Process running = process;
     if (running == null || !running.isAlive()) {
       return;
     }
-    signal("CONT"); // a frozen process cannot end in good order
+    signal("CONT"); // a stopped process cannot shut down cleanly
     running.destroy();
     if (!awaitEnd(running, seconds)) {
       kill();
     }
   }
 
-  /** SIGTERM without waiting. */
+  /** Sends SIGTERM without waiting. */
   public void askToStop() {
     if (process != null && process.isAlive()) {
       process.destroy();
     }
   }
 
-  /** SIGSTOP: it stands still as a whole. */
+  /** Sends SIGSTOP. */
   public void freeze() {
     signal("STOP");
   }
 
-  /** SIGCONT. */
+  /** Sends SIGCONT. */
   public void thaw() {
     signal("CONT");
   }
@@ -222,7 +222,7 @@ public final class ServerChild {
     try {
       Process kill =
           new ProcessBuilder("kill", "-" + signal, Long.toString(pid()))
-              .redirectError(ProcessBuilder.Redirect.DISCARD) // it may end at this very moment
+              .redirectError(ProcessBuilder.Redirect.DISCARD) // it may have just exited
               .start();
       awaitEnd(kill, 10);
     } catch (IOException e) {

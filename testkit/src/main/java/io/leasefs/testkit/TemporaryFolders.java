@@ -8,11 +8,11 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import org.jspecify.annotations.Nullable;
 
-/** Folders that this process has made for a while. */
+/** Cleanup of temporary directories. */
 public final class TemporaryFolders {
   private TemporaryFolders() {}
 
-  /** Removes such a folder with all that is in it. */
+  /** Deletes a directory recursively, if it exists. */
   public static void remove(Path folder) throws IOException {
     if (!Files.exists(folder)) {
       return;

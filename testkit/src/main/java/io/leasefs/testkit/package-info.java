@@ -1,6 +1,6 @@
 /**
- * A whole cluster as child processes on loopback. Used by one thread at a time; each child has a
- * reader thread of its own for its output.
+ * Runs a cluster as child processes on loopback. Use it from one thread at a time. Each child's
+ * output is read by a separate thread.
  */
 @NullMarked
 package io.leasefs.testkit;

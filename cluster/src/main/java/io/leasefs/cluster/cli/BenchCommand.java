@@ -119,7 +119,7 @@ public final class BenchCommand extends BaseCommand {
       if (alone && workloads.size() > 1) {
         throw new LeaseFsException(
             ErrorCode.INVALID_ARGUMENT,
-            "'" + workload + "' goes with no other workload",
+            "'" + workload + "' cannot be combined with other workloads",
             "run it alone");
       }
       if (!alone && !Bench.ALL.contains(workload)) {
@@ -164,8 +164,8 @@ public final class BenchCommand extends BaseCommand {
     if (value < 1 || value > Integer.MAX_VALUE) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          option + ": " + value + " cannot be",
-          "say how many, at least 1");
+          option + ": " + value + " is out of range",
+          "use 1 to " + Integer.MAX_VALUE);
     }
   }
 

@@ -70,7 +70,7 @@ public final class DemoCommand extends CommandGroup {
       }
     }
 
-    /** What to do, one after another. */
+    /** Returns the demos to run, in order. */
     abstract List<Demo.Kind> kinds();
 
     @Override
@@ -236,11 +236,11 @@ public final class DemoCommand extends CommandGroup {
           """)
   static final class Verify extends BaseCommand {
     @Parameters(paramLabel = "DIR", description = "Directory written with --evidence.")
-    private Path folder = Path.of(".");
+    private Path directory = Path.of(".");
 
     @Override
     protected int run() throws Exception {
-      Optional<Demos.Judged> judged = Optional.of(Demos.judge(folder));
+      Optional<Demos.Judged> judged = Optional.of(Demos.judge(directory));
       print(this, judged.get().demo(), judged.get().verdict());
       return judged.get().verdict().passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
     }

@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
           leasefs mini --name lab --masters 3 --nodes 5 --ttl 3s --data lab
         """)
 public final class MiniCommand extends BaseCommand {
-  private static final long LOOK_MILLIS = 200;
+  private static final long POLL_MILLIS = 200;
 
   private static final long STOP_SECONDS = 10;
 
@@ -198,17 +198,17 @@ public final class MiniCommand extends BaseCommand {
 
   private int watch(MiniCluster cluster) throws Exception {
     RestartRequests requests = new RestartRequests(cluster.folder());
-    Set<String> told = new HashSet<>();
+    Set<String> reported = new HashSet<>();
     while (!cluster.isOver()) {
-      Thread.sleep(LOOK_MILLIS);
+      Thread.sleep(POLL_MILLIS);
       for (Optional<String> server = requests.take();
           server.isPresent();
           server = requests.take()) {
         requests.answer(server.get(), restart(cluster, server.get()));
-        told.remove(server.get());
+        reported.remove(server.get());
       }
       for (ServerChild ended : cluster.ended()) {
-        if (told.add(ended.name())) {
+        if (reported.add(ended.name())) {
           warn(
               ended.name()
                   + " has exited; 'leasefs mini restart "
@@ -221,7 +221,7 @@ public final class MiniCommand extends BaseCommand {
     return ExitCode.DONE;
   }
 
-  /** Why it could not be started; empty where it runs. */
+  /** Restarts a server. Returns the error message, or an empty string on success. */
   private static String restart(MiniCluster cluster, String server) {
     try {
       Optional<ServerChild> child =
@@ -263,7 +263,7 @@ public final class MiniCommand extends BaseCommand {
     }
   }
 
-  /** By the main thread or at the end of this JVM; the second finds nothing to do. */
+  /** Removes the context. Idempotent, because the main thread and a shutdown hook both call it. */
   private synchronized void forget(String context, MiniCluster cluster) {
     try {
       ContextFile file = settings().contexts();

@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 final class MiniRestartCommand extends BaseCommand {
   private static final Pattern NAME = Pattern.compile("master[1-9]?|cs[0-9]{1,2}");
   private static final long TAKEN_WITHIN_NANOS = 5_000_000_000L;
-  private static final long LOOK_MILLIS = 20;
+  private static final long POLL_MILLIS = 20;
 
   @Parameters(paramLabel = "SERVER", description = "master, master2, cs1, cs2, ...")
   private String server = "";
@@ -42,7 +42,7 @@ final class MiniRestartCommand extends BaseCommand {
           "use master, cs1, cs2, ...");
     }
     server = server.equals("master1") ? "master" : server;
-    Path folder =
+    Path directory =
         settings()
             .miniFolder()
             .map(Path::of)
@@ -53,23 +53,24 @@ final class MiniRestartCommand extends BaseCommand {
                         ErrorCode.INVALID_ARGUMENT,
                         "the current context is not a mini-cluster",
                         "start one with 'leasefs mini', or choose it with --context"));
-    if (!Files.isDirectory(folder.resolve(server))) {
+    if (!Files.isDirectory(directory.resolve(server))) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND,
           server + " is not a server of this mini-cluster",
           "'leasefs node ls' and 'leasefs masters ls' list its servers");
     }
-    RestartRequests requests = new RestartRequests(folder);
+    RestartRequests requests = new RestartRequests(directory);
     requests.ask(server);
-    String why = answer(requests, folder);
+    String why = answer(requests, directory);
     if (!why.isEmpty()) {
-      throw new LeaseFsException(ErrorCode.UNREACHABLE, why, "see its log in " + folder + "/log");
+      throw new LeaseFsException(
+          ErrorCode.UNREACHABLE, why, "see its log in " + directory + "/log");
     }
     out().answer(Json.object("server", server, "running", true), server + " was restarted");
     return ExitCode.DONE;
   }
 
-  private String answer(RestartRequests requests, Path folder) throws Exception {
+  private String answer(RestartRequests requests, Path directory) throws Exception {
     long begun = System.nanoTime();
     while (true) {
       Optional<String> answer = requests.answer(server);
@@ -79,16 +80,16 @@ final class MiniRestartCommand extends BaseCommand {
       if (System.nanoTime() - begun > TAKEN_WITHIN_NANOS && requests.cancel(server)) {
         throw new LeaseFsException(
             ErrorCode.UNREACHABLE,
-            "no mini-cluster is running in " + folder,
-            "start it with 'leasefs mini --data " + folder + "'");
+            "no mini-cluster is running in " + directory,
+            "start it with 'leasefs mini --data " + directory + "'");
       }
       if (System.nanoTime() - begun > timeoutNanos() && timeoutNanos() > 0) {
         throw new LeaseFsException(
             ErrorCode.TIMED_OUT,
-            server + " has not started yet; it is still being tried",
-            "see its log in " + folder + "/log");
+            server + " is not ready yet; the restart is still in progress",
+            "see its log in " + directory + "/log");
       }
-      TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
   }
 }

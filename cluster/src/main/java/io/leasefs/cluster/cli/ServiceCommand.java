@@ -8,8 +8,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * The services as they show in help and completion. {@code LeaseFsMain} starts them before the
- * command line is parsed: they have settings of their own, listed by their own {@code --help}.
+ * Placeholders that list the services in help and completion. {@code LeaseFsMain} starts a service
+ * before the command line is parsed, because it has its own settings and {@code --help}.
  */
 public abstract class ServiceCommand extends BaseCommand {
   @Parameters(paramLabel = "SETTING", description = "See 'leasefs <service> --help'.")

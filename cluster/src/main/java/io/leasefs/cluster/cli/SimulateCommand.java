@@ -49,14 +49,14 @@ import picocli.CommandLine.Option;
           leasefs simulate --seed 17 --faults 3 --events 4711    # the beginning of a run
         """)
 public final class SimulateCommand extends BaseCommand {
-  /** Failures of a range that are made as short as they can be. */
-  private static final int MOST_SHORTENED = 3;
+  /** How many failures in a range are reduced to their shortest failing prefix. */
+  private static final int MAX_SHORTENED = 3;
 
-  /** Runs begun before the oldest is printed, for each of those side by side. */
+  /** How many runs per job may be submitted before the oldest is printed. */
   private static final int AHEAD = 64;
 
   /** Each run has a whole cluster in memory. */
-  private static final int MOST_JOBS = 1_024;
+  private static final int MAX_JOBS = 1_024;
 
   private static final Pattern RANGE = Pattern.compile("(\\d{1,18})\\.\\.(\\d{1,18})");
 
@@ -89,13 +89,13 @@ public final class SimulateCommand extends BaseCommand {
 
   @Override
   protected int run() {
-    // What servers log is part of their work here, not of ours.
+    // The simulated servers' logs are not part of this command's output.
     ((Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)).setLevel(Level.OFF);
     if (seed != null && seeds != null) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "--seed and --seeds exclude each other",
-          "say which seeds with one of them");
+          "--seed cannot be combined with --seeds",
+          "use only one of them");
     }
     long first = seed == null ? 1 : seed;
     long last = first;
@@ -113,21 +113,21 @@ public final class SimulateCommand extends BaseCommand {
     if (last < first) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "--seeds " + seeds + " holds no seed",
+          "--seeds " + seeds + " is an empty range",
           "write the smaller number first: --seeds " + last + ".." + first);
     }
     if (jobs < 1) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "--jobs " + jobs + " is below 1");
     }
-    if (jobs > MOST_JOBS) {
+    if (jobs > MAX_JOBS) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
-          "--jobs " + jobs + " is above " + MOST_JOBS,
-          "each job is a whole cluster in memory: as many as there are processors are fastest");
+          "--jobs " + jobs + " is above " + MAX_JOBS,
+          "each job holds a whole cluster in memory; one per processor is fastest");
     }
     if (faults < 0 || events < 0) {
       throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "--faults and --events cannot be below 0");
+          ErrorCode.INVALID_ARGUMENT, "--faults and --events cannot be negative");
     }
     Sum sum = new Sum();
     if (trace() || jobs == 1) {
@@ -137,7 +137,7 @@ public final class SimulateCommand extends BaseCommand {
         take(sum, outcome);
       }
     } else {
-      sideBySide(first, last, sum);
+      runInParallel(first, last, sum);
     }
     if (!trace() && faults == Integer.MAX_VALUE && events == Long.MAX_VALUE) {
       sum.failures.forEach(this::shorten);
@@ -148,8 +148,8 @@ public final class SimulateCommand extends BaseCommand {
     return sum.failed == 0 && sum.isDecided() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }
 
-  /** What is printed, and its order, does not depend on how many run at once. */
-  private void sideBySide(long first, long last, Sum sum) {
+  /** Runs the seeds in parallel. The output and its order do not depend on the number of jobs. */
+  private void runInParallel(long first, long last, Sum sum) {
     try (ExecutorService workers = Executors.newFixedThreadPool(jobs)) {
       ArrayDeque<Future<Outcome>> running = new ArrayDeque<>();
       long next = first;
@@ -185,7 +185,9 @@ public final class SimulateCommand extends BaseCommand {
     }
   }
 
-  /** Of a seed that fails: the shortest prefix that still does, and an easier run where one is. */
+  /**
+   * Prints a failing seed's shortest failing prefix, and a run with fewer faults if there is one.
+   */
   private void shorten(Outcome whole) {
     Outcome prefix = Simulation.shortest(whole);
     Optional<Outcome> simpler = Simulation.simpler(prefix);
@@ -209,10 +211,10 @@ public final class SimulateCommand extends BaseCommand {
                     prefix.violation().map(Object::toString).orElse(""),
                     struck(prefix),
                     replay(prefix, false))
-                + simpler.map(SimulateCommand::told).orElse(""));
+                + simpler.map(SimulateCommand::describeSimpler).orElse(""));
   }
 
-  private static String told(Outcome simpler) {
+  private static String describeSimpler(Outcome simpler) {
     return String.format(
         "%n  another run of this seed breaks the same invariant with its first %d faults only:%s%n"
             + "  %s%n  replay: %s",
@@ -291,7 +293,7 @@ public final class SimulateCommand extends BaseCommand {
     out().flush();
   }
 
-  /** Of all runs. */
+  /** The totals of all runs. */
   private static final class Sum {
     private long runs;
     private long failed;
@@ -302,7 +304,7 @@ public final class SimulateCommand extends BaseCommand {
     private long handOverNanos = Outcome.NONE;
     private long earlyHandOverNanos = Outcome.NONE;
 
-    /** The first ones. */
+    /** The first few failures. */
     private final List<Outcome> failures = new ArrayList<>();
 
     private long histories;
@@ -317,7 +319,7 @@ public final class SimulateCommand extends BaseCommand {
       runs++;
       if (!outcome.passed()) {
         failed++;
-        if (failures.size() < MOST_SHORTENED) {
+        if (failures.size() < MAX_SHORTENED) {
           failures.add(outcome);
         }
       }
@@ -336,7 +338,7 @@ public final class SimulateCommand extends BaseCommand {
       digest = 31 * digest + outcome.digest();
     }
 
-    /** So few histories are left open that the others tell something. */
+    /** Returns whether at most 1% of the histories are undecided. */
     boolean isDecided() {
       return undecided * 100 <= histories;
     }
@@ -375,8 +377,8 @@ public final class SimulateCommand extends BaseCommand {
           "%d schedules, %d failed; events %d acknowledged %d grants %d failovers %d digest %016x"
               + "%nsmallest hand-over gap: %s after a lease ran out, %s after one ended earlier"
               + "%nhistories checked for linearizability: %d, undecided within the budget: %d"
-              + "%nschedules that left a chunk without a good copy, checked for safety only: %d"
-              + "%nschedules by workload:%s%nfaults:%s%ntasks stopped in the middle:%s",
+              + "%nschedules that left a chunk without a healthy replica, checked for safety only: %d"
+              + "%nschedules by workload:%s%nfaults:%s%ntasks paused:%s",
           runs,
           failed,
           events,

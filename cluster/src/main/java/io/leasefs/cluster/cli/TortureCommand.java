@@ -51,7 +51,7 @@ import picocli.CommandLine.Parameters;
           leasefs torture 10m --seed 7 --faults kill,cut --ttl 2s
         """)
 public final class TortureCommand extends BaseCommand {
-  private static final long LEAST_NANOS = 1_000_000_000L;
+  private static final long MIN_NANOS = 1_000_000_000L;
 
   @Parameters(paramLabel = "DURATION", description = "How long to inject faults.")
   private String duration = "";
@@ -92,8 +92,8 @@ public final class TortureCommand extends BaseCommand {
       if (fault.isEmpty()) {
         throw new LeaseFsException(
             ErrorCode.INVALID_ARGUMENT,
-            "--faults '" + faults + "' leaves a name empty",
-            "name one or several of " + String.join(", ", Torture.faults()));
+            "--faults '" + faults + "' contains an empty name",
+            "use one or more of " + String.join(", ", Torture.faults()));
       }
       if (!Torture.faults().contains(fault)) {
         throw new LeaseFsException(
@@ -106,8 +106,8 @@ public final class TortureCommand extends BaseCommand {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, "master-cut needs several masters", "add --masters 3");
     }
-    long harmNanos = Quantities.parseDuration(duration);
-    if (harmNanos < LEAST_NANOS) {
+    long durationNanos = Quantities.parseDuration(duration);
+    if (durationNanos < MIN_NANOS) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           "DURATION: " + duration + " is too short",
@@ -115,7 +115,7 @@ public final class TortureCommand extends BaseCommand {
     }
     Torture torture =
         new Torture(
-            harmNanos,
+            durationNanos,
             LeaseTimes.parse("--ttl", ttl),
             seed,
             masters,

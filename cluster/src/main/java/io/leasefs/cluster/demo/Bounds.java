@@ -4,13 +4,13 @@ import io.leasefs.common.lease.LeaseTerms;
 import java.util.Locale;
 
 /**
- * What a demo must keep to: from what it does and T alone, never from what a run said of itself.
- * Pure.
+ * The limits that a demo must meet. They depend only on its kind and the lease TTL, never on what a
+ * run reports.
  *
- * @param gapNanos longest time without an acknowledgement, in the chunk
- * @param appendGapNanos the same of appends that may go on in a new chunk: they do not wait for the
- *     lease (protocol, section 9), and here have a second more, for machines that are busy
- * @param newPrimary true where another primary of the chunk is expected
+ * @param gapNanos the longest time without an acknowledgement in the chunk
+ * @param appendGapNanos the same for appends that may continue in a new chunk. They do not wait for
+ *     the lease (protocol section 9), and get one extra second for busy machines
+ * @param newPrimary whether the chunk must get a new primary
  */
 record Bounds(long gapNanos, long appendGapNanos, boolean newPrimary) {
   private static final long SECOND = 1_000_000_000;
@@ -30,9 +30,9 @@ record Bounds(long gapNanos, long appendGapNanos, boolean newPrimary) {
   }
 
   /**
-   * Those of kept facts.
+   * Returns the limits for saved facts.
    *
-   * @throws IllegalArgumentException where there is no such demo or no such T
+   * @throws IllegalArgumentException if the demo's name or TTL is invalid
    */
   static Bounds of(Evidence.Facts facts) {
     return of(

@@ -32,21 +32,21 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes, injects a fault in the middle of it, reads everything back and gathers the evidence. Runs
- * on the caller's thread.
+ * Injects a fault while clients write, reads everything back and gathers the evidence. Runs on the
+ * caller's thread.
  */
 public final class Demo {
-  /** What is done to whom. */
+  /** The fault to inject. */
   public enum Kind {
     /** The primary is killed. */
     FAILOVER,
-    /** The primary is frozen past its lease and woken up. */
+    /** The primary is frozen past its lease and then resumed. */
     PAUSE,
-    /** The primary is cut off from the master; it and the others still hear one another. */
+    /** The primary is cut off from the master, but still reaches its secondaries. */
     PARTITION_MASTER,
-    /** The primary is cut off from its secondaries; all still hear the master. */
+    /** The primary is cut off from its secondaries, but all still reach the master. */
     PARTITION_PEERS,
-    /** The primary is told to hand over. */
+    /** The primary is drained, so it hands over its leases. */
     DRAIN,
     /** A secondary is killed. */
     SECONDARY_KILLED,
@@ -60,8 +60,8 @@ public final class Demo {
   private static final int STAYING_CLIENTS = 2;
 
   /**
-   * What a client rests after an answer. Without it six clients and six servers fill two cores, and
-   * the gap measured is mostly the wait for a processor.
+   * A client's pause after each answer. Without it, six clients and six servers saturate two cores,
+   * and the measured gap is mostly scheduling delay.
    */
   private static final long REST_NANOS = 15 * MILLION;
 
@@ -77,10 +77,10 @@ public final class Demo {
   private String directory = "";
 
   /**
-   * A demo on this cluster.
+   * Creates a demo on this cluster.
    *
    * @param lines receives the narration, from several threads
-   * @param file a local file to write and read back; null: a random one
+   * @param file a local file to write and read back, or null for random content
    */
   Demo(Kind kind, DemoCluster cluster, Consumer<String> lines, @Nullable Path file) {
     this.kind = kind;
@@ -91,7 +91,7 @@ public final class Demo {
     this.file = file;
   }
 
-  /** Runs it; the evidence is what a {@link Verdict} is made of. */
+  /** Runs the demo and returns the evidence for a {@link Verdict}. */
   Evidence run() throws IOException, InterruptedException {
     try {
       return runWith(LeaseTerms.ofTtl(client.greeting().leaseTtlNanos()));
@@ -104,7 +104,7 @@ public final class Demo {
     cluster.check();
     var status = LeaseFs.join(client.admin().status());
     directory = createDirectory();
-    tell(
+    say(
         String.format(
             Locale.ROOT,
             "%d chunkservers are ready, and a lease lasts %.1f s. The demo's files go to %s.",
@@ -113,7 +113,7 @@ public final class Demo {
             directory));
     Optional<DemoCluster.Rehearsal> rehearsal = cluster.rehearsal();
     if (rehearsal.isPresent()) {
-      tell("Warming up the servers.");
+      say("Warming up the servers.");
       new WarmUp(cluster.clientConfig(), client, directory + "/warm-up")
           .run(Bounds.of(kind, terms), rehearsal.get());
     }
@@ -127,15 +127,15 @@ public final class Demo {
         new Writers(
             cluster.clientConfig(), stayingFile(), STAYING_CLIENTS, false, false, REST_NANOS);
     try (Story _ = new Story(client, Set.of(chunk, appendsChunk), lines)) {
-      tell(
+      say(
           String.format(
               "%d clients append to %s (chunk %s). After a failure they continue in a new chunk.",
               APPEND_CLIENTS, appendsFile(), appendsChunk));
-      tell(
+      say(
           String.format(
               "%d clients append to %s (chunk %s). They wait for that chunk's next primary.",
               STAYING_CLIENTS, stayingFile(), chunk));
-      tell(lease.holder() + " holds both leases, so it is the primary of both chunks.");
+      say(lease.holder() + " holds both leases, so it is the primary of both chunks.");
       awaitAcknowledgements(appends, staying, System.nanoTime(), 2 * SECOND, () -> {});
       if (WarmUp.needsFullSpeed(Bounds.of(kind, terms))) {
         WarmUp.awaitSteadyRate(() -> appends.count() + staying.count());
@@ -144,17 +144,17 @@ public final class Demo {
       long hit = System.nanoTime();
       hit(victim, terms);
       long limit = terms.grantorValidityNanos() + 2 * terms.heartbeatNanos();
-      WentOn wentOn = new WentOn(appends, appendsChunk);
-      awaitAcknowledgements(appends, staying, hit + limit(terms), limit + 10 * SECOND, wentOn);
+      ChunkChangeReporter reporter = new ChunkChangeReporter(appends, appendsChunk);
+      awaitAcknowledgements(appends, staying, hit + limit(terms), limit + 10 * SECOND, reporter);
       heal(victim, hit, terms);
       List<Acknowledged> acknowledged = new ArrayList<>(appends.stop());
       acknowledged.addAll(staying.stop());
       for (Writers writers : List.of(appends, staying)) {
         for (String failure : writers.failures()) {
-          tell("A client failed: " + failure);
+          say("A client failed: " + failure);
         }
       }
-      tell("Reading every record back and comparing the replicas.");
+      say("Reading every record back and comparing the replicas.");
       compareRealFile(content);
       List<Found> found = new ArrayList<>(back.records(appendsFile()));
       found.addAll(back.records(stayingFile()));
@@ -174,12 +174,12 @@ public final class Demo {
     }
   }
 
-  /** Tells when an append is acknowledged in another chunk than those before. */
-  private final class WentOn implements Runnable {
+  /** Reports when appends move to a new chunk. */
+  private final class ChunkChangeReporter implements Runnable {
     private final Writers appends;
     private String chunk;
 
-    WentOn(Writers appends, String chunk) {
+    ChunkChangeReporter(Writers appends, String chunk) {
       this.appends = appends;
       this.chunk = chunk;
     }
@@ -196,20 +196,20 @@ public final class Demo {
               .flatMap(ChunkLayout::primary)
               .map(primary -> ", whose primary is " + primary.member().server())
               .orElse("");
-      tell("Appends continue in the new chunk " + newest + at + ".");
+      say("Appends continue in the new chunk " + newest + at + ".");
       chunk = newest;
     }
   }
 
-  private void tell(String line) {
+  private void say(String line) {
     lines.accept(line);
   }
 
-  /** How long after the hit the next acknowledgements of every file are sure to be new ones. */
+  /** Returns how long after the fault an acknowledgement proves that the cluster has recovered. */
   private long limit(LeaseTerms terms) {
     return switch (kind) {
       case FAILOVER, PAUSE -> terms.heartbeatNanos();
-      // it goes on until its lease is over
+      // The primary keeps serving until its lease expires.
       case PARTITION_MASTER -> terms.grantorValidityNanos();
       case PARTITION_PEERS, SECONDARY_FROZEN -> 2 * LeaseTerms.WRITE_TIMEOUT_NANOS;
       case DRAIN, SECONDARY_KILLED -> SECOND;
@@ -266,7 +266,7 @@ public final class Demo {
     try (FileWriter writer = client.create(plainFile())) {
       writer.write(content);
     }
-    tell("Wrote " + content.length + " bytes to " + plainFile() + ".");
+    say("Wrote " + content.length + " bytes to " + plainFile() + ".");
     return content;
   }
 
@@ -275,14 +275,14 @@ public final class Demo {
       byte[] back = reader.stream().readAllBytes();
       if (!Arrays.equals(content, back)) {
         throw new LeaseFsException(
-            ErrorCode.CORRUPT, plainFile() + ": what is read back is not what was written");
+            ErrorCode.CORRUPT, plainFile() + ": the data read back differs from the data written");
       }
     }
   }
 
   /**
-   * Two files whose open chunks have the same primary, so that one hit serves both. The master
-   * spreads primaries, so tries that do not fit stay open until one fits: the next comes elsewhere.
+   * Creates two files whose open chunks have the same primary, so that one fault affects both. The
+   * master spreads primaries, so unsuitable files stay open to steer the next one elsewhere.
    */
   private AdminApi.LeaseStatus createFiles() {
     FileWriter stayingWriter = client.createWithChunk(stayingFile(), CreateOptions.DEFAULT);
@@ -321,7 +321,8 @@ public final class Demo {
     return LeaseFs.join(client.admin().chunk(handle))
         .lease()
         .orElseThrow(
-            () -> new LeaseFsException(ErrorCode.NOT_PRIMARY, path + ": nobody holds its lease"));
+            () ->
+                new LeaseFsException(ErrorCode.NOT_PRIMARY, path + ": no server holds its lease"));
   }
 
   private final List<FileWriter> openFiles = new ArrayList<>();
@@ -332,7 +333,7 @@ public final class Demo {
     if (kind != Kind.SECONDARY_KILLED && kind != Kind.SECONDARY_FROZEN) {
       return now.holder().name();
     }
-    // a secondary of both chunks, so that both files feel it
+    // Prefer a secondary of both chunks, so that both files are affected.
     List<String> members = secondaries(stayingFile(), now.holder().name());
     members.retainAll(secondaries(appendsFile(), now.holder().name()));
     if (members.isEmpty()) {
@@ -356,23 +357,23 @@ public final class Demo {
   private void hit(String victim, LeaseTerms terms) {
     switch (kind) {
       case FAILOVER, SECONDARY_KILLED -> {
-        tell("Killing " + victim + " with SIGKILL.");
+        say("Killing " + victim + " with SIGKILL.");
         cluster.kill(victim);
       }
       case PAUSE -> {
-        tell("Freezing " + victim + " with SIGSTOP.");
+        say("Freezing " + victim + " with SIGSTOP.");
         cluster.freeze(victim, terms.grantorValidityNanos() + SECOND);
       }
       case SECONDARY_FROZEN -> {
-        tell("Freezing " + victim + " with SIGSTOP.");
+        say("Freezing " + victim + " with SIGSTOP.");
         cluster.freeze(victim, limit(terms) + SECOND);
       }
       case PARTITION_MASTER -> {
-        tell("Cutting " + victim + " off from the master.");
+        say("Cutting " + victim + " off from the master.");
         fault(victim, "cut", List.of("master", "both"));
       }
       case PARTITION_PEERS -> {
-        tell("Cutting " + victim + " off from its secondaries.");
+        say("Cutting " + victim + " off from its secondaries.");
         Set<String> peers = new TreeSet<>(secondaries(stayingFile(), victim));
         peers.addAll(secondaries(appendsFile(), victim));
         for (String peer : peers) {
@@ -380,7 +381,7 @@ public final class Demo {
         }
       }
       case DRAIN -> {
-        tell("Draining " + victim + ".");
+        say("Draining " + victim + ".");
         LeaseFs.join(client.admin().drain(new ServerId(victim), false));
       }
     }
@@ -392,16 +393,16 @@ public final class Demo {
         long past = hit + terms.grantorValidityNanos() + SECOND - System.nanoTime();
         NANOSECONDS.sleep(Math.max(0, past));
         cluster.thaw(victim);
-        tell("Resuming " + victim + ". Its lease has expired, so it must refuse writes.");
-        NANOSECONDS.sleep(2 * SECOND); // what it still held back must be refused now
+        say("Resuming " + victim + ". Its lease has expired, so it must refuse writes.");
+        NANOSECONDS.sleep(2 * SECOND); // time to refuse its queued writes
       }
       case SECONDARY_FROZEN -> {
         cluster.thaw(victim);
-        tell("Resuming " + victim + ".");
+        say("Resuming " + victim + ".");
         NANOSECONDS.sleep(SECOND);
       }
       case PARTITION_MASTER, PARTITION_PEERS -> {
-        tell("Restoring the network.");
+        say("Restoring the network.");
         fault(victim, "heal", List.of());
         NANOSECONDS.sleep(SECOND);
       }
@@ -419,26 +420,26 @@ public final class Demo {
   }
 
   /**
-   * Until both files have acknowledged something after {@code from}, and a second of writing more.
+   * Waits until both files have an acknowledgement after {@code from}, and then one more second.
    *
-   * @param look done again and again meanwhile
+   * @param poll called repeatedly while waiting
    */
   private static void awaitAcknowledgements(
-      Writers appends, Writers staying, long from, long limitNanos, Runnable look)
+      Writers appends, Writers staying, long from, long limitNanos, Runnable poll)
       throws InterruptedException {
     long deadline = System.nanoTime() + limitNanos + 2 * SECOND;
     while (System.nanoTime() < deadline
         && (appends.newestAcknowledgementNanos() <= from
             || staying.newestAcknowledgementNanos() <= from)) {
-      look.run();
+      poll.run();
       NANOSECONDS.sleep(20 * MILLION);
     }
-    look.run();
+    poll.run();
     NANOSECONDS.sleep(SECOND);
-    look.run();
+    poll.run();
   }
 
-  /** Every replica's bytes, as that very server gives them. */
+  /** Closes the open files and reads every replica directly from its server. */
   private List<Copy> copies(String path) {
     for (FileWriter open : openFiles) {
       open.close();

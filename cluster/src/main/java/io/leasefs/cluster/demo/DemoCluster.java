@@ -7,38 +7,36 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** The cluster that a demo acts on. Any thread. */
+/** The cluster that a demo acts on. May be called from any thread. */
 interface DemoCluster extends AutoCloseable {
   LeaseFsConfig clientConfig();
 
   /**
-   * Makes sure that harm can be done at all, before anything is written.
+   * Checks that faults can be injected, before anything is written.
    *
-   * @throws LeaseFsException PERMISSION where it cannot
+   * @throws LeaseFsException with PERMISSION if they cannot
    */
   void check();
 
-  /**
-   * How servers that have just been started may be warmed up; absent where they are long at work.
-   */
+  /** Returns the means to warm up newly started servers, or empty if they were already running. */
   Optional<Rehearsal> rehearsal();
 
-  /** What only a cluster made for the demo allows. */
+  /** Operations that only a demo's own cluster allows. */
   interface Rehearsal {
-    /** SIGKILL, and a new start; returns once it serves. */
+    /** Kills and restarts a server, and waits until it is ready. */
     void killAndRestart(String server);
   }
 
-  /** SIGKILL. */
+  /** Kills a server with SIGKILL. */
   void kill(String server);
 
-  /** It stands still as a whole, at least this long. */
+  /** Freezes a server for at least this long. */
   void freeze(String server, long nanos);
 
-  /** It goes on where it stood, or has done so; at least the time of {@link #freeze} after that. */
+  /** Resumes a frozen server, or waits until the time given to {@link #freeze} has resumed it. */
   void thaw(String server);
 
-  /** What every server recorded, the dead ones too. */
+  /** Returns the events of all servers, including dead ones. */
   List<ClusterEvent> recordedEvents() throws IOException;
 
   @Override

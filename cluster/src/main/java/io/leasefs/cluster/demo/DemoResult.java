@@ -6,7 +6,7 @@ import java.util.Map;
 /**
  * The outcome of a demo.
  *
- * @param summary what was measured, for people
+ * @param summary the measurements as text
  * @param fields the same for {@code --json}
  * @param failures one line for each check that failed
  */

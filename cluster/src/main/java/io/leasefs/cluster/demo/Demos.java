@@ -7,18 +7,18 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Sets a demo up, runs it, keeps its evidence and judges. One thread. */
+/** Sets up a demo, runs it, saves its evidence and checks it. Not thread-safe. */
 public final class Demos {
   private final Consumer<String> lines;
   private final @Nullable Path file;
   private final @Nullable Path evidence;
 
   /**
-   * What all demos of one command share.
+   * Takes the options that all demos of one command share.
    *
    * @param lines receives the narration, from several threads
-   * @param file local file to write and read back; null: a random one
-   * @param evidence where to keep the evidence; null: nowhere
+   * @param file a local file to write and read back, or null for random content
+   * @param evidence the directory in which to save the evidence, or null
    */
   public Demos(Consumer<String> lines, @Nullable Path file, @Nullable Path evidence) {
     this.lines = lines;
@@ -26,24 +26,24 @@ public final class Demos {
     this.evidence = evidence;
   }
 
-  /** A verdict and which demo it is of. */
+  /** A demo's name and its verdict. */
   public record Judged(String demo, Verdict verdict) {}
 
-  /** Judges kept evidence. */
-  public static Judged judge(Path folder) throws IOException {
-    Evidence read = new EvidenceFolder(folder).read();
+  /** Checks saved evidence. */
+  public static Judged judge(Path directory) throws IOException {
+    Evidence read = new EvidenceFolder(directory).read();
     return new Judged(read.facts().demo(), Verdict.of(read));
   }
 
-  /** On a cluster of its own: one master, four chunkservers. */
+  /** Runs a demo on its own cluster. */
   public Verdict onOwn(Demo.Kind kind, DemoStage stage) throws IOException, InterruptedException {
     return run(new Demo(kind, new MiniDemoCluster(stage.cluster()), lines, file));
   }
 
-  /** On a cluster that runs already. */
-  public Verdict onRunning(Demo.Kind kind, LeaseFsConfig config, Optional<Path> folder)
+  /** Runs a demo on a cluster that is already running. */
+  public Verdict onRunning(Demo.Kind kind, LeaseFsConfig config, Optional<Path> directory)
       throws IOException, InterruptedException {
-    try (RunningDemoCluster cluster = new RunningDemoCluster(config, folder, lines)) {
+    try (RunningDemoCluster cluster = new RunningDemoCluster(config, directory, lines)) {
       return run(new Demo(kind, cluster, lines, file));
     }
   }

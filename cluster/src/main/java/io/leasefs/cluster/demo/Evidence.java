@@ -8,15 +8,15 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Everything that a verdict needs, from both servers' own records and the clients'. All times are
- * CLOCK_MONOTONIC of the one machine, nanoseconds.
+ * The servers' and clients' records from which a verdict is computed. All times are nanoseconds of
+ * the machine's CLOCK_MONOTONIC.
  *
- * @param facts what was done, under which terms
- * @param acknowledged records that a client was told are safe
- * @param refused records of which a client knows that they are not in the file
- * @param found records read back, in the order of the file
- * @param copies every replica of every chunk of the files, read from its disk
- * @param events of all servers
+ * @param facts the injected fault and the lease terms
+ * @param acknowledged the acknowledged records
+ * @param refused the records that were definitely not applied
+ * @param found the records read back, in file order
+ * @param copies every replica of the files' chunks, read from its server
+ * @param events the events of all servers
  */
 public record Evidence(
     Facts facts,
@@ -26,7 +26,8 @@ public record Evidence(
     List<Copy> copies,
     List<ClusterEvent> events) {
   /**
-   * Path suffix of the file whose appends may go on in a new chunk when the primary falls silent.
+   * Path suffix of the file whose appends may continue in a new chunk if the primary is
+   * unresponsive.
    */
   public static final String APPENDS = "/appends";
 
@@ -34,19 +35,19 @@ public record Evidence(
   public static final String STAYING = "/staying";
 
   /**
-   * What was done.
+   * The injected fault and the lease terms.
    *
    * @param demo failover, pause, partition, drain or secondary
-   * @param chunk whose primary was hit, or whose member
-   * @param victim the server that was hit
-   * @param hitAtNanos when
-   * @param ttlNanos T
-   * @param heartbeatNanos h
-   * @param grantorNanos T_G
-   * @param gapLimitNanos longest time without an acknowledgement in the chunk, for people: the
-   *     verdict has {@link Bounds} of its own
-   * @param appendGapLimitNanos longest time without an acknowledged append in the other file
-   * @param newPrimary true where another primary of this chunk is expected
+   * @param chunk the chunk whose primary or secondary got the fault
+   * @param victim the server that got the fault
+   * @param hitAtNanos the time of the fault
+   * @param ttlNanos T, the lease TTL
+   * @param heartbeatNanos h, the heartbeat interval
+   * @param grantorNanos T_G, how long the master considers a lease valid
+   * @param gapLimitNanos the limit on the time without an acknowledgement in the chunk;
+   *     informational, because the verdict computes its own {@link Bounds}
+   * @param appendGapLimitNanos the same limit for appends to the other file
+   * @param newPrimary whether this chunk must get a new primary
    */
   public record Facts(
       String demo,
@@ -70,17 +71,17 @@ public record Evidence(
   }
 
   /**
-   * A record that a client was told is safe.
+   * An acknowledged record.
    *
-   * @param file which of the demo's files
-   * @param client 0, 1, 2 ...
-   * @param number 1, 2, 3 ... per client; each is sent when the one before it is answered
-   * @param submittedNanos when it was sent for the first time
-   * @param offset its first byte in the file
-   * @param chunk that holds it
-   * @param version under which it was acknowledged
-   * @param serial its place in the chunk's order
-   * @param atNanos when the client was told
+   * @param file its file
+   * @param client its client, counted from 0
+   * @param number counted from 1 per client; each is sent after the previous one is answered
+   * @param submittedNanos when it was first sent
+   * @param offset its offset in the file
+   * @param chunk the chunk that holds it
+   * @param version the chunk version in which it was acknowledged
+   * @param serial its position in the chunk's order
+   * @param atNanos when the client received the acknowledgement
    */
   public record Acknowledged(
       String file,
@@ -98,7 +99,7 @@ public record Evidence(
     }
   }
 
-  /** A record of which its client never learnt what became of it. */
+  /** A record whose outcome its client never learned. */
   public record Unanswered(String file, int client, long number, long submittedNanos) {
     public Unanswered {
       requireNonNull(file, "file");
@@ -119,7 +120,7 @@ public record Evidence(
     }
   }
 
-  /** One replica as found on its disk after the end. */
+  /** One replica as read at the end of the run. */
   public record Copy(String chunk, String server, long lengthBytes, String checksum) {
     public Copy {
       requireNonNull(chunk, "chunk");

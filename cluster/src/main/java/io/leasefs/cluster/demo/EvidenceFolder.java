@@ -23,22 +23,21 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Evidence as files that anyone can read: {@code facts.json}, and JSON lines in {@code
- * acknowledged.jsonl}, {@code refused.jsonl}, {@code found.jsonl}, {@code copies.jsonl} and {@code
- * events.jsonl}.
+ * Stores evidence in a directory: {@code facts.json}, and JSON lines in {@code acknowledged.jsonl},
+ * {@code refused.jsonl}, {@code found.jsonl}, {@code copies.jsonl} and {@code events.jsonl}.
  */
 final class EvidenceFolder {
   private static final Gson GSON = new Gson();
 
-  private final Path folder;
+  private final Path directory;
 
-  EvidenceFolder(Path folder) {
-    this.folder = folder;
+  EvidenceFolder(Path directory) {
+    this.directory = directory;
   }
 
   void write(Evidence evidence) throws IOException {
-    Files.createDirectories(folder);
-    Files.writeString(folder.resolve("facts.json"), GSON.toJson(evidence.facts()) + "\n");
+    Files.createDirectories(directory);
+    Files.writeString(directory.resolve("facts.json"), GSON.toJson(evidence.facts()) + "\n");
     lines("acknowledged.jsonl", evidence.acknowledged(), GSON::toJson);
     lines("refused.jsonl", evidence.refused(), GSON::toJson);
     lines("found.jsonl", evidence.found(), GSON::toJson);
@@ -48,7 +47,7 @@ final class EvidenceFolder {
 
   private <T> void lines(String name, List<T> values, Function<T, String> toJson)
       throws IOException {
-    try (BufferedWriter out = Files.newBufferedWriter(folder.resolve(name))) {
+    try (BufferedWriter out = Files.newBufferedWriter(directory.resolve(name))) {
       for (T value : values) {
         out.write(toJson.apply(value));
         out.newLine();
@@ -57,19 +56,19 @@ final class EvidenceFolder {
   }
 
   /**
-   * Reads all of it.
+   * Reads the evidence.
    *
-   * @throws LeaseFsException where a file is missing, or a line is not what it should be
+   * @throws LeaseFsException if a file is missing or a line is malformed
    */
   Evidence read() throws IOException {
     List<Facts> facts = parse("facts.json", text -> of(text, Facts.class));
     if (facts.size() != 1) {
-      throw unreadable(folder.resolve("facts.json"), 1, facts.size() + " lines, not one");
+      throw unreadable(directory.resolve("facts.json"), 1, facts.size() + " lines, not one");
     }
     try {
       Bounds _ = Bounds.of(facts.getFirst());
     } catch (IllegalArgumentException e) {
-      throw unreadable(folder.resolve("facts.json"), 1, String.valueOf(e.getMessage()));
+      throw unreadable(directory.resolve("facts.json"), 1, String.valueOf(e.getMessage()));
     }
     return new Evidence(
         facts.getFirst(),
@@ -85,15 +84,15 @@ final class EvidenceFolder {
   }
 
   private <T> List<T> parse(String name, Function<String, T> fromJson) throws IOException {
-    Path file = folder.resolve(name);
+    Path file = directory.resolve(name);
     List<String> lines;
     try {
       lines = Files.readAllLines(file);
     } catch (NoSuchFileException e) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND,
-          folder + ": no " + name + ", so this is not the evidence of a demo",
-          "make it with 'leasefs demo failover --evidence " + folder + "'");
+          directory + ": no " + name + ", so this is not the evidence of a demo",
+          "create it with 'leasefs demo failover --evidence " + directory + "'");
     } catch (CharacterCodingException e) {
       throw unreadable(file, 1, "not UTF-8 text");
     }
@@ -101,7 +100,7 @@ final class EvidenceFolder {
     for (String line : lines) {
       try {
         values.add(fromJson.apply(line));
-      } catch (RuntimeException e) { // of the reader of JSON, or of a constructor that checks
+      } catch (RuntimeException e) { // Thrown by the JSON parser or by a validating constructor.
         Throwable cause = e.getCause() == null ? e : e.getCause();
         throw unreadable(file, values.size() + 1, String.valueOf(cause.getMessage()));
       }
@@ -114,7 +113,7 @@ final class EvidenceFolder {
         ErrorCode.INVALID_ARGUMENT, file + ":" + line + ": cannot be read: " + why);
   }
 
-  /** Events of one server's {@code events.jsonl}; a torn last line is left out. */
+  /** Reads one server's {@code events.jsonl}, skipping a torn last line. */
   static List<ClusterEvent> readEvents(Path file) throws IOException {
     List<ClusterEvent> events = new ArrayList<>();
     for (String line : Files.readAllLines(file)) {

@@ -24,49 +24,49 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Harm to a mini-cluster's servers, drawn from a seed: what, whom, when and for how long. At most
- * {@link #AT_ONCE} chunkservers suffer at a time, and one master beside them. The kinds come in
- * shuffled rounds. One thread.
+ * Injects faults into a mini-cluster's servers. A seed determines their kinds, targets, times and
+ * durations. At most {@link #AT_ONCE} chunkservers and one master are faulty at a time. The kinds
+ * are injected in shuffled rounds. Not thread-safe.
  */
 final class Harms {
-  /** What can be done. */
+  /** A kind of fault. */
   enum Kind {
-    /** SIGKILL, and started again later. */
+    /** SIGKILL, with a restart later. */
     KILL,
     /** SIGSTOP, SIGCONT later. */
     FREEZE,
-    /** Messages from, to, or from and to one party are dropped: the master, a peer, all clients. */
+    /** Drops messages from, to, or both from and to the master, one peer or all clients. */
     CUT,
-    /** Messages from, to, or from and to one party take longer, by up to T. */
+    /** Delays such messages by up to the lease TTL. */
     DELAY,
     /** Every write and fsync takes longer. */
     SLOW_DISK,
-    /** Writes find no space. */
+    /** Writes fail with no space left. */
     FULL_DISK,
-    /** SIGKILL of the master, and started again later. */
+    /** SIGKILL of a master, with a restart later. */
     MASTER_KILL,
-    /** SIGSTOP of the master, SIGCONT later. */
+    /** SIGSTOP of a master, SIGCONT later. */
     MASTER_FREEZE,
     /** A master is cut off from the other masters. */
     MASTER_CUT,
-    /** From the start to the end: see {@link WrongClocks}. */
+    /** Clock drift throughout the run; see {@link WrongClocks}. */
     WRONG_CLOCKS;
 
     boolean isOfMaster() {
       return this == MASTER_KILL || this == MASTER_FREEZE || this == MASTER_CUT;
     }
 
-    /** As users write it. */
+    /** Returns the name used on the command line. */
     String text() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }
 
-  /** When a server's process was dead for certain; {@link System#nanoTime}. */
+  /** The {@link System#nanoTime} by which a server's process was certainly dead. */
   record Death(String server, long atNanos) {}
 
   private static final int AT_ONCE = 2;
-  private static final Duration ORDER_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
 
   /** How long a run may be extended, in lease TTLs, until every kind has been injected. */
   private static final int MAX_EXTENSION_TTLS = 40;
@@ -83,12 +83,12 @@ final class Harms {
   private final Rounds<Kind> rounds;
   private final Consumer<String> story;
   private final TreeMap<Long, Healing> healings = new TreeMap<>();
-  private final Set<String> suffering = new TreeSet<>();
+  private final Set<String> faulty = new TreeSet<>();
   private final Map<Kind, Integer> counts = new EnumMap<>(Kind.class);
   private final List<Death> deaths = new ArrayList<>();
   private final List<String> unhealed = new ArrayList<>();
 
-  /** {@code story} gets a line for each harm. */
+  /** {@code story} receives a line for each fault. */
   Harms(
       MiniCluster cluster,
       RaftLinks links,
@@ -107,11 +107,11 @@ final class Harms {
   }
 
   /**
-   * Injects faults until the given time and the end of the first round, or until a server does not
-   * come up again. Then it heals what it can.
+   * Injects faults until the given time and the end of the first round, or until a server fails to
+   * restart. Then reverts all faults that it can.
    */
   void run(long endNanos) throws InterruptedException {
-    long nextHarm = kinds.isEmpty() ? endNanos : System.nanoTime();
+    long nextFault = kinds.isEmpty() ? endNanos : System.nanoTime();
     while (unhealed.isEmpty()) {
       long now = System.nanoTime();
       long untilNanos =
@@ -120,11 +120,11 @@ final class Harms {
         heal();
       } else if (now - untilNanos >= 0) {
         break;
-      } else if (nextHarm - now <= 0) {
-        harm(now);
-        nextHarm = now + drawn(terms.ttlNanos() / 10, terms.ttlNanos());
+      } else if (nextFault - now <= 0) {
+        injectNext(now);
+        nextFault = now + drawn(terms.ttlNanos() / 10, terms.ttlNanos());
       } else {
-        long wake = Math.min(nextHarm, untilNanos);
+        long wake = Math.min(nextFault, untilNanos);
         wake = healings.isEmpty() ? wake : Math.min(wake, healings.firstKey());
         TimeUnit.NANOSECONDS.sleep(wake - now);
       }
@@ -138,76 +138,77 @@ final class Harms {
     return from + (long) (random.nextDouble() * (to - from));
   }
 
-  private void harm(long now) {
-    List<ServerChild> well =
-        cluster.chunkServers().stream().filter(c -> !suffering.contains(c.name())).toList();
-    boolean tooMany = cluster.chunkServers().size() - well.size() >= AT_ONCE;
-    boolean masterSuffers =
-        cluster.masters().stream().map(ServerChild::name).anyMatch(suffering::contains);
+  private void injectNext(long now) {
+    List<ServerChild> healthy =
+        cluster.chunkServers().stream().filter(c -> !faulty.contains(c.name())).toList();
+    boolean tooMany = cluster.chunkServers().size() - healthy.size() >= AT_ONCE;
+    boolean masterFaulty =
+        cluster.masters().stream().map(ServerChild::name).anyMatch(faulty::contains);
     Optional<Kind> next =
         rounds.remaining().stream()
-            .filter(kind -> kind.isOfMaster() ? !masterSuffers : !tooMany)
+            .filter(kind -> kind.isOfMaster() ? !masterFaulty : !tooMany)
             .findFirst();
     if (next.isEmpty()) {
       return;
     }
     Kind kind = next.get();
     boolean ofMaster = kind.isOfMaster();
-    ServerChild victim = ofMaster ? chooseMaster() : well.get(random.nextInt(well.size()));
+    ServerChild victim = ofMaster ? chooseMaster() : healthy.get(random.nextInt(healthy.size()));
     String name = victim.name();
     long lasts = drawn(terms.heartbeatNanos(), 2 * terms.grantorValidityNanos());
     switch (kind) {
       case KILL -> {
         kill(victim);
         healings.put(now + lasts, new Healing(name, () -> cluster.restart(victim)));
-        told(kind, name, "");
+        recordFault(kind, name, "");
       }
       case MASTER_KILL -> {
         kill(victim);
         long soon = drawn(0, terms.ttlNanos());
         healings.put(now + soon, new Healing(name, cluster::startMaster));
-        told(kind, name, "");
+        recordFault(kind, name, "");
       }
       case FREEZE, MASTER_FREEZE -> {
         victim.freeze();
-        long stands = ofMaster ? drawn(0, terms.ttlNanos()) : lasts;
-        healings.put(now + stands, new Healing(name, victim::thaw));
-        told(kind, name, " for " + stands / MILLION + " ms");
+        long frozenNanos = ofMaster ? drawn(0, terms.ttlNanos()) : lasts;
+        healings.put(now + frozenNanos, new Healing(name, victim::thaw));
+        recordFault(kind, name, " for " + frozenNanos / MILLION + " ms");
       }
       case MASTER_CUT -> {
         links.isolate(victim);
         healings.put(now + lasts, new Healing(name, () -> links.reconnect(victim)));
-        told(kind, name, " for " + lasts / MILLION + " ms");
+        recordFault(kind, name, " for " + lasts / MILLION + " ms");
       }
       case CUT -> {
         String party = party(name);
         String direction = direction();
         if (inject(name, "cut", List.of(party, direction), now + lasts)) {
-          told(kind, name, " from " + party + " " + direction);
+          recordFault(kind, name, " from " + party + " " + direction);
         }
       }
       case DELAY -> {
         String party = party(name);
         String direction = direction();
-        // as often between 1 and 10 ms as between 100 ms and 1 s
-        double most = (double) terms.ttlNanos() / MILLION;
-        String millis = Long.toString((long) Math.pow(most, random.nextDouble()));
+        // Log-uniform: 1 to 10 ms is as likely as 100 ms to 1 s.
+        double maxMillis = (double) terms.ttlNanos() / MILLION;
+        String millis = Long.toString((long) Math.pow(maxMillis, random.nextDouble()));
         if (inject(name, "delay", List.of(party, millis, direction), now + lasts)) {
-          told(kind, name, " from " + party + " " + direction + " by " + millis + " ms");
+          recordFault(kind, name, " from " + party + " " + direction + " by " + millis + " ms");
         }
       }
       case SLOW_DISK -> {
         String delay = Long.toString(drawn(1, 100));
         if (inject(name, "slow-disk", List.of(delay), now + lasts)) {
-          told(kind, name, " by " + delay + " ms");
+          recordFault(kind, name, " by " + delay + " ms");
         }
       }
       case FULL_DISK -> {
         if (inject(name, "full-disk", List.of(), now + lasts)) {
-          told(kind, name, "");
+          recordFault(kind, name, "");
         }
       }
-      case WRONG_CLOCKS -> throw new IllegalStateException("not a moment's harm");
+      case WRONG_CLOCKS ->
+          throw new IllegalStateException("wrong clocks are set at start-up, not injected");
     }
   }
 
@@ -216,9 +217,9 @@ final class Harms {
    * that timed out may still take effect.
    */
   private boolean inject(String name, String command, List<String> arguments, long healAtNanos) {
-    suffering.add(name);
+    faulty.add(name);
     healings.put(healAtNanos, new Healing(name, () -> healFaults(name)));
-    return order(name, command, arguments);
+    return sendCommand(name, command, arguments);
   }
 
   /** Prefers the leader, whose faults matter most. */
@@ -230,8 +231,8 @@ final class Harms {
     return random.nextBoolean() ? cluster.leader() : masters.get(random.nextInt(masters.size()));
   }
 
-  private void told(Kind kind, String server, String more) {
-    suffering.add(server);
+  private void recordFault(Kind kind, String server, String more) {
+    faulty.add(server);
     counts.merge(kind, 1, Integer::sum);
     var _ = rounds.done(kind);
     story.accept(kind.text() + " " + server + more);
@@ -262,12 +263,12 @@ final class Harms {
       unhealed.add(line);
       story.accept(line);
     }
-    suffering.remove(healing.server());
+    faulty.remove(healing.server());
   }
 
   private void healFaults(String name) {
-    if (!order(name, "heal", List.of())) {
-      // who cannot be told loses its faults with its process
+    if (!sendCommand(name, "heal", List.of())) {
+      // If the command fails, a restart clears the faults.
       cluster
           .chunkServer(name)
           .ifPresent(
@@ -278,15 +279,17 @@ final class Harms {
     }
   }
 
-  /** False where it could not be told. The master is not needed for this: it may be away. */
-  private boolean order(String name, String command, List<String> arguments) {
+  /**
+   * Sends a fault command and returns whether it succeeded. The master may be down and is not used.
+   */
+  private boolean sendCommand(String name, String command, List<String> arguments) {
     ServerChild server = cluster.chunkServer(name).orElseThrow();
     LeaseFsConfig config = cluster.clientConfig();
-    try (LeaseFs client = LeaseFs.connect(config.withTimeout(ORDER_TIMEOUT))) {
+    try (LeaseFs client = LeaseFs.connect(config.withTimeout(COMMAND_TIMEOUT))) {
       List<String> _ = LeaseFs.join(client.chunkServer(server.address()).fault(command, arguments));
       return true;
     } catch (LeaseFsException e) {
-      story.accept(name + " could not be told to " + command + ": " + e.getMessage());
+      story.accept(name + " did not confirm the command '" + command + "': " + e.getMessage());
       return false;
     }
   }
@@ -296,7 +299,7 @@ final class Harms {
     return Map.copyOf(counts);
   }
 
-  /** A line for each server that did not come up again. */
+  /** Returns a line for each server that failed to restart. */
   List<String> unhealed() {
     return List.copyOf(unhealed);
   }

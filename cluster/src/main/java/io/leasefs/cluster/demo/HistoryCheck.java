@@ -14,16 +14,15 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Whether what writers were told and what readers saw meanwhile can have happened one operation at
- * a time, by the same checks as in the simulator. Pure.
+ * Checks that the writers' and readers' observations are linearizable, with the simulator's checks.
  *
- * @param reads that met the end of their file
- * @param failedReads that got no answer
- * @param staleReads default reads that saw less than what had been acknowledged or seen when they
- *     were called, as far as the protocol allows it
- * @param histories pieces of files' histories that were judged
- * @param undecided of how many it was not found out within the budget
- * @param failures what is wrong, a line each
+ * @param reads reads that reached the end of their file
+ * @param failedReads reads that got no answer
+ * @param staleReads default reads that missed data acknowledged or read before their call, within
+ *     what the protocol allows
+ * @param histories the number of history windows checked
+ * @param undecided how many of them exceeded the budget
+ * @param failures one line for each failed check
  */
 public record HistoryCheck(
     long reads,
@@ -32,24 +31,24 @@ public record HistoryCheck(
     long histories,
     long undecided,
     List<String> failures) {
-  /** Of so many pieces one may stay undecided. */
+  /** One in this many windows may remain undecided. */
   private static final long UNDECIDED_ONE_IN = 100;
 
-  /** More examples of the same say nothing new. */
-  private static final int MOST_TOLD = 3;
+  /** The most examples listed for one failure. */
+  private static final int MAX_EXAMPLES = 3;
 
   public HistoryCheck {
     failures = List.copyOf(failures);
   }
 
   /**
-   * All that was done, and told of it.
+   * Everything that the clients did and observed.
    *
-   * @param beganNanos from here times are counted, for people
-   * @param grantorNanos T_G
-   * @param writesOn files whose appends may go on in a new chunk, so that there are early seals
-   * @param found in the end, in the order of each file
-   * @param unreadable what could not be read in the end
+   * @param beganNanos the origin of the times in reports
+   * @param grantorNanos T_G, how long the master considers a lease valid
+   * @param writesOn files whose appends may continue in a new chunk, which causes early seals
+   * @param found the records of the final read, in file order
+   * @param unreadable what the final read could not read
    */
   record Story(
       long beganNanos,
@@ -62,10 +61,10 @@ public record HistoryCheck(
       List<Unreadable> unreadable,
       List<SeenFile> seen) {}
 
-  /** A file that could not be read from there on when all was healed. */
+  /** A file that was unreadable from this offset on after the faults had ended. */
   record Unreadable(String file, long offset, String why) {}
 
-  /** A record's name among those of its file; made into text only for people. */
+  /** Identifies a record within its file. */
   record RecordName(int client, long number) {
     @Override
     public String toString() {
@@ -74,9 +73,9 @@ public record HistoryCheck(
   }
 
   /**
-   * Judges.
+   * Checks a history.
    *
-   * @param budget for each piece of a history, in steps
+   * @param budget the search steps allowed for each window
    */
   static HistoryCheck of(Story story, long budget) {
     List<String> failures = new ArrayList<>();
@@ -101,7 +100,7 @@ public record HistoryCheck(
     return new HistoryCheck(reads, failed, stale, histories, undecided, failures);
   }
 
-  /** Acknowledgements of each chunk by (version, serial): of these no order is to be searched. */
+  /** Checks each chunk's acknowledgements in (version, serial) order, which needs no search. */
   private static void orders(List<Acknowledged> acknowledged, Consumer<String> failures) {
     Map<String, List<Acknowledged>> byChunk = new TreeMap<>();
     for (Acknowledged each : acknowledged) {
@@ -128,7 +127,7 @@ public record HistoryCheck(
         });
   }
 
-  /** A line where there is something to tell, with a few examples. */
+  /** Reports one failure with a few of its examples, if there are any. */
   static void tell(List<String> examples, String what, Consumer<String> failures) {
     if (!examples.isEmpty()) {
       failures.accept(
@@ -136,7 +135,7 @@ public record HistoryCheck(
               + ", "
               + examples.size()
               + " times: "
-              + String.join("; ", examples.subList(0, Math.min(MOST_TOLD, examples.size()))));
+              + String.join("; ", examples.subList(0, Math.min(MAX_EXAMPLES, examples.size()))));
     }
   }
 }

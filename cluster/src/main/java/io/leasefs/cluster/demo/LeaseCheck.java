@@ -6,13 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Whether one chunk ever had two primaries, by the servers' own records. Pure.
+ * Checks from the servers' own events whether a chunk ever had two primaries.
  *
- * @param tenures how many there were
- * @param earlyGrants grants to another server before the old holder's end
- * @param overlapNanos by how much, at most
- * @param closestNanos shortest time between a holder's end and the next grant to another server;
- *     {@link Long#MAX_VALUE} where there was none
+ * @param tenures the number of tenures
+ * @param earlyGrants grants to another server before the previous holder's lease ended
+ * @param overlapNanos the longest such overlap
+ * @param closestNanos the shortest time from the end of a holder's lease to the next grant to
+ *     another server, or {@link Long#MAX_VALUE} if there was none
  */
 record LeaseCheck(long tenures, long earlyGrants, long overlapNanos, long closestNanos) {
   static LeaseCheck of(List<Tenure> tenures) {
@@ -36,9 +36,9 @@ record LeaseCheck(long tenures, long earlyGrants, long overlapNanos, long closes
   }
 
   /**
-   * The longest time between a primary's first acknowledgement and a later one by a holder before
-   * it. (What clients were told does not count here: a retried record is answered by the new
-   * primary with the version under which the old one ordered it.)
+   * Returns the longest time from a primary's first acknowledgement to a later one by an earlier
+   * primary. The clients' answers cannot show this, because a new primary answers a retried record
+   * with the version in which the old one ordered it.
    */
   static long crossedAcknowledgements(String chunk, List<ClusterEvent> events) {
     List<ClusterEvent> lasts = ofKind(EventKind.HOLDER_LAST_ACKNOWLEDGEMENT, chunk, events);

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A mini-cluster of the demo's own. */
+/** A mini-cluster that was started for the demo. */
 final class MiniDemoCluster implements DemoCluster {
   private final MiniCluster cluster;
 
@@ -36,7 +36,7 @@ final class MiniDemoCluster implements DemoCluster {
 
   @Override
   public void check() {
-    // its processes are this one's children
+    // Faults are always possible, because the servers are child processes.
   }
 
   @Override
@@ -68,10 +68,10 @@ final class MiniDemoCluster implements DemoCluster {
     return readAll(cluster.folder());
   }
 
-  /** All {@code events.jsonl} below a mini-cluster's folder. */
-  static List<ClusterEvent> readAll(Path folder) throws IOException {
+  /** Reads every server's {@code events.jsonl} in a mini-cluster's directory. */
+  static List<ClusterEvent> readAll(Path directory) throws IOException {
     List<ClusterEvent> events = new ArrayList<>();
-    try (Stream<Path> servers = Files.list(folder)) {
+    try (Stream<Path> servers = Files.list(directory)) {
       for (Path server : (Iterable<Path>) servers.sorted()::iterator) {
         Path recorded = server.resolve("events.jsonl");
         if (Files.exists(recorded)) {

@@ -18,7 +18,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/** What is there after the harm: the records of a file, and the bytes of each of its replicas. */
+/** Reads a file's records, and the bytes of each of its replicas, after the faults have ended. */
 final class ReadBack {
   private final LeaseFs client;
 
@@ -26,14 +26,16 @@ final class ReadBack {
     this.client = client;
   }
 
-  /** Every record of the file, in its order. */
+  /** Returns every record of the file, in order. */
   List<Found> records(String path) {
     List<Found> found = new ArrayList<>();
     records(path, found);
     return found;
   }
 
-  /** The same into a list, which has all records before the first that cannot be read. */
+  /**
+   * Adds the records to a list. After a failure, it holds those before the first unreadable one.
+   */
   void records(String path, List<Found> found) {
     try (FileReader reader = client.open(path)) {
       byte[] piece = new byte[Writers.RECORD_BYTES * 1024];
@@ -51,12 +53,12 @@ final class ReadBack {
         filled -= whole;
       }
       if (filled > 0) {
-        found.add(new Found(path, -1, offset, offset)); // half a record is none
+        found.add(new Found(path, -1, offset, offset)); // a partial record is invalid
       }
     }
   }
 
-  /** Every replica's bytes, as that very server gives them; servers that are gone are left out. */
+  /** Reads every replica directly from its server, skipping unreachable servers. */
   List<Copy> copies(String path) {
     List<Copy> copies = new ArrayList<>();
     for (ChunkLayout chunk : client.layout(path).chunks()) {

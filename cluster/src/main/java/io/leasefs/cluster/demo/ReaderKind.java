@@ -2,16 +2,16 @@ package io.leasefs.cluster.demo;
 
 import io.leasefs.common.api.ChunkApi.ReadMode;
 
-/** The ways to read a file, and what each promises (protocol, section 7). */
+/** The ways to read a file, and the guarantee of each (protocol section 7). */
 enum ReaderKind {
-  /** As somebody who follows a file: opened once, its layout as of up to T ago. */
+  /** Opens the file once and follows it, so its layout may be up to one lease TTL old. */
   KEPT("kept open", ReadMode.DEFAULT),
-  /** As {@code leasefs cat}: a new client for each read. */
+  /** Uses a new client for each read, like {@code leasefs cat}. */
   FRESH("opened anew", ReadMode.DEFAULT),
   STRICT("strict", ReadMode.STRICT),
   STALE_OK("stale ok", ReadMode.STALE_OK);
 
-  /** Any state that once was. */
+  /** The read may return any earlier state. */
   static final long ANY_AGE = Long.MAX_VALUE;
 
   private final String text;
@@ -27,12 +27,12 @@ enum ReaderKind {
   }
 
   /**
-   * How old, when a read is called, the state may be that it sees. After an early seal who has an
-   * older layout may see that chunk end too early, until the gate (protocol, section 4): the old
-   * primary serves it while its lease lasts, which is less than T_G from the change of version on,
-   * and so from the first acknowledgement that it cannot know of.
+   * Returns the maximum staleness of a read at the time of its call. After an early seal, a reader
+   * with an older layout may see the chunk end too early until the gate opens (protocol section 4).
+   * The old primary serves it while its lease lasts. That is less than T_G after the version
+   * change, and so after the first acknowledgement that the old primary cannot know of.
    *
-   * @param writesOn true where appends go on in a new chunk, so that there are early seals
+   * @param writesOn whether appends continue in a new chunk, which causes early seals
    */
   long oldestNanos(boolean writesOn, long grantorNanos) {
     return switch (this) {
@@ -42,7 +42,6 @@ enum ReaderKind {
     };
   }
 
-  /** For people. */
   @Override
   public String toString() {
     return text;

@@ -16,25 +16,25 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Clients that read one file while it is being written: one of each {@link ReaderKind}, each on a
- * thread of its own. Each reads on from a little before where it has been, to the end of the file,
- * and now and then looks again at something that it has seen before.
+ * Clients that read one file while it is being written: one of each {@link ReaderKind}, each on its
+ * own thread. Each reads from shortly before its last position to the end of the file, and
+ * occasionally rereads an earlier part.
  *
- * <p>All times are {@link System#nanoTime} of this one process, that is CLOCK_MONOTONIC: writers
- * and readers are its threads, so the intervals of all of them can be compared. Wrong clocks are
- * the servers' only, bent inside their own processes.
+ * <p>All times are this process's {@link System#nanoTime} (CLOCK_MONOTONIC). Writers and readers
+ * are its threads, so their intervals are comparable. Clock faults affect only the servers'
+ * processes.
  */
 final class Readers {
-  /** So long for a read under harm; the next one may find a way. */
+  /** Limits a read during faults. The next read may succeed. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private static final long JOIN_MILLIS = 60_000;
-  private static final int ROOM_BYTES = 256 * Writers.RECORD_BYTES;
-  private static final int MOST_AGAIN = 8;
-  private static final int LOOKS_BACK_ONE_IN = 8;
+  private static final int BUFFER_BYTES = 256 * Writers.RECORD_BYTES;
+  private static final int MAX_OVERLAP_RECORDS = 8;
+  private static final int REREAD_ONE_IN = 8;
   private static final int LONG_RESTS_ONE_IN = 40;
 
-  /** Times the rest between two reads, at most. */
+  /** The longest pause, as a multiple of the usual pause between reads. */
   private static final int LONG_REST = 20;
 
   private final LeaseFsConfig config;
@@ -45,10 +45,10 @@ final class Readers {
   private final Map<ReaderKind, Long> newestCall = new ConcurrentHashMap<>();
 
   /**
-   * Starts.
+   * Starts the readers.
    *
-   * @param restNanos from an answer to the next read, in the middle of many
-   * @param seed of where they look again
+   * @param restNanos the typical pause between an answer and the next read
+   * @param seed determines their pauses and what they reread
    */
   Readers(LeaseFsConfig config, SeenFile seen, long restNanos, long seed) {
     this.config = config.withTimeout(TIMEOUT);
@@ -63,7 +63,7 @@ final class Readers {
     }
   }
 
-  /** True where every reader has got an answer to a read that it began since. */
+  /** Returns whether every reader has completed a read that started after this time. */
   boolean haveReadSince(long from) {
     Map<ReaderKind, Long> calls = new EnumMap<>(ReaderKind.class);
     calls.putAll(newestCall);
@@ -71,12 +71,12 @@ final class Readers {
         && calls.values().stream().allMatch(called -> called - from > 0);
   }
 
-  /** What they have seen so far. */
+  /** Returns what they have seen so far. */
   SeenFile seen() {
     return seen;
   }
 
-  /** Tells all to end after the read under way, and waits for them. */
+  /** Stops all readers after their current read, and waits for them. */
   void stop() throws InterruptedException {
     stopping.countDown();
     for (Thread thread : threads) {
@@ -92,7 +92,7 @@ final class Readers {
     private final ReaderKind kind;
     private final Random random;
 
-    /** Up to here it has seen the file. */
+    /** The highest offset that it has read to. */
     private long reached;
 
     Reader(ReaderKind kind, Random random) {
@@ -111,13 +111,13 @@ final class Readers {
     }
 
     /**
-     * False where it is over. Now and then it stays away so long that what it knows of the file's
-     * chunks is old.
+     * Pauses, sometimes for long enough that its cached layout is stale. Returns false once
+     * stopped.
      */
     private boolean rested() throws InterruptedException {
       boolean isLong = random.nextInt(LONG_RESTS_ONE_IN) == 0;
-      long most = isLong ? LONG_REST * restNanos : 3 * restNanos / 2;
-      return !stopping.await((long) (random.nextDouble() * most), TimeUnit.NANOSECONDS);
+      long maxNanos = isLong ? LONG_REST * restNanos : 3 * restNanos / 2;
+      return !stopping.await((long) (random.nextDouble() * maxNanos), TimeUnit.NANOSECONDS);
     }
 
     private void readAsOneClient() throws InterruptedException {
@@ -136,45 +136,45 @@ final class Readers {
     private void readOnce(FileReader reader) {
       try {
         toTheEnd(reader, System.nanoTime());
-        if (random.nextInt(LOOKS_BACK_ONE_IN) == 0) {
-          again(reader);
+        if (random.nextInt(REREAD_ONE_IN) == 0) {
+          reread(reader);
         }
       } catch (LeaseFsException e) {
-        seen.failed(); // its layout stays, as that of anybody who tries again
+        seen.failed(); // keeps its layout, like any client that retries
       }
     }
 
-    /** From a little before where it has been: should that be gone, it is noticed. */
+    /** Reads to the end from shortly before the last position, to detect a loss of those bytes. */
     private void toTheEnd(FileReader reader, long called) {
-      long back = (1L + random.nextInt(MOST_AGAIN)) * Writers.RECORD_BYTES;
+      long back = (1L + random.nextInt(MAX_OVERLAP_RECORDS)) * Writers.RECORD_BYTES;
       long at = Math.max(0, reached - back);
-      byte[] room = new byte[ROOM_BYTES];
+      byte[] buffer = new byte[BUFFER_BYTES];
       int got;
       do {
-        got = read(reader, at, room);
+        got = read(reader, at, buffer);
         at += got;
-      } while (got == room.length);
+      } while (got == buffer.length);
       ended(called, at);
       reached = Math.max(reached, at);
     }
 
-    /** A place that it has seen before: one that ends too early has lost something. */
-    private void again(FileReader reader) {
+    /** Rereads an earlier range. A short read means that data was lost. */
+    private void reread(FileReader reader) {
       long place = random.nextLong(Math.max(1, reached / Writers.RECORD_BYTES));
       long at = place * Writers.RECORD_BYTES;
-      byte[] room = new byte[(int) Math.min(ROOM_BYTES, reached - at)];
+      byte[] buffer = new byte[(int) Math.min(BUFFER_BYTES, reached - at)];
       long called = System.nanoTime();
-      int got = read(reader, at, room);
-      if (got < room.length) {
+      int got = read(reader, at, buffer);
+      if (got < buffer.length) {
         ended(called, at + got);
       }
     }
 
-    /** Fewer bytes than there is room for: there the file ends. */
-    private int read(FileReader reader, long at, byte[] room) {
-      int got = Math.max(0, reader.read(at, ByteBuffer.wrap(room)));
+    /** Reads and records the bytes at an offset. A short read means the end of the file. */
+    private int read(FileReader reader, long at, byte[] buffer) {
+      int got = Math.max(0, reader.read(at, ByteBuffer.wrap(buffer)));
       for (int from = 0; from + Writers.RECORD_BYTES <= got; from += Writers.RECORD_BYTES) {
-        seen.saw(kind, Writers.parse(seen.file(), room, from, at + from));
+        seen.saw(kind, Writers.parse(seen.file(), buffer, from, at + from));
       }
       if (got % Writers.RECORD_BYTES != 0) {
         seen.contradicts(kind + ": the file ends within a record, at " + (at + got));

@@ -13,14 +13,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Whether every acknowledged record is in its file, once and in its order. Pure.
+ * Checks that every acknowledged record is in its file exactly once and in order.
  *
- * @param lost acknowledged, and not in the file
- * @param doubled more than once in the file, or refused and in the file
- * @param outOfOrder of one client, in the file before one that it was acknowledged after; or at an
- *     offset that is not above the one before
- * @param strange no whole record, or one that nobody can have sent: each client sends one when the
- *     one before it is answered
+ * @param lost acknowledged records that are not in the file
+ * @param doubled records that are in the file more than once, or although they were refused
+ * @param outOfOrder records that follow a later one of the same client, or whose offset is not
+ *     above the previous record's
+ * @param strange malformed records, and records that no client can have sent, given that each waits
+ *     for an answer before it sends the next
  */
 record RecordCheck(long lost, long doubled, long outOfOrder, long strange) {
   private record Name(String file, int client, long number) {}
@@ -75,7 +75,7 @@ record RecordCheck(long lost, long doubled, long outOfOrder, long strange) {
         .count();
   }
 
-  /** Chunks of acknowledged records of which fewer than two replicas were compared. */
+  /** Returns the chunks of which fewer than two replicas were read, including those with none. */
   static List<String> uncompared(List<Acknowledged> acknowledged, List<Copy> copies) {
     Map<String, Set<String>> servers = new TreeMap<>();
     acknowledged.forEach(record -> servers.computeIfAbsent(record.chunk(), c -> new TreeSet<>()));
@@ -88,7 +88,7 @@ record RecordCheck(long lost, long doubled, long outOfOrder, long strange) {
         .toList();
   }
 
-  /** Chunks whose replicas are not the same. */
+  /** Returns the chunks whose replicas differ. */
   static List<String> differing(List<Copy> copies) {
     Map<String, Set<String>> contents = new TreeMap<>();
     for (Copy copy : copies) {

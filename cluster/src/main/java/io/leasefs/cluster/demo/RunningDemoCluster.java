@@ -20,28 +20,28 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * A cluster that runs already and allows faults: its servers end or freeze themselves when told to.
- * Their records are fetched over the network, and of servers that are gone from the cluster's
- * folder where it is a mini-cluster of this machine.
+ * An existing cluster that allows faults, whose servers kill or freeze themselves on command. Their
+ * events are fetched over the network. For a local mini-cluster they are read from its directory,
+ * which includes those of dead servers.
  */
 final class RunningDemoCluster implements DemoCluster {
   private static final int EVENTS_PAGE = 10_000;
   private static final long THAW_NANOS = 30_000_000_000L;
-  private static final long LOOK_NANOS = 100_000_000;
+  private static final long POLL_NANOS = 100_000_000;
 
   private final LeaseFsConfig config;
-  private final Optional<Path> folder;
+  private final Optional<Path> directory;
   private final LeaseFs client;
   private final Consumer<String> lines;
   private final List<String> killed = new ArrayList<>();
 
-  /** Records seen so far, by server; those of a server about to be killed are fetched first. */
+  /** The events fetched so far, by server. A server's events are fetched before it is killed. */
   private final Map<String, List<ClusterEvent>> fetched = new TreeMap<>();
 
-  RunningDemoCluster(LeaseFsConfig config, Optional<Path> folder, Consumer<String> lines) {
+  RunningDemoCluster(LeaseFsConfig config, Optional<Path> directory, Consumer<String> lines) {
     this.lines = lines;
     this.config = config;
-    this.folder = folder;
+    this.directory = directory;
     this.client = LeaseFs.connect(config);
   }
 
@@ -67,18 +67,18 @@ final class RunningDemoCluster implements DemoCluster {
         if (!on.isEmpty()) {
           throw new LeaseFsException(
               ErrorCode.BUSY,
-              node.server() + " has faults already: " + String.join(", ", on),
-              "end them with 'leasefs fault heal'");
+              node.server() + " already has faults: " + String.join(", ", on),
+              "clear them with 'leasefs fault heal'");
         }
       } catch (LeaseFsException e) {
-        if (!isSilence(e)) {
+        if (!isUnreachable(e)) {
           throw e;
         }
       }
     }
   }
 
-  private static boolean isSilence(LeaseFsException e) {
+  private static boolean isUnreachable(LeaseFsException e) {
     return e.code() == ErrorCode.UNREACHABLE || e.code() == ErrorCode.TIMED_OUT;
   }
 
@@ -99,7 +99,9 @@ final class RunningDemoCluster implements DemoCluster {
     LeaseFs.join(server(server).fault("freeze", List.of(Long.toString(nanos / 1_000_000))));
   }
 
-  /** It thaws itself, for a frozen server hears nobody: waits until it answers again. */
+  /**
+   * Waits until the server answers again. It resumes by itself, since it cannot receive a command.
+   */
   @Override
   public void thaw(String server) {
     long deadline = System.nanoTime() + THAW_NANOS;
@@ -108,10 +110,10 @@ final class RunningDemoCluster implements DemoCluster {
         List<String> _ = LeaseFs.join(server(server).fault("ls", List.of()));
         return;
       } catch (LeaseFsException e) {
-        if (!isSilence(e) || System.nanoTime() - deadline > 0) {
+        if (!isUnreachable(e) || System.nanoTime() - deadline > 0) {
           throw e;
         }
-        LockSupport.parkNanos(LOOK_NANOS);
+        LockSupport.parkNanos(POLL_NANOS);
       }
     }
   }
@@ -127,7 +129,10 @@ final class RunningDemoCluster implements DemoCluster {
     fetched.merge(server, all, RunningDemoCluster::joined);
   }
 
-  /** A server that came back counts its records anew: what it told before stays. */
+  /**
+   * Merges fetched events. A restarted server numbers its events anew, so the earlier ones are
+   * kept.
+   */
   private static List<ClusterEvent> joined(List<ClusterEvent> before, List<ClusterEvent> now) {
     Set<ClusterEvent> all = new LinkedHashSet<>(before);
     all.addAll(now);
@@ -136,17 +141,17 @@ final class RunningDemoCluster implements DemoCluster {
 
   @Override
   public List<ClusterEvent> recordedEvents() throws IOException {
-    if (folder.isPresent()) {
-      return MiniDemoCluster.readAll(folder.get());
+    if (directory.isPresent()) {
+      return MiniDemoCluster.readAll(directory.get());
     }
     for (NodeStatus node : LeaseFs.join(client.admin().nodes())) {
       try {
         fetch(node.server().name());
       } catch (LeaseFsException e) {
-        if (!isSilence(e)) {
+        if (!isUnreachable(e)) {
           throw e;
         }
-        // gone: what was fetched before counts
+        // The server is down, so use the events fetched earlier.
       }
     }
     List<ClusterEvent> events = new ArrayList<>();

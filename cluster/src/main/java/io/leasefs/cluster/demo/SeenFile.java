@@ -7,25 +7,25 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What all readers have seen of one file. Its records are all of one length and never change, so
- * each place is kept once (8 bytes), whoever sees it; of a read only until where it went. So an
- * hour of it fits into memory. Any thread.
+ * What all readers have seen of one file. Its records have equal length and never change, so each
+ * slot is stored once, in 8 bytes, and a read only by its end. An hour's observations therefore fit
+ * in memory. Thread-safe.
  */
 final class SeenFile {
-  /** More of them say nothing new. */
-  private static final int MOST_KEPT = 5;
+  /** The most contradictions kept as examples. */
+  private static final int MAX_EXAMPLES = 5;
 
   private static final int NUMBER_BITS = 40;
 
-  /** So that no record is 0, which stands for a place that nobody has seen. */
+  /** Added to client numbers so that no record packs to 0, which marks an unseen slot. */
   private static final int FIRST_CLIENT = 2;
 
   /**
-   * A read that met the end of the file.
+   * A read that reached the end of the file.
    *
-   * @param calledNanos before anything of it happened
-   * @param answeredNanos when the reader had all of it
-   * @param end the length of the file that it saw
+   * @param calledNanos a time before the read started
+   * @param answeredNanos when the read completed
+   * @param end the file length that it saw
    */
   record Look(ReaderKind kind, long calledNanos, long answeredNanos, long end) {}
 
@@ -47,7 +47,7 @@ final class SeenFile {
     return file;
   }
 
-  /** A reader sees a record: it must be the one that every other has seen there. */
+  /** Records that a reader saw this record. All readers must see the same one at each offset. */
   synchronized void saw(ReaderKind kind, Found record) {
     int place = Math.toIntExact(record.offset() / recordBytes);
     if (place >= records.length) {
@@ -64,10 +64,10 @@ final class SeenFile {
     }
   }
 
-  /** Something that no file can show. */
+  /** Records an impossible observation. */
   synchronized void contradicts(String what) {
     contradicted++;
-    if (contradictions.size() < MOST_KEPT) {
+    if (contradictions.size() < MAX_EXAMPLES) {
       contradictions.add(what);
     }
   }
@@ -76,19 +76,21 @@ final class SeenFile {
     looks.add(look);
   }
 
-  /** A read got no answer: availability is not what readers are for. */
+  /**
+   * Counts a read that got no answer. That is no failure, because readers do not test availability.
+   */
   synchronized void failed() {
     failed++;
   }
 
-  // ---- what came of it ---------------------------------------------------------------------
+  // ---- results ------------------------------------------------------------------------------
 
-  /** Above all places that were seen. */
+  /** Returns the highest slot seen, plus one. */
   synchronized int places() {
     return places;
   }
 
-  /** What was seen at a place. */
+  /** Returns the record seen in a slot. */
   synchronized Optional<Found> at(int place) {
     long packed = place < places ? records[place] : 0;
     long number = packed & ((1L << NUMBER_BITS) - 1);
@@ -102,12 +104,12 @@ final class SeenFile {
     return List.copyOf(looks);
   }
 
-  /** How often something was seen that no file can show. */
+  /** Returns the number of impossible observations. */
   synchronized long contradicted() {
     return contradicted;
   }
 
-  /** The first of them, for people. */
+  /** Describes the first few impossible observations. */
   synchronized List<String> contradictions() {
     return List.copyOf(contradictions);
   }

@@ -19,16 +19,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file: its records lie where they were acknowledged, seen and found in the end, and there is
- * an order of all operations that explains what each was told. Pure.
+ * Checks one file: each record has the same offset in its acknowledgement, in all reads and in the
+ * final content, and the history is linearizable.
  *
- * @param stale default reads that saw less than what was known when they were called
- * @param pieces of the history that were judged
- * @param undecided of how many of them it was not found out
+ * @param stale default reads that missed data acknowledged or read before their call
+ * @param pieces the number of history windows checked
+ * @param undecided how many of them exceeded the budget
  */
 record SeenFileCheck(long stale, long pieces, long undecided, List<String> failures) {
-  /** Appends in a piece of the history. */
-  private static final int PIECE = 256;
+  /** The number of appends in a window. */
+  private static final int WINDOW_APPENDS = 256;
 
   static SeenFileCheck of(Story story, SeenFile seen, long budget) {
     return new Judge(story, seen).judge(budget);
@@ -62,8 +62,8 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
     SeenFileCheck judge(long budget) {
       places();
       LongHistory.Result order = new LongHistory.Result(0, 0, Optional.empty());
-      if (failures.isEmpty()) { // where records do not keep their places, there is no order
-        order = LongHistory.check(appends(), reads(), PIECE, budget);
+      if (failures.isEmpty()) { // records that moved cannot be ordered
+        order = LongHistory.check(appends(), reads(), WINDOW_APPENDS, budget);
       }
       order
           .impossible()
@@ -71,7 +71,7 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
       return new SeenFileCheck(stale(), order.windows(), order.undecided(), failures);
     }
 
-    // ---- content ---------------------------------------------------------------------------
+    // ---- content ----------------------------------------------------------------------------
 
     private void places() {
       if (seen.contradicted() > 0) {
@@ -88,10 +88,10 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
       List<String> none = new ArrayList<>();
       for (Found each : seenInOrder) {
         if (each.offset() < readTo && !name(each).equals(nameAt(each.offset()))) {
-          gone.add(told(each));
+          gone.add(describe(each));
         }
         if (each.client() < 0 || refused.contains(name(each))) {
-          none.add(told(each));
+          none.add(describe(each));
         }
       }
       HistoryCheck.tell(gone, file + " has lost what readers saw", failures::add);
@@ -106,7 +106,7 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
       HistoryCheck.tell(elsewhere, file + " acknowledged records where others lie", failures::add);
     }
 
-    /** So far the file could be read in the end. */
+    /** Returns the offset up to which the final read succeeded. */
     private long readTo() {
       return story.unreadable().stream()
           .filter(each -> each.file().equals(file))
@@ -125,15 +125,15 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
     }
 
     private static RecordName name(Found record) {
-      // What is no record has no number; two of them are not told apart.
+      // Invalid records have no number, so they all compare equal.
       return new RecordName(record.client(), record.client() < 0 ? 0 : record.number());
     }
 
-    private static String told(Found record) {
+    private static String describe(Found record) {
       return (record.client() < 0 ? "no record" : name(record)) + " at " + record.offset();
     }
 
-    // ---- order -----------------------------------------------------------------------------
+    // ---- order ------------------------------------------------------------------------------
 
     private List<LongHistory.Append> appends() {
       List<LongHistory.Append> appends = new ArrayList<>();
@@ -148,7 +148,7 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
               each ->
                   unanswered.put(
                       new RecordName(each.client(), each.number()), each.submittedNanos()));
-      // Only those who read can tell where they lie, and if they do.
+      // Only reads show whether and where unanswered records were written.
       Map<RecordName, Long> places = new HashMap<>();
       for (List<Found> all : List.of(seenInOrder, List.copyOf(found.values()))) {
         all.stream()
@@ -174,7 +174,7 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
       for (Look look : seen.looks()) {
         long oldest = look.kind().oldestNanos(writesOn, story.grantorNanos());
         long called = since(look.calledNanos());
-        // A state that was the newest so long before, or at any time since.
+        // The read may return any state that was current from this time on.
         long from = Math.max(0, called - oldest);
         reads.add(
             new LongHistory.Read(
@@ -187,7 +187,7 @@ record SeenFileCheck(long stale, long pieces, long undecided, List<String> failu
       return nanos - story.beganNanos();
     }
 
-    // ---- how old ---------------------------------------------------------------------------
+    // ---- staleness --------------------------------------------------------------------------
 
     private long stale() {
       TreeMap<Long, Long> known = new TreeMap<>();

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Narrates the master's events about some chunks, from a thread of its own. */
+/** Narrates the master's events about some chunks, on a separate thread. */
 final class Story implements AutoCloseable {
-  private static final Set<EventKind> TOLD =
+  private static final Set<EventKind> NARRATED =
       Set.of(
           EventKind.SERVER_SILENT,
           EventKind.LEASE_GRANTED,
@@ -42,19 +42,19 @@ final class Story implements AutoCloseable {
             LeaseFs.join(client.admin().events(after, 1000, first ? 0 : 500_000_000L));
         for (ClusterEvent event : page) {
           after = Math.max(after, event.number());
-          if (!first && !ended && isTold(event, chunks)) {
+          if (!first && !ended && isNarrated(event, chunks)) {
             lines.accept("  master: " + EventText.describe(event));
           }
         }
         first &= !page.isEmpty();
       } catch (LeaseFsException e) {
-        return; // the demo itself tells what is wrong
+        return; // the demo reports the failure
       }
     }
   }
 
-  private static boolean isTold(ClusterEvent event, Set<String> chunks) {
-    return TOLD.contains(event.kind())
+  private static boolean isNarrated(ClusterEvent event, Set<String> chunks) {
+    return NARRATED.contains(event.kind())
         && (event.chunk().isEmpty()
             || event.chunk().filter(c -> chunks.contains(c.toString())).isPresent());
   }

@@ -10,16 +10,16 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * One server's time as primary of one chunk at one version, from both sides' records.
+ * One server's time as the primary of one chunk version, from its own and the master's events.
  *
  * @param holder the server
- * @param version of the chunk
+ * @param version the chunk version
  * @param grantedNanos when the master recorded the grant
- * @param holderEndNanos the last instant at which the holder believed itself primary: the end of
- *     its newest renewal, or earlier where it recorded that it stopped
- * @param masterEndNanos when the master recorded that the promise was over; empty: it was not
- * @param released true where the holder gave the lease back before its end
- * @param held true where the holder itself recorded that it had it: an answer may be lost
+ * @param holderEndNanos the last instant at which the holder considered itself primary: the expiry
+ *     of its newest renewal, or the earlier time at which it recorded that it stopped
+ * @param masterEndNanos when the master recorded the end of the lease, if it did
+ * @param released whether the holder released the lease before it expired
+ * @param held whether the holder recorded the grant, which may have been lost
  */
 public record Tenure(
     ServerId holder,
@@ -62,7 +62,7 @@ public record Tenure(
           }
         }
         case HOLDER_RENEWED -> {
-          // a renewal is the whole session's: it counts while this lease is held
+          // A renewal covers the whole session, so it applies while this lease is held.
           if (ofHolder && held && stopped == Long.MAX_VALUE) {
             holderEnd = Math.max(holderEnd, endOf(event));
           }

@@ -34,43 +34,44 @@ import java.util.stream.Stream;
 
 /**
  * Clients append records to several files and others read them while servers are killed, frozen,
- * cut off and starved of disk, for as long as asked; then all is healed, must work again in a
- * bounded time, and is read back. Real processes, so a seed gives the same harm in the same order,
- * not the same run. A {@link WorkloadMix} runs all other operations at the same time.
+ * partitioned and run out of disk space. After the given duration all faults are reverted, the
+ * cluster must recover in bounded time, and everything is read back. The processes are real, so a
+ * seed gives the same faults in the same order, but not the same run. A {@link WorkloadMix} runs
+ * all other operations at the same time.
  */
 public final class Torture {
   private static final long SECOND = 1_000_000_000;
   private static final int NODES = 5;
   private static final long WARM_UP_NANOS = 5 * SECOND;
-  private static final long MOST_WARM_UP_NANOS = 60 * SECOND;
+  private static final long MAX_WARM_UP_NANOS = 60 * SECOND;
   private static final int CLIENTS_PER_FILE = 3;
 
-  /** A run no longer than this goes as fast as it can. */
+  /** Runs up to this length are not throttled. */
   private static final long FAST_NANOS = 600 * SECOND;
 
-  /** About 400 bytes of memory each, when they are judged. */
-  private static final long MOST_RECORDS = 1_200_000;
+  /** Each takes about 400 bytes of memory during the checks. */
+  private static final long MAX_RECORDS = 1_200_000;
 
-  private static final long LEAST_READER_REST_NANOS = SECOND / 10;
+  private static final long MIN_READER_REST_NANOS = SECOND / 10;
 
   /** About 50 bytes of memory each. */
-  private static final long MOST_READS = 1_000_000;
+  private static final long MAX_READS = 1_000_000;
 
   private static final Duration MIN_STEP_PAUSE = Duration.ofMillis(500);
 
-  /** Of each workload; more would overflow the servers' event files. */
+  /** The limit for each workload. More would overflow the servers' event files. */
   private static final long MAX_STEPS = 2_000;
 
   private static final long CHUNK_BYTES = 1 << 20;
-  private static final String FOLDER = "/torture";
+  private static final String DIRECTORY = "/torture";
 
-  /** By file: true where appends may go on in a new chunk. */
+  /** For each file, whether appends may continue in a new chunk. */
   private static final Map<String, Boolean> FILES =
       new TreeMap<>(
           Map.of(
-              FOLDER + "/appends-1", true,
-              FOLDER + "/appends-2", true,
-              FOLDER + "/staying", false));
+              DIRECTORY + "/appends-1", true,
+              DIRECTORY + "/appends-2", true,
+              DIRECTORY + "/staying", false));
 
   private final long durationNanos;
   private final LeaseTerms terms;
@@ -82,10 +83,10 @@ public final class Torture {
   private final long beganNanos = System.nanoTime();
 
   /**
-   * Torture to come.
+   * Configures a run.
    *
-   * @param faults names of what is done, see {@link #faults}; empty: all
-   * @param lines gets seconds since the beginning and what has happened
+   * @param faults the names of the faults to inject (see {@link #faults}), or empty for all
+   * @param lines receives each progress line with the seconds since the start
    */
   public Torture(
       long durationNanos,
@@ -114,7 +115,7 @@ public final class Torture {
     this.lines = lines;
   }
 
-  /** All that can be done to servers, by name. */
+  /** Returns the names of all faults. */
   public static List<String> faults() {
     return EnumSet.allOf(Harms.Kind.class).stream().map(Harms.Kind::text).toList();
   }
@@ -190,8 +191,8 @@ public final class Torture {
     List<Writers> writers = new ArrayList<>();
     List<Readers> readers = new ArrayList<>();
     try (LeaseFs client = cluster.connect();
-        WorkloadMix mix = new WorkloadMix(cluster, FOLDER, this::tell)) {
-      var _ = client.mkdir(FOLDER, true, 0755);
+        WorkloadMix mix = new WorkloadMix(cluster, DIRECTORY, this::tell)) {
+      var _ = client.mkdir(DIRECTORY, true, 0755);
       FILES.forEach((file, writesOn) -> start(cluster, client, file, writers, readers));
       boolean _ = awaitProgress(writers, readers, System.nanoTime());
       long perSecond = warmUp(writers);
@@ -201,9 +202,9 @@ public final class Torture {
       if (fastEnough) {
         mix.start(seed, stepPause());
         harms.run(System.nanoTime() + durationNanos);
-        tell(harms.unhealed().isEmpty() ? "all is healed" : "the harm ends here");
+        tell(harms.unhealed().isEmpty() ? "all faults are reverted" : "fault injection stopped");
       } else {
-        tell("too few to prove anything: nothing is harmed");
+        tell("too few appends to prove anything: no faults are injected");
       }
       boolean converged = awaitProgress(writers, readers, System.nanoTime());
       mix.stop();
@@ -245,11 +246,11 @@ public final class Torture {
   }
 
   /**
-   * Appends a second, once there are enough, or when there should be: processes that have just
-   * begun are slow, and on a machine that is busy for long.
+   * Returns the appends per second once they reach the minimum or the warm-up times out. New
+   * processes are slow, and stay so for long on a busy machine.
    */
   private static long warmUp(List<Writers> writers) throws InterruptedException {
-    long deadline = System.nanoTime() + MOST_WARM_UP_NANOS;
+    long deadline = System.nanoTime() + MAX_WARM_UP_NANOS;
     long perSecond;
     do {
       long before = count(writers);
@@ -293,7 +294,7 @@ public final class Torture {
     }
   }
 
-  /** What clients were told, and what is there in the end. */
+  /** Collects the clients' observations and reads the final content. */
   private HistoryCheck.Story story(List<Writers> writers, List<Readers> readers, ReadBack back)
       throws InterruptedException {
     List<Acknowledged> acknowledged = new ArrayList<>();
@@ -331,18 +332,18 @@ public final class Torture {
   }
 
   /**
-   * How long a client rests after each answer: in a long run so long that all records of it fit
-   * into memory, when they are judged.
+   * Returns a writer's pause after each answer. Long runs are throttled so that all their records
+   * fit in memory for the checks.
    */
   static long restNanos(long durationNanos) {
     int clients = FILES.size() * CLIENTS_PER_FILE;
-    return durationNanos <= FAST_NANOS ? 0 : durationNanos / MOST_RECORDS * clients;
+    return durationNanos <= FAST_NANOS ? 0 : durationNanos / MAX_RECORDS * clients;
   }
 
-  /** How long a reader rests after each answer. */
+  /** Returns a reader's pause after each answer. */
   static long readerRestNanos(long durationNanos) {
     int readers = FILES.size() * ReaderKind.values().length;
-    return Math.max(LEAST_READER_REST_NANOS, durationNanos / MOST_READS * readers);
+    return Math.max(MIN_READER_REST_NANOS, durationNanos / MAX_READS * readers);
   }
 
   private Map<String, Integer> counts(Harms harms) {
@@ -365,7 +366,7 @@ public final class Torture {
     }
   }
 
-  /** Its last chunk is sealed, so that its replicas can be compared. */
+  /** Seals the file's last chunk, so that its replicas can be compared. */
   private static void seal(LeaseFs client, String file, List<String> broken) {
     try {
       client.append(file).close();
@@ -379,8 +380,8 @@ public final class Torture {
   }
 
   /**
-   * True where every file acknowledges again, and every reader of it is answered, within two
-   * promises and a quarter of a minute.
+   * Returns whether every file acknowledges a write and answers all its readers within 2 T_G + 15
+   * s.
    */
   private boolean awaitProgress(List<Writers> writers, List<Readers> readers, long from)
       throws InterruptedException {
@@ -395,7 +396,7 @@ public final class Torture {
     return false;
   }
 
-  /** Replicas as soon as they are equal, or as they are when that takes too long. */
+  /** Returns the replicas as soon as they are equal, or as they are after a timeout. */
   private List<Copy> equalCopies(ReadBack back) throws InterruptedException {
     long deadline = System.nanoTime() + 4 * terms.grantorValidityNanos() + 15 * SECOND;
     while (true) {
@@ -405,7 +406,7 @@ public final class Torture {
         try {
           copies.addAll(back.copies(file));
         } catch (LeaseFsException e) {
-          whole = false; // a copy is being replaced
+          whole = false; // a replica is being replaced
         }
       }
       boolean equal = whole && RecordCheck.differing(copies).isEmpty();

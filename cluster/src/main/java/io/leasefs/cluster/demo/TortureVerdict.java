@@ -17,22 +17,22 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What came out of a torture. Pure: the same evidence gives the same verdict.
+ * The result of a torture run, computed from its evidence alone.
  *
- * @param acknowledged records that clients were told are safe
- * @param clientsEnded appends whose outcome nobody could tell: another client went on
- * @param chunks that had a primary
- * @param tenures how many times somebody was primary of one of them
- * @param earlyGrants grants to another server before the old holder's end or death
- * @param overlapMillis longest time in which two servers were primary of a chunk
- * @param closestMillis shortest time between a holder's end and the next grant; -1: there was none
- * @param lateRefusals mutations that a primary refused because its lease was over
- * @param history of what readers saw while all this went on
- * @param perSecond acknowledged records a second before the first fault
- * @param faults how often each was done
+ * @param acknowledged the number of acknowledged records
+ * @param clientsEnded clients that ended with a failed append and were replaced
+ * @param chunks the number of chunks that had a primary
+ * @param tenures the number of lease tenures on those chunks
+ * @param earlyGrants grants to another server before the previous holder's lease ended or it died
+ * @param overlapMillis the longest time for which a chunk had two primaries
+ * @param closestMillis the shortest time from a lease's end to the next grant, or -1 if none
+ * @param lateRefusals mutations that a primary refused because its lease had expired
+ * @param history the check of the readers' observations
+ * @param perSecond acknowledged records per second before the first fault
+ * @param faults how often each fault was injected
  * @param mix the result of the other workloads
- * @param isVoid too little was going on for this to prove anything
- * @param failures why it is not passed, a line each
+ * @param isVoid whether there was too little activity for the run to prove anything
+ * @param failures one line for each failed check
  */
 public record TortureVerdict(
     long acknowledged,
@@ -53,19 +53,19 @@ public record TortureVerdict(
     List<String> differing,
     boolean isVoid,
     List<String> failures) {
-  /** Below so many acknowledged records a second before the first fault, it proves nothing. */
+  /** A run with fewer acknowledged records per second before the first fault is void. */
   public static final long LEAST_PER_SECOND = 50;
 
-  /** The simulator's, too. */
+  /** The search budget for each history window, the same as in the simulator. */
   private static final long HISTORY_STEPS = 100_000;
 
   private static final long MILLION = 1_000_000;
 
   /**
-   * What it is made of.
+   * The input of a verdict.
    *
-   * @param broken what could not be done when all was healed, a line each
-   * @param events each server's in the order of its file
+   * @param broken one line for each step that failed after the faults had ended
+   * @param events each server's events, in the order of its file
    */
   record Evidence(
       long perSecond,
@@ -85,7 +85,7 @@ public record TortureVerdict(
     failures = List.copyOf(failures);
   }
 
-  /** True where it proves something, and nothing is wrong. */
+  /** Returns whether the run is not void and no check failed. */
   public boolean passed() {
     return !isVoid && failures.isEmpty();
   }
@@ -95,9 +95,9 @@ public record TortureVerdict(
   }
 
   /**
-   * Judges.
+   * Computes the verdict.
    *
-   * @param steps budget for each piece of a file's history
+   * @param steps the search budget for each history window
    */
   static TortureVerdict of(Evidence evidence, long steps) {
     HistoryCheck.Story story = evidence.story();
@@ -142,7 +142,7 @@ public record TortureVerdict(
         failures,
         !uncompared.isEmpty() || evidence.copies().isEmpty(),
         "fewer than two replicas were compared of " + String.join(", ", uncompared));
-    List<String> cut = cutRecords(evidence.events());
+    List<String> cut = truncatedEventLogs(evidence.events());
     failIf(
         failures,
         !cut.isEmpty(),
@@ -194,7 +194,9 @@ public record TortureVerdict(
         failures);
   }
 
-  /** Of what cannot be read nobody knows whether it is lost. */
+  /**
+   * Returns the acknowledged records in readable ranges. Whether the others are lost is unknown.
+   */
   private static List<Acknowledged> readable(HistoryCheck.Story story) {
     return story.acknowledged().stream()
         .filter(record -> story.unreadable().stream().noneMatch(each -> isBehind(record, each)))
@@ -205,7 +207,7 @@ public record TortureVerdict(
     return record.file().equals(from.file()) && record.offset() >= from.offset();
   }
 
-  /** A dead process is no primary, whatever it was promised. */
+  /** Ends a tenure at its holder's death, even if the lease was still valid. */
   private static Tenure untilDeath(Tenure tenure, List<Harms.Death> deaths) {
     long end = tenure.holderEndNanos();
     for (Harms.Death death : deaths) {
@@ -225,9 +227,9 @@ public record TortureVerdict(
   }
 
   /**
-   * Events of each chunk that was granted, in order, and among them the renewals of whoever held it
-   * at that time. (A renewal is the whole session's: given to every chunk that ever was, they would
-   * not fit into memory after an hour.)
+   * Returns the events of each granted chunk in order, with the renewals of its holder at the time.
+   * A renewal covers the whole session, and adding it to every chunk would exhaust memory in an
+   * hour.
    */
   private static Map<String, List<ClusterEvent>> byChunk(
       List<ClusterEvent> events, List<Harms.Death> deaths) {
@@ -266,7 +268,7 @@ public record TortureVerdict(
     return byChunk;
   }
 
-  /** Which leases each server has, by its own record. */
+  /** The leases that each server holds, according to its own events. */
   private static final class Held {
     private record Lease(String chunk, long version) {}
 
@@ -294,8 +296,8 @@ public record TortureVerdict(
     }
   }
 
-  /** Servers whose record of events outgrew its file, so that its beginning is lost. */
-  private static List<String> cutRecords(List<ClusterEvent> events) {
+  /** Returns the servers whose event log outgrew its file and lost its first events. */
+  private static List<String> truncatedEventLogs(List<ClusterEvent> events) {
     Map<String, Long> first = new TreeMap<>();
     events.forEach(event -> first.putIfAbsent(event.recorder().name(), event.number()));
     return first.entrySet().stream()

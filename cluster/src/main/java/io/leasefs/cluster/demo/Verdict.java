@@ -11,23 +11,24 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What the evidence says. Pure: the same evidence gives the same verdict, wherever it is computed.
+ * The result of a demo, computed from its evidence alone.
  *
- * @param acknowledged records that clients were told are safe
- * @param lost acknowledged, and not in the file
- * @param doubled more than once in the file, or refused and in the file
- * @param outOfOrder of one client, in the file before one that it was acknowledged after
- * @param overlapMillis longest time in which two servers were primary of the chunk
- * @param earlyGrants grants made before the old holder's end
- * @param gapMillis longest time around the hit in which the chunk acknowledged nothing; -1: it
- *     never did again
- * @param appendGapMillis the same for appends that may go on in a new chunk; -1: none measured
- * @param gapLimitMillis bound on the first
- * @param appendGapLimitMillis bound on the second
- * @param lateRefusals mutations that the old primary refused after the hit because its lease was
- *     over
- * @param differing chunks whose replicas are not the same
- * @param failures why it is not passed, a line each; empty: passed
+ * @param acknowledged the number of acknowledged records
+ * @param lost acknowledged records that are not in the file
+ * @param doubled records that are in the file more than once, or although they were refused
+ * @param outOfOrder records that follow a later one of the same client
+ * @param overlapMillis the longest time for which the chunk had two primaries
+ * @param earlyGrants grants made before the previous holder's lease ended
+ * @param gapMillis the longest time around the fault in which the chunk acknowledged nothing, or -1
+ *     if it never did again
+ * @param appendGapMillis the same for appends that may continue in a new chunk, or -1 if not
+ *     measured
+ * @param gapLimitMillis the limit on {@code gapMillis}
+ * @param appendGapLimitMillis the limit on {@code appendGapMillis}
+ * @param lateRefusals mutations that the old primary refused after the fault because its lease had
+ *     expired
+ * @param differing chunks whose replicas differ
+ * @param failures one line for each failed check; empty if the demo passed
  */
 public record Verdict(
     long acknowledged,
@@ -54,7 +55,6 @@ public record Verdict(
     return failures.isEmpty();
   }
 
-  /** Judges. */
   public static Verdict of(Evidence evidence) {
     Facts facts = evidence.facts();
     Bounds bounds = Bounds.of(facts);
@@ -121,8 +121,8 @@ public record Verdict(
   }
 
   /**
-   * Time from the last acknowledgement before the hit took effect to the next: in the chunk itself,
-   * or in the file that may go on in another chunk.
+   * Returns the outage that the fault caused, either in the chunk or in the file that may continue
+   * in another chunk.
    */
   private static long gap(List<Acknowledged> records, Facts facts, boolean inChunk) {
     TreeSet<Long> times = new TreeSet<>();
@@ -138,8 +138,8 @@ public record Verdict(
     if (!inChunk && files.stream().noneMatch(file -> file.endsWith(Evidence.APPENDS))) {
       return -1;
     }
-    // what was under way at the hit may still be answered: the gap that counts is the longest one
-    // that begins no earlier than the last acknowledgement before the hit
+    // Requests in flight at the fault may still be answered, so take the longest gap from the last
+    // acknowledgement before the fault on.
     Long from = times.floor(facts.hitAtNanos());
     if (from == null) {
       return -1;

@@ -100,8 +100,8 @@ final class WarmUp {
 
   private void awaitRecords(Writers writers, long afterVersion) throws InterruptedException {
     await(() -> chunk().configuration().version() > afterVersion && chunk().primary().isPresent());
-    int goal = writers.count() + RECORDS_PER_PRIMARY;
-    await(() -> writers.count() >= goal);
+    int target = writers.count() + RECORDS_PER_PRIMARY;
+    await(() -> writers.count() >= target);
   }
 
   /** Gives up silently: an incomplete warm-up only makes the demo's limits harder to meet. */

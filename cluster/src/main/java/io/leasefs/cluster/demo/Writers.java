@@ -21,16 +21,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Clients that append records to one file, each on a thread and with a session of its own, each
- * sending the next record when the one before is answered and it has rested. One that fails (its
- * outcome unknown) has ended; where they are to carry on, another client takes its thread, under a
- * number of its own.
+ * Clients that append records to one file, each with its own thread and session. Each sends its
+ * next record after the previous answer and a pause. A client ends when an append fails, and is
+ * optionally replaced on the same thread by one with a new number.
  */
 final class Writers {
-  /** Bytes of a record. */
   static final int RECORD_BYTES = 256;
 
-  /** The highest number that a record has room for. */
+  /** The highest client number that fits in a record. */
   private static final int MAX_CLIENT = 999;
 
   private static final long JOIN_MILLIS = 120_000;
@@ -41,7 +39,7 @@ final class Writers {
   private final List<Refused> refused = Collections.synchronizedList(new ArrayList<>());
   private final List<Unanswered> unanswered = Collections.synchronizedList(new ArrayList<>());
   private final List<String> failures = Collections.synchronizedList(new ArrayList<>());
-  private final boolean carriesOn;
+  private final boolean replacesFailed;
   private final long restNanos;
   private final AtomicInteger nextClient;
   private final CountDownLatch stopping = new CountDownLatch(1);
@@ -49,21 +47,21 @@ final class Writers {
   private volatile String newestChunk = "";
 
   /**
-   * Starts.
+   * Starts the writers.
    *
-   * @param writesOn false: they wait for the chunk's next primary instead of asking for a new chunk
-   * @param carriesOn true: another client goes on where one has failed
-   * @param restNanos from an answer to the next record
+   * @param writesOn whether to request a new chunk instead of waiting for the chunk's next primary
+   * @param replacesFailed whether a new client replaces one that has failed
+   * @param restNanos the pause between an answer and the next record
    */
   Writers(
       LeaseFsConfig config,
       String file,
       int clients,
       boolean writesOn,
-      boolean carriesOn,
+      boolean replacesFailed,
       long restNanos) {
     this.file = file;
-    this.carriesOn = carriesOn;
+    this.replacesFailed = replacesFailed;
     this.restNanos = restNanos;
     this.nextClient = new AtomicInteger(clients);
     for (int i = 0; i < clients; i++) {
@@ -77,7 +75,7 @@ final class Writers {
 
   private void write(LeaseFsConfig config, int first, boolean writesOn) {
     run(config, first, writesOn);
-    while (carriesOn && stopping.getCount() > 0) {
+    while (replacesFailed && stopping.getCount() > 0) {
       int next = nextClient.getAndIncrement();
       if (next > MAX_CLIENT) {
         failures.add(file + ": more than " + MAX_CLIENT + " clients have failed");
@@ -91,7 +89,7 @@ final class Writers {
     try (LeaseFs files = LeaseFs.connect(config.withWritesOn(writesOn));
         RecordAppender appender = files.recordAppender(file)) {
       boolean stopped = false;
-      String chunk = ""; // one text for all records of a chunk: an hour of them has to fit
+      String chunk = ""; // shared by a chunk's records, to save memory
       for (long number = 1; !stopped; number++) {
         long submitted = System.nanoTime();
         AppendResult result = append(appender, client, number, submitted);
@@ -125,8 +123,7 @@ final class Writers {
     try {
       return appender.append(record(client, number));
     } catch (LeaseFsException e) {
-      // TIMED_OUT is said only of a record that no server can have; here, or of one that was
-      // interrupted.
+      // TIMED_OUT means that no server can have the record, unless the thread was interrupted.
       if (e.code() == ErrorCode.TIMED_OUT && !Thread.currentThread().isInterrupted()) {
         refused.add(new Refused(file, client, number));
       } else {
@@ -136,7 +133,7 @@ final class Writers {
     }
   }
 
-  /** {@code c03 n000000042 ....\n}. */
+  /** Builds a record of the form {@code c03 n000000042 ....\n}. */
   static ByteBuffer record(int client, long number) {
     StringBuilder text =
         new StringBuilder(String.format(Locale.ROOT, "c%03d n%09d ", client, number));
@@ -146,7 +143,7 @@ final class Writers {
     return ByteBuffer.wrap(text.append('\n').toString().getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Reads records back; what is no whole, right record is told as one of client -1. */
+  /** Parses a record. A malformed one is returned with client -1. */
   static Found parse(String file, byte[] bytes, int from, long offset) {
     String text = new String(bytes, from, RECORD_BYTES, StandardCharsets.UTF_8);
     try {
@@ -156,7 +153,7 @@ final class Writers {
         return new Found(file, client, number, offset);
       }
     } catch (NumberFormatException e) {
-      // falls through
+      // Malformed; handled below.
     }
     return new Found(file, -1, offset, offset);
   }
@@ -165,7 +162,7 @@ final class Writers {
     return newestAcknowledgementNanos;
   }
 
-  /** The chunk of the newest acknowledgement; empty before the first. */
+  /** Returns the chunk of the newest acknowledgement, or an empty string before the first. */
   String newestChunk() {
     return newestChunk;
   }
@@ -174,7 +171,7 @@ final class Writers {
     return acknowledged.size();
   }
 
-  /** Tells all to end after the record under way, and waits for them. */
+  /** Stops all writers after their current record, and waits for them. */
   List<Acknowledged> stop() throws InterruptedException {
     stopping.countDown();
     for (Thread thread : threads) {
@@ -187,7 +184,7 @@ final class Writers {
     return List.copyOf(acknowledged);
   }
 
-  /** Records that are not in the file, and never will be. */
+  /** Returns the records that were definitely not applied. */
   List<Refused> refused() {
     return List.copyOf(refused);
   }

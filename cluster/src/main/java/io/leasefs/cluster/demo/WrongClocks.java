@@ -10,20 +10,20 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * Servers' clocks that are wrong from their start to their end, as far as the terms of leases allow
- * (rho): half of them at the very bound, some fast, some slow; and wall clocks that are off by up
- * to a day, which must not matter. Immutable.
+ * Clock faults that last for a whole run. Servers' clocks run fast or slow within the drift bound
+ * (rho) of the lease terms, half of them at the bound. Their wall clocks are off by up to a day,
+ * which must have no effect. Immutable.
  *
- * @param driftPpm by server; none: all are right
+ * @param driftPpm the drift by server; empty if all clocks are correct
  */
 record WrongClocks(Map<String, Long> driftPpm, Map<String, Long> wallSeconds) {
   private static final long MILLION = 1_000_000;
   private static final int DAY_SECONDS = 86_400;
 
-  /** Real clocks of a machine drift, too: what is left to them of the bound. */
+  /** The part of the bound that is reserved for the drift of the machine's real clock. */
   private static final long SPARE_PPM = 500;
 
-  /** Durations in events that were measured by a server's own clock. */
+  /** The event fields that hold durations measured by the server's own clock. */
   private static final List<String> MEASURED = List.of("leftNanos", "agoNanos");
 
   WrongClocks {
@@ -35,11 +35,11 @@ record WrongClocks(Map<String, Long> driftPpm, Map<String, Long> wallSeconds) {
     return new WrongClocks(Map.of(), Map.of());
   }
 
-  /** The masters' and so many chunkservers' clocks, by chance. */
+  /** Draws random clock faults for the masters and chunkservers. */
   static WrongClocks draw(Random random, long boundPpm, int masters, int chunkServers) {
     Map<String, Long> drifts = new LinkedHashMap<>();
     Map<String, Long> walls = new LinkedHashMap<>();
-    long most = Math.max(0, boundPpm - SPARE_PPM);
+    long maxDrift = Math.max(0, boundPpm - SPARE_PPM);
     List<String> servers = new ArrayList<>(List.of("master"));
     for (int i = 2; i <= masters; i++) {
       servers.add("master" + i);
@@ -48,14 +48,14 @@ record WrongClocks(Map<String, Long> driftPpm, Map<String, Long> wallSeconds) {
       servers.add("cs" + i);
     }
     for (String server : servers) {
-      long drift = random.nextBoolean() ? most : random.nextLong(most + 1);
+      long drift = random.nextBoolean() ? maxDrift : random.nextLong(maxDrift + 1);
       drifts.put(server, random.nextBoolean() ? drift : -drift);
       walls.put(server, (long) random.nextInt(2 * DAY_SECONDS) - DAY_SECONDS);
     }
     return new WrongClocks(drifts, walls);
   }
 
-  /** What each server has to be told when it starts. */
+  /** Returns each server's start-up flags. */
   Map<String, List<String>> flags() {
     Map<String, List<String>> flags = new HashMap<>();
     driftPpm.forEach(
@@ -69,8 +69,8 @@ record WrongClocks(Map<String, Long> driftPpm, Map<String, Long> wallSeconds) {
   }
 
   /**
-   * The same events in true time. Servers stamp them by the machine's clock; but what they say of
-   * durations was measured by their own.
+   * Converts events to true time. Their timestamps come from the machine's clock, but their
+   * durations from the server's drifting one.
    */
   List<ClusterEvent> trueTimes(List<ClusterEvent> events) {
     return driftPpm.isEmpty() ? events : events.stream().map(this::trueTime).toList();
@@ -101,7 +101,6 @@ record WrongClocks(Map<String, Long> driftPpm, Map<String, Long> wallSeconds) {
     return (long) Math.ceil(Long.parseLong(measured) / (1 + drift / (double) MILLION));
   }
 
-  /** For people. */
   @Override
   public String toString() {
     return String.join(

@@ -1,7 +1,7 @@
 /**
- * Failovers that anyone can watch and check. {@link io.leasefs.cluster.demo.Verdict} is pure and
- * judges from {@link io.leasefs.cluster.demo.Evidence} alone, and so does {@link
- * io.leasefs.cluster.demo.TortureVerdict}; the rest makes things happen.
+ * Failover demos and the torture test. {@link io.leasefs.cluster.demo.Verdict} and {@link
+ * io.leasefs.cluster.demo.TortureVerdict} compute results from recorded evidence alone. The other
+ * classes run the clients, inject the faults and gather that evidence.
  */
 @NullMarked
 package io.leasefs.cluster.demo;
