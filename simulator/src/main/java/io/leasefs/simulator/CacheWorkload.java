@@ -46,7 +46,7 @@ final class CacheWorkload {
     this.swarm = swarm;
     this.rules = world.cacheRules();
     this.random =
-        new Chance(
+        new SplitMixRandom(
             seeds.nextLong()); // Consecutive seeds give overlapping streams. The checks read this
     // clock from a master's task, which must not be paused by the read.
     Clock clock =

@@ -312,7 +312,7 @@ final class Chaos {
         StringBuilder aims = new StringBuilder();
         for (int i = loop.random().nextInt(6); i >= 0; i--) {
           Host host = orMaster(this::anyHost);
-          Aim aim = anyAim(host);
+          PauseTarget aim = anyAim(host);
           loop.note("AIM at " + host + ", " + aim);
           aims.append(' ').append(host).append(" at ").append(aim);
           // It stays set until it triggers, is replaced, or the faults end.
@@ -605,7 +605,7 @@ final class Chaos {
   }
 
   /** Draws a random pause point for one of the host's next tasks. */
-  private Aim anyAim(Host host) {
+  private PauseTarget anyAim(Host host) {
     Random random = loop.random();
     List<String> tasks =
         switch (host.role()) {
@@ -617,15 +617,16 @@ final class Chaos {
           case CLIENT -> List.of(Life.TIMER);
         };
     String task = random.nextInt(3) == 0 ? null : tasks.get(random.nextInt(tasks.size()));
-    List<Point> points = new ArrayList<>(List.of(Point.CLOCK_READ, Point.BEFORE_HAND_ON));
+    List<PausePoint> points =
+        new ArrayList<>(List.of(PausePoint.CLOCK_READ, PausePoint.BEFORE_HAND_ON));
     if (Life.DISK.equals(task) || (task == null && host.role() == Host.Role.CHUNKSERVER)) {
-      points.addAll(List.of(Point.BEFORE_DISK, Point.AFTER_DISK));
+      points.addAll(List.of(PausePoint.BEFORE_DISK, PausePoint.AFTER_DISK));
     }
     if (!Life.DISK.equals(task)) {
-      points.addAll(List.of(Point.BEFORE_SEND, Point.AFTER_SEND));
+      points.addAll(List.of(PausePoint.BEFORE_SEND, PausePoint.AFTER_SEND));
     }
-    Point point = points.get(random.nextInt(points.size()));
-    return new Aim(point, task, random.nextInt(6), faultDuration());
+    PausePoint point = points.get(random.nextInt(points.size()));
+    return new PauseTarget(point, task, random.nextInt(6), faultDuration());
   }
 
   /** Pauses a master between two reads of its replicated state. */
@@ -637,7 +638,8 @@ final class Chaos {
     // A task that scans all chunks reads the state many times.
     int skipped = pauseRandom.nextInt(pauseRandom.nextBoolean() ? 4 : 60);
     long pause = MILLI + (long) (pauseRandom.nextDouble() * 0.3 * swarm.ttlNanos());
-    Aim aim = new Aim(Point.BEFORE_STATE, SimulatedWorld.CONTROL, skipped, pause);
+    PauseTarget aim =
+        new PauseTarget(PausePoint.BEFORE_STATE, SimulatedWorld.CONTROL, skipped, pause);
     loop.note("AIM at " + host + ", " + aim);
     host.setAim(aim);
     return host + " at " + aim;

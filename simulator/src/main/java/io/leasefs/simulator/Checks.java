@@ -23,7 +23,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Routes what the simulator observes to the rules that check protocol section 10. */
-final class Checks implements Watch {
+final class Checks implements MessageObserver {
   private final EventLoop loop;
   private final SessionRules sessions;
   private final ReplyRules replies;
@@ -234,18 +234,18 @@ final class Checks implements Watch {
   }
 
   @Override
-  public ReadRules.Came arrives(ServerId at, ReadRequest request) {
+  public ReadRules.ReadArrival arrives(ServerId at, ReadRequest request) {
     return reads.arrives(at, request);
   }
 
   @Override
-  public void served(ReadRules.Came read, ReadEnd end) {
+  public void served(ReadRules.ReadArrival read, ReadEnd end) {
     ReadRequest request = read.request();
     List<Member> chain = cluster.chains.get(new Version(request.chunk(), request.version()));
     reads.served(read, chain, end, this::holdsSince);
   }
 
-  private boolean holdsSince(ServerId primary, ReadRules.Came read) {
+  private boolean holdsSince(ServerId primary, ReadRules.ReadArrival read) {
     ChunkServer server = cluster.servers.get(primary);
     return server != null
         && server.leasesValidAgo(loop.now() - read.nanos()).stream()

@@ -140,13 +140,13 @@ final class EventLoop {
 
   private long resumeIds;
 
-  private final Map<Point, Integer> stops = new EnumMap<>(Point.class);
+  private final Map<PausePoint, Integer> stops = new EnumMap<>(PausePoint.class);
 
   /**
    * @param trace receives a line for every event, or null to disable tracing
    */
   EventLoop(long seed, @Nullable Consumer<String> trace) {
-    this.random = new Chance(seed);
+    this.random = new SplitMixRandom(seed);
     this.trace = trace;
   }
 
@@ -336,7 +336,7 @@ final class EventLoop {
   }
 
   private void run(Event event, @Nullable Host host) {
-    Aim aim = host == null ? null : host.aim();
+    PauseTarget aim = host == null ? null : host.aim();
     if (host != null
         && aim != null
         && aim.isAt(event.what)
@@ -358,7 +358,7 @@ final class EventLoop {
   // ---- paused tasks -------------------------------------------------------------------------
 
   /** Called when a process passes a pause point. Only a task that runs on a strand can pause. */
-  void pass(Host host, Point point, String what, String more) {
+  void pass(Host host, PausePoint point, String what, String more) {
     Strand running = current;
     if (running != null && running.host() == host) {
       running.pass(point, what, more);
@@ -378,7 +378,7 @@ final class EventLoop {
   }
 
   /** Records a pause. Called on the strand's thread, which then blocks. */
-  void stopped(Strand strand, Point point, String where, Aim aim) {
+  void stopped(Strand strand, PausePoint point, String where, PauseTarget aim) {
     Host host = strand.host();
     note(
         String.format(
@@ -470,7 +470,7 @@ final class EventLoop {
   }
 
   /** Returns the number of pauses at each point. */
-  Map<Point, Integer> stops() {
+  Map<PausePoint, Integer> stops() {
     return stops;
   }
 

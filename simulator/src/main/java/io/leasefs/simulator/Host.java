@@ -31,7 +31,7 @@ final class Host {
   /** Paused tasks. */
   private final List<Strand> stopped = new ArrayList<>();
 
-  private @Nullable Aim aim;
+  private @Nullable PauseTarget aim;
   private @Nullable Life life;
   private boolean frozen;
   private boolean powered = true;
@@ -183,11 +183,11 @@ final class Host {
   // ---- paused tasks -------------------------------------------------------------------------
 
   /** Returns where to pause one of the next tasks, or null for no pause. */
-  @Nullable Aim aim() {
+  @Nullable PauseTarget aim() {
     return aim;
   }
 
-  void setAim(@Nullable Aim newAim) {
+  void setAim(@Nullable PauseTarget newAim) {
     aim = newAim;
   }
 

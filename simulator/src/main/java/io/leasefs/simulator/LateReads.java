@@ -69,7 +69,7 @@ final class LateReads {
     Life life = host.life();
     ChunkApi chunks = life == null ? null : life.service(ChunkApi.class);
     if (chunks != null) {
-      var _ = FarChunkServer.served(chunks, at, request, DISCARD, world.checks(), loop::isEnding);
+      var _ = ChunkServerStub.served(chunks, at, request, DISCARD, world.checks(), loop::isEnding);
     }
   }
 }

@@ -66,7 +66,7 @@ final class Life implements Clock, Scheduler, RandomSource {
   @Override
   public long nanos() {
     long nanos = clock.getAsLong();
-    loop.pass(host, Point.CLOCK_READ, "", "");
+    loop.pass(host, PausePoint.CLOCK_READ, "", "");
     return nanos;
   }
 
@@ -121,7 +121,7 @@ final class Life implements Clock, Scheduler, RandomSource {
   /** Returns a simulated thread pool. Tasks run in any order, each as one event. */
   Executor pool(String what) {
     return task -> {
-      loop.pass(host, Point.BEFORE_HAND_ON, "to", what);
+      loop.pass(host, PausePoint.BEFORE_HAND_ON, "to", what);
       Random random = loop.random();
       long late = random.nextInt(100) == 0 ? random.nextInt(2_000) * MICRO : random.nextInt(20_000);
       var _ = loop.post(this, late, what, task);
@@ -131,7 +131,7 @@ final class Life implements Clock, Scheduler, RandomSource {
   /** Returns a simulated thread pool with disk latency. */
   Executor diskPool() {
     return task -> {
-      loop.pass(host, Point.BEFORE_HAND_ON, "to", DISK);
+      loop.pass(host, PausePoint.BEFORE_HAND_ON, "to", DISK);
       Random random = loop.random();
       long late =
           random.nextInt(30) == 0
@@ -163,7 +163,7 @@ final class Life implements Clock, Scheduler, RandomSource {
 
     @Override
     public void execute(Runnable task) {
-      loop.pass(host, Point.BEFORE_HAND_ON, "to", what);
+      loop.pass(host, PausePoint.BEFORE_HAND_ON, "to", what);
       tasks.addLast(task);
       if (!running) {
         running = true;

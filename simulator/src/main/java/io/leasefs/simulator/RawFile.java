@@ -376,8 +376,8 @@ final class RawFile {
       int length,
       boolean seals) {
     // Mix the seed, because consecutive seeds give overlapping streams.
-    long seed = new Chance(path.hashCode() * 1_000_003L + ops.size()).nextLong();
-    Chance content = new Chance(seed);
+    long seed = new SplitMixRandom(path.hashCode() * 1_000_003L + ops.size()).nextLong();
+    SplitMixRandom content = new SplitMixRandom(seed);
     ByteBuffer bytes = ByteBuffer.allocate(length);
     while (bytes.remaining() >= Long.BYTES) {
       bytes.putLong(content.nextLong());

@@ -32,7 +32,7 @@ final class ReadRules {
   private record Version(ChunkHandle chunk, long version) {}
 
   /** A read's arrival at a chunkserver, with what had been acknowledged by then. */
-  record Came(ServerId at, ReadRequest request, long nanos, Extent required) {}
+  record ReadArrival(ServerId at, ReadRequest request, long nanos, Extent required) {}
 
   /** The acknowledged length of a chunk, and the newest version that ordered any of it. */
   record Extent(long length, long version) {
@@ -51,7 +51,7 @@ final class ReadRules {
      * Returns whether the primary holds a lease on the read's version that was valid at its
      * arrival.
      */
-    boolean since(ServerId primary, Came read);
+    boolean since(ServerId primary, ReadArrival read);
   }
 
   /** A chunk's acknowledgements. */
@@ -182,8 +182,8 @@ final class ReadRules {
   // ---- reads --------------------------------------------------------------------------------
 
   /** Records a read's arrival. */
-  Came arrives(ServerId at, ReadRequest request) {
-    return new Came(at, request, loop.now(), required(request));
+  ReadArrival arrives(ServerId at, ReadRequest request) {
+    return new ReadArrival(at, request, loop.now(), required(request));
   }
 
   /**
@@ -213,7 +213,7 @@ final class ReadRules {
    * @param chain the members of the requested version, primary first, or null if unknown
    * @param holds consulted if no completed task has recorded the lease
    */
-  void served(Came read, @Nullable List<Member> chain, ReadEnd end, Holds holds) {
+  void served(ReadArrival read, @Nullable List<Member> chain, ReadEnd end, Holds holds) {
     ReadRequest request = read.request();
     if (request.seal().isPresent() || request.mode() == ReadMode.STALE_OK) {
       return;
@@ -239,7 +239,7 @@ final class ReadRules {
     return of != null && of.cut;
   }
 
-  private void fresh(Came read, ReadEnd end) {
+  private void fresh(ReadArrival read, ReadEnd end) {
     Extent required = read.required();
     if (end.version() < required.version()
         || (end.committedLength() < required.length() && !isCut(read.request().chunk()))) {
@@ -248,7 +248,7 @@ final class ReadRules {
   }
 
   /** Checks that every secondary was asked whether it has promised a later version. */
-  private void asksAll(Came read, List<Member> chain) {
+  private void asksAll(ReadArrival read, List<Member> chain) {
     for (Member member : chain.subList(1, chain.size())) {
       ReadRequest request = read.request();
       ReplicaVersion acting =
@@ -261,7 +261,7 @@ final class ReadRules {
   }
 
   /** Checks that the primary's lease was valid, and that a secondary queried the primary. */
-  private void asksThePrimary(Came read, List<Member> chain, ReadEnd end, Holds holds) {
+  private void asksThePrimary(ReadArrival read, List<Member> chain, ReadEnd end, Holds holds) {
     ReadRequest request = read.request();
     Version version = new Version(request.chunk(), request.version());
     if (clocksInBound

@@ -170,7 +170,7 @@ final class RecordBook {
   Entry submit(FilePath file, int writer, int number, int length, long token) {
     ByteBuffer bytes = ByteBuffer.allocate(length);
     bytes.putInt(MAGIC).putInt(writer).putInt(number).putInt(length);
-    Chance content = new Chance(writer * 1_000_003L + number);
+    SplitMixRandom content = new SplitMixRandom(writer * 1_000_003L + number);
     while (bytes.remaining() >= Long.BYTES) {
       bytes.putLong(content.nextLong());
     }

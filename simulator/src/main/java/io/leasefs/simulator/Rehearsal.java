@@ -125,7 +125,7 @@ final class Rehearsal {
         compare(host, copy, report, recovered, power);
       }
     }
-    Random more = new Chance(seed);
+    Random more = new SplitMixRandom(seed);
     if (!forcesFail && more.nextInt(lost ? 2 : SECOND_START_ONE_IN) == 0) {
       if (more.nextInt(4) == 0) {
         compact(store);

@@ -97,7 +97,7 @@ final class SimulatedClient {
   private final @Nullable Map<FilePath, AsyncReader> readers;
 
   /** The deletion workload, or null if this run has none. */
-  private final @Nullable SpareFiles spares;
+  private final @Nullable DeletionWorkload spares;
 
   /** For the workloads that build their own client objects. */
   private final ClientEdges edges;
@@ -141,7 +141,7 @@ final class SimulatedClient {
       RecordBook book,
       int writer,
       boolean keepsReaders,
-      @Nullable List<SpareFiles.Spare> shared) {
+      @Nullable List<DeletionWorkload.Spare> shared) {
     this.readers = keepsReaders ? new TreeMap<>() : null;
     this.loop = loop;
     this.life = life;
@@ -169,7 +169,7 @@ final class SimulatedClient {
     this.spares =
         shared == null
             ? null
-            : new SpareFiles(
+            : new DeletionWorkload(
                 loop,
                 life,
                 swarm,
@@ -178,7 +178,7 @@ final class SimulatedClient {
                 openFiles,
                 this,
                 shared,
-                new Chance(router.client().high() ^ router.client().low()));
+                new SplitMixRandom(router.client().high() ^ router.client().low()));
   }
 
   /**
@@ -192,7 +192,14 @@ final class SimulatedClient {
     ChunkWrites streams = new ChunkWrites(edges.network());
     rawReader =
         new RawReader(
-            loop, life, swarm, router, source, streams, files, new Chance(random.nextLong()));
+            loop,
+            life,
+            swarm,
+            router,
+            source,
+            streams,
+            files,
+            new SplitMixRandom(random.nextLong()));
     rawReader.begin();
     if (own != null) {
       rawWriter =
@@ -204,7 +211,7 @@ final class SimulatedClient {
               session::seen,
               new ChunkWrites(edges.network()),
               own,
-              new Chance(random.nextLong()));
+              new SplitMixRandom(random.nextLong()));
       session.whenEnded(rawWriter::sessionEnded);
       rawWriter.begin();
     }

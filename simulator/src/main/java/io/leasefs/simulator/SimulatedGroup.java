@@ -151,7 +151,7 @@ final class SimulatedGroup {
    * affect the seed's other draws.
    */
   static int size(long seed) {
-    int drawn = new Chance(seed ^ 0x6d617374).nextInt(10);
+    int drawn = new SplitMixRandom(seed ^ 0x6d617374).nextInt(10);
     return drawn < 6 ? 1 : drawn < 9 ? 3 : 5;
   }
 

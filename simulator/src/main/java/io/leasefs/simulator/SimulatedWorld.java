@@ -514,7 +514,7 @@ final class SimulatedWorld {
         new Master(settings, life, life.lane(CONTROL), life, life, newLog, fresh, events);
     AdminApi ofThisMaster = master.operators(Endpoints::internal);
     life.offer(
-        new FarMaster.Services(
+        new MasterStub.Services(
             master.clients(Endpoints::internal), ofThisMaster, master.chunkservers()));
     node.operators = ofThisMaster;
     log = alone;
@@ -560,7 +560,7 @@ final class SimulatedWorld {
 
     @Override
     public <R> R read(Function<? super StateView, ? extends R> reader) {
-      loop.pass(host, Point.BEFORE_STATE, "state", "");
+      loop.pass(host, PausePoint.BEFORE_STATE, "state", "");
       return super.read(reader);
     }
   }
@@ -634,8 +634,8 @@ final class SimulatedWorld {
                   diskPool,
                   life.lane(SESSION),
                   life,
-                  (peer, at) -> new FarChunkServer(wires, life, at, checks),
-                  at -> new FarMaster(wires, life, at, checks),
+                  (peer, at) -> new ChunkServerStub(wires, life, at, checks),
+                  at -> new MasterStub(wires, life, at, checks),
                   SimulatedWorld::overwrite),
               new VolumeSet(List.of(store), life),
               ServerRecord.open(node.disk),
@@ -769,7 +769,7 @@ final class SimulatedWorld {
       if (ReplicaProbe.isLooking()) {
         return;
       }
-      loop.pass(node.host, Point.BEFORE_DISK, operation.name(), name);
+      loop.pass(node.host, PausePoint.BEFORE_DISK, operation.name(), name);
       if (node.dieIn >= 0 && node.dieIn-- == 0) {
         throw new ProcessDied(node.id.name());
       }
@@ -781,7 +781,7 @@ final class SimulatedWorld {
     @Override
     public void after(SimulatedDisk.Operation operation, String name) {
       if (!ReplicaProbe.isLooking()) {
-        loop.pass(node.host, Point.AFTER_DISK, operation.name(), name);
+        loop.pass(node.host, PausePoint.AFTER_DISK, operation.name(), name);
       }
     }
 
@@ -1108,11 +1108,11 @@ final class SimulatedWorld {
 
   /** The network as a client's process sees it. */
   Network network(Life client) {
-    Map<ServerAddress, FarMaster> far =
+    Map<ServerAddress, MasterStub> far =
         new TreeMap<>(java.util.Comparator.comparing(a -> a.host()));
     return new Network() {
-      private FarMaster reach(ServerAddress address) {
-        return far.computeIfAbsent(address, a -> new FarMaster(wires, client, a, checks));
+      private MasterStub reach(ServerAddress address) {
+        return far.computeIfAbsent(address, a -> new MasterStub(wires, client, a, checks));
       }
 
       @Override
@@ -1127,7 +1127,7 @@ final class SimulatedWorld {
 
       @Override
       public ChunkApi chunkServer(ServerAddress address) {
-        return new FarChunkServer(
+        return new ChunkServerStub(
             wires,
             client,
             address,

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * reported offset and all replicas of each chunk equal.
  *
  * <p>Each task runs as one atomic event in which no time passes, unless a fault pauses it at a
- * {@link Point} (see {@link Strand}). Tasks that share its thread in production wait for a paused
- * task, and all others continue.
+ * {@link PausePoint} (see {@link Strand}). Tasks that share its thread in production wait for a
+ * paused task, and all others continue.
  */
 public final class Simulation {
   private static final long MILLI = 1_000_000;
@@ -100,7 +100,7 @@ public final class Simulation {
   private final boolean keepsReaders;
 
   /** In some seeds: files that clients delete while others write to them. */
-  private final @Nullable List<SpareFiles.Spare> spares;
+  private final @Nullable List<DeletionWorkload.Spare> spares;
 
   /** The files of the raw frame workload, by the host that writes each. */
   private final Map<String, RawFile> rawFiles = new TreeMap<>();
@@ -141,25 +141,26 @@ public final class Simulation {
     this.masters = SimulatedGroup.size(seed);
     this.world = new SimulatedWorld(loop, swarm, masters);
     this.book = new RecordBook(loop);
-    this.locks = new LockWorkload(loop, world, swarm.clocksInBound(), new Chance(~seed));
-    this.rehearsing = new Chance(seed ^ REHEARSALS);
+    this.locks = new LockWorkload(loop, world, swarm.clocksInBound(), new SplitMixRandom(~seed));
+    this.rehearsing = new SplitMixRandom(seed ^ REHEARSALS);
     this.rehearsal = new Rehearsal(loop, world.checks(), swarm, rehearsing);
-    this.fencing = new Chance(seed ^ FENCES);
+    this.fencing = new SplitMixRandom(seed ^ FENCES);
     this.keepsReaders = fencing.nextInt(3) == 0 || !swarm.clocksInBound();
     if (fencing.nextInt(4) == 0) {
       world.setForgetting((100 + fencing.nextInt(3_000)) * MILLI);
     }
-    Random straying = new Chance(seed ^ STRAYS);
+    Random straying = new SplitMixRandom(seed ^ STRAYS);
     if (straying.nextInt(3) > 0) {
       world.letProposalsStray(straying);
     }
     if (runs(Workload.LATE_MESSAGES)) {
-      delayMessages(new Chance(seed ^ LATE));
+      delayMessages(new SplitMixRandom(seed ^ LATE));
     }
-    this.deleting = new Chance(seed ^ DELETIONS);
+    this.deleting = new SplitMixRandom(seed ^ DELETIONS);
     this.spares = runs(Workload.DELETIONS) ? new ArrayList<>() : null;
-    this.edited = runs(Workload.EDITS) ? new EditWorkload.Shared(new Chance(seed ^ EDITS)) : null;
-    this.raw = new Chance(seed ^ RAW);
+    this.edited =
+        runs(Workload.EDITS) ? new EditWorkload.Shared(new SplitMixRandom(seed ^ EDITS)) : null;
+    this.raw = new SplitMixRandom(seed ^ RAW);
     if (!swarm.clocksInBound() && raw.nextBoolean()) {
       workloads.add(Workload.RAW_FRAMES); // most useful with two primaries
     }
@@ -190,10 +191,10 @@ public final class Simulation {
   static Swarm drawSwarm(long seed, Random random) {
     return Swarm.draw(
         random,
-        new Chance(seed ^ DISK_FAULTS),
-        new Chance(seed ^ WIDE),
-        new Chance(seed ^ RARE_FAULTS),
-        new Chance(seed ^ TERMS));
+        new SplitMixRandom(seed ^ DISK_FAULTS),
+        new SplitMixRandom(seed ^ WIDE),
+        new SplitMixRandom(seed ^ RARE_FAULTS),
+        new SplitMixRandom(seed ^ TERMS));
   }
 
   private boolean runs(Workload workload) {
@@ -202,13 +203,13 @@ public final class Simulation {
 
   private void delayMessages(Random late) {
     if (late.nextInt(3) == 0 || (!swarm.clocksInBound() && late.nextBoolean())) {
-      world.repeatReads(new Chance(late.nextLong()));
+      world.repeatReads(new SplitMixRandom(late.nextLong()));
     }
     if (late.nextInt(4) == 0) {
-      world.holdAnswers(new Chance(late.nextLong()));
+      world.holdAnswers(new SplitMixRandom(late.nextLong()));
     }
     if (late.nextInt(4) == 0) {
-      world.holdLists(new Chance(late.nextLong()));
+      world.holdLists(new SplitMixRandom(late.nextLong()));
     }
   }
 
@@ -519,22 +520,28 @@ public final class Simulation {
     }
     int position = world.clientHosts().indexOf(host);
     if (runs(Workload.EXCLUSIVE_WRITERS) && position < 2) {
-      client.writeExclusively(exclusive, new Chance(~seed * 1_000 + writers));
+      client.writeExclusively(exclusive, new SplitMixRandom(~seed * 1_000 + writers));
     }
     if (runs(Workload.CACHE_LEASES) && position < 2) {
       new CacheWorkload(
-              world, life, swarm, position == 0 ? 100 : 4, new Chance(-seed * 1_000 - writers))
+              world,
+              life,
+              swarm,
+              position == 0 ? 100 : 4,
+              new SplitMixRandom(-seed * 1_000 - writers))
           .runUntil(() -> finishing);
     }
     if (runs(Workload.REBALANCE) && position == 0) {
       rebalance(life);
     }
     if (runs(Workload.SMALL_FILES)) {
-      client.writeSmallFiles(new Chance(seed * 1_000 + writers));
+      client.writeSmallFiles(new SplitMixRandom(seed * 1_000 + writers));
     }
     if (!rawFiles.isEmpty()) {
       client.workRaw(
-          List.copyOf(rawFiles.values()), rawFiles.get(host.name()), new Chance(raw.nextLong()));
+          List.copyOf(rawFiles.values()),
+          rawFiles.get(host.name()),
+          new SplitMixRandom(raw.nextLong()));
     }
     CellLedger concat = ledgers.get(Workload.CONCAT);
     if (concat != null && position < 3) {
@@ -550,7 +557,8 @@ public final class Simulation {
 
   /** A random source for one workload of the newest client. */
   private Random streamOf(long workload) {
-    return new Chance(new Chance(new Chance(seed ^ workload).nextLong() + writers).nextLong());
+    return new SplitMixRandom(
+        new SplitMixRandom(new SplitMixRandom(seed ^ workload).nextLong() + writers).nextLong());
   }
 
   /** Repeatedly has a random client open the file with a higher token than its current writer. */

@@ -130,11 +130,11 @@ final class Strand {
   /**
    * Called at each pause point. {@code what} and {@code detail} describe the pause in the trace.
    */
-  void pass(Point point, String what, String detail) {
+  void pass(PausePoint point, String what, String detail) {
     if (dying) {
       throw new ProcessDied(host().name());
     }
-    Aim aim = host().aim();
+    PauseTarget aim = host().aim();
     if (aim == null || !aim.isAt(event().what()) || !aim.hits(point) || holdsLock()) {
       return;
     }

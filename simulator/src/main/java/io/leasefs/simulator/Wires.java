@@ -270,7 +270,7 @@ final class Wires {
       String what,
       long timeoutNanos,
       Served<S, T> served) {
-    loop.pass(from.host(), Point.BEFORE_SEND, what, "");
+    loop.pass(from.host(), PausePoint.BEFORE_SEND, what, "");
     Host to = host(address);
     CompletableFuture<T> answer = new CompletableFuture<>();
     Cancellable deadline =
@@ -296,7 +296,7 @@ final class Wires {
             () -> arrived(from, to, address, service, what, served, answer));
       }
     }
-    loop.pass(from.host(), Point.AFTER_SEND, what, "");
+    loop.pass(from.host(), PausePoint.AFTER_SEND, what, "");
     return answer;
   }
 
@@ -361,12 +361,12 @@ final class Wires {
   }
 
   private void back(Host from, Life to, String what, Runnable task) {
-    loop.pass(from, Point.BEFORE_SEND, "answer", what);
+    loop.pass(from, PausePoint.BEFORE_SEND, "answer", what);
     if (passes(from, to.host()) && !lost()) {
       var _ =
           loop.post(to, delay(from, to.host()), "answer " + what, () -> deliver(from, to, task));
     }
-    loop.pass(from, Point.AFTER_SEND, "answer", what);
+    loop.pass(from, PausePoint.AFTER_SEND, "answer", what);
   }
 
   private void deliver(Host from, Life to, Runnable task) {
@@ -516,7 +516,7 @@ final class Wires {
     }
 
     void put(String what, Runnable task) {
-      loop.pass(from, Point.BEFORE_SEND, what, "");
+      loop.pass(from, PausePoint.BEFORE_SEND, what, "");
       if (line.ended) {
         return;
       }
@@ -533,7 +533,7 @@ final class Wires {
         framesToBreakBehind--;
         line.breakLate();
       }
-      loop.pass(from, Point.AFTER_SEND, what, "");
+      loop.pass(from, PausePoint.AFTER_SEND, what, "");
     }
 
     /** Delays the messages in flight. */

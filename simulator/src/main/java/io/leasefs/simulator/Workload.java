@@ -37,7 +37,7 @@ enum Workload {
   /** The workloads of a seed. Adding a constant at the end does not change the earlier draws. */
   static Set<Workload> draw(long seed) {
     // The streams of consecutive seeds overlap, so the seed is hashed first.
-    Random random = new Chance(new Chance(seed ^ STREAM).nextLong());
+    Random random = new SplitMixRandom(new SplitMixRandom(seed ^ STREAM).nextLong());
     Set<Workload> drawn = EnumSet.noneOf(Workload.class);
     for (Workload workload : values()) {
       if (random.nextInt(workload.oneIn) == 0) {

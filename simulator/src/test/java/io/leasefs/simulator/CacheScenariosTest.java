@@ -179,7 +179,11 @@ class CacheScenariosTest {
 
   private CacheWorkload client(int host) {
     return new CacheWorkload(
-        script.world, script.clientHost(host).begin(this), script.swarm, 10_000, new Chance(host));
+        script.world,
+        script.clientHost(host).begin(this),
+        script.swarm,
+        10_000,
+        new SplitMixRandom(host));
   }
 
   private boolean isCached() {

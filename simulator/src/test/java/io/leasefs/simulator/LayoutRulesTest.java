@@ -27,7 +27,7 @@ class LayoutRulesTest {
   @Test
   void pausedRequestDoesNotHideALaterOne() {
     Life life = host.begin(this);
-    host.setAim(new Aim(Point.CLOCK_READ, Life.TIMER, 0, 2 * SECOND));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, Life.TIMER, 0, 2 * SECOND));
     var _ = life.after(0, () -> rules.asks(host));
     long[] later = new long[1];
     loop.post(
@@ -41,7 +41,7 @@ class LayoutRulesTest {
     while (loop.step(end)) {
       // Runs both requests.
     }
-    assertThat(loop.stops()).containsOnlyKeys(Point.CLOCK_READ);
+    assertThat(loop.stops()).containsOnlyKeys(PausePoint.CLOCK_READ);
 
     readWithLayoutDated(later[0]);
     assertThat(loop.isOver()).isFalse();

@@ -217,7 +217,7 @@ class SimulationTest {
   }
 
   private static Set<Swarm.Fault> faultsOf(long seed) {
-    return Simulation.drawSwarm(seed, new Chance(seed)).faults();
+    return Simulation.drawSwarm(seed, new SplitMixRandom(seed)).faults();
   }
 
   private static void assertPassed(Outcome outcome) {

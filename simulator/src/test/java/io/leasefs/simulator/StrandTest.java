@@ -42,17 +42,17 @@ class StrandTest {
 
   @Test
   void taskGoesOnWithTheTimeThatItHadRead() {
-    host.setAim(new Aim(Point.CLOCK_READ, SimulatedWorld.SESSION, 0, 500 * MILLI));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, SimulatedWorld.SESSION, 0, 500 * MILLI));
     session.execute(() -> readAndAct("first"));
     pass(1_000 * MILLI);
     assertThat(told).containsExactly("first acts after 500");
-    assertThat(loop.stops()).containsOnlyKeys(Point.CLOCK_READ);
+    assertThat(loop.stops()).containsOnlyKeys(PausePoint.CLOCK_READ);
     assertThat(host.aim()).isNull();
   }
 
   @Test
   void itsExecutorWaitsAndOthersDoNot() {
-    host.setAim(new Aim(Point.CLOCK_READ, SimulatedWorld.SESSION, 0, 500 * MILLI));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, SimulatedWorld.SESSION, 0, 500 * MILLI));
     session.execute(() -> readAndAct("first"));
     session.execute(() -> told.add("second"));
     pass(100 * MILLI);
@@ -65,7 +65,7 @@ class StrandTest {
 
   @Test
   void timersWaitForATimerThatIsStopped() {
-    host.setAim(new Aim(Point.CLOCK_READ, Life.TIMER, 0, 500 * MILLI));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, Life.TIMER, 0, 500 * MILLI));
     var _ = life.after(MILLI, () -> readAndAct("first"));
     var _ = life.after(100 * MILLI, () -> told.add("second"));
     pass(1_000 * MILLI);
@@ -74,7 +74,7 @@ class StrandTest {
 
   @Test
   void pointsBeforeTheOneAimedAtArePassed() {
-    host.setAim(new Aim(Point.CLOCK_READ, null, 2, 500 * MILLI));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, null, 2, 500 * MILLI));
     session.execute(() -> readAndAct("first"));
     session.execute(() -> readAndAct("second"));
     session.execute(() -> readAndAct("third"));
@@ -85,7 +85,7 @@ class StrandTest {
 
   @Test
   void taskThatHoldsALockIsStoppedOnlyAfterwards() {
-    host.setAim(new Aim(Point.CLOCK_READ, null, 0, 500 * MILLI));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, null, 0, 500 * MILLI));
     session.execute(
         () -> {
           synchronized (told) {
@@ -100,7 +100,7 @@ class StrandTest {
   /** What it does then may have been decided before things that have happened meanwhile. */
   @Test
   void taskThatGoesOnIsKnownToHaveBeenStopped() {
-    host.setAim(new Aim(Point.CLOCK_READ, null, 0, 500 * MILLI));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, null, 0, 500 * MILLI));
     session.execute(
         () -> {
           told.add("before " + loop.hasBeenStopped());
@@ -115,7 +115,7 @@ class StrandTest {
 
   @Test
   void processThatIsKilledMeanwhileDoesNothingMore() {
-    host.setAim(new Aim(Point.CLOCK_READ, null, 0, 500 * MILLI));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, null, 0, 500 * MILLI));
     List<Throwable> ends = new ArrayList<>();
     session.execute(
         () -> {
@@ -139,7 +139,7 @@ class StrandTest {
 
   @Test
   void whatIsStoppedOnAFrozenMachineWaitsForThat() {
-    host.setAim(new Aim(Point.CLOCK_READ, null, 0, 500 * MILLI));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, null, 0, 500 * MILLI));
     session.execute(() -> readAndAct("first"));
     pass(100 * MILLI);
     host.freeze();

@@ -377,7 +377,8 @@ public final class SimulateCommand extends BaseCommand {
           "%d schedules, %d failed; events %d acknowledged %d grants %d failovers %d digest %016x"
               + "%nsmallest hand-over gap: %s after a lease ran out, %s after one ended earlier"
               + "%nhistories checked for linearizability: %d, undecided within the budget: %d"
-              + "%nschedules that left a chunk without a healthy replica, checked for safety only: %d"
+              + "%nschedules that left a chunk without a healthy replica,"
+              + " checked for safety only: %d"
               + "%nschedules by workload:%s%nfaults:%s%ntasks paused:%s",
           runs,
           failed,

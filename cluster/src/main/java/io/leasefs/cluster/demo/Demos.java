@@ -31,7 +31,7 @@ public final class Demos {
 
   /** Checks saved evidence. */
   public static Judged judge(Path directory) throws IOException {
-    Evidence read = new EvidenceFolder(directory).read();
+    Evidence read = new EvidenceDirectory(directory).read();
     return new Judged(read.facts().demo(), Verdict.of(read));
   }
 
@@ -51,7 +51,7 @@ public final class Demos {
   private Verdict run(Demo demo) throws IOException, InterruptedException {
     Evidence gathered = demo.run();
     if (evidence != null) {
-      new EvidenceFolder(evidence).write(gathered);
+      new EvidenceDirectory(evidence).write(gathered);
     }
     return Verdict.of(gathered);
   }

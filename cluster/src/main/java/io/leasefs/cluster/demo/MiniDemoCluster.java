@@ -75,7 +75,7 @@ final class MiniDemoCluster implements DemoCluster {
       for (Path server : (Iterable<Path>) servers.sorted()::iterator) {
         Path recorded = server.resolve("events.jsonl");
         if (Files.exists(recorded)) {
-          events.addAll(EvidenceFolder.readEvents(recorded));
+          events.addAll(EvidenceDirectory.readEvents(recorded));
         }
       }
     }

@@ -77,7 +77,7 @@ public final class Torture {
   private final LeaseTerms terms;
   private final long seed;
   private final int masterCount;
-  private final Set<Harms.Kind> kinds;
+  private final Set<FaultInjector.Kind> kinds;
   private final WrongClocks clocks;
   private final BiConsumer<Double, String> lines;
   private final long beganNanos = System.nanoTime();
@@ -99,17 +99,17 @@ public final class Torture {
     this.terms = LeaseTerms.ofTtl(ttlNanos);
     this.seed = seed;
     this.masterCount = masters;
-    this.kinds = EnumSet.noneOf(Harms.Kind.class);
-    for (Harms.Kind kind : Harms.Kind.values()) {
+    this.kinds = EnumSet.noneOf(FaultInjector.Kind.class);
+    for (FaultInjector.Kind kind : FaultInjector.Kind.values()) {
       if (faults.isEmpty() || faults.contains(kind.text())) {
         kinds.add(kind);
       }
     }
     if (masters == 1) {
-      kinds.remove(Harms.Kind.MASTER_CUT);
+      kinds.remove(FaultInjector.Kind.MASTER_CUT);
     }
     this.clocks =
-        kinds.contains(Harms.Kind.WRONG_CLOCKS)
+        kinds.contains(FaultInjector.Kind.WRONG_CLOCKS)
             ? WrongClocks.draw(new Random(seed), terms.driftPpm(), masters, NODES)
             : WrongClocks.none();
     this.lines = lines;
@@ -117,7 +117,7 @@ public final class Torture {
 
   /** Returns the names of all faults. */
   public static List<String> faults() {
-    return EnumSet.allOf(Harms.Kind.class).stream().map(Harms.Kind::text).toList();
+    return EnumSet.allOf(FaultInjector.Kind.class).stream().map(FaultInjector.Kind::text).toList();
   }
 
   /**
@@ -197,12 +197,12 @@ public final class Torture {
       boolean _ = awaitProgress(writers, readers, System.nanoTime());
       long perSecond = warmUp(writers);
       tell("before the first fault: " + perSecond + " appends a second");
-      Harms harms = new Harms(cluster, links, terms, kinds, seed, this::tell);
+      FaultInjector injector = new FaultInjector(cluster, links, terms, kinds, seed, this::tell);
       boolean fastEnough = perSecond >= TortureVerdict.LEAST_PER_SECOND;
       if (fastEnough) {
         mix.start(seed, stepPause());
-        harms.run(System.nanoTime() + durationNanos);
-        tell(harms.unhealed().isEmpty() ? "all faults are reverted" : "fault injection stopped");
+        injector.run(System.nanoTime() + durationNanos);
+        tell(injector.unhealed().isEmpty() ? "all faults are reverted" : "fault injection stopped");
       } else {
         tell("too few appends to prove anything: no faults are injected");
       }
@@ -210,7 +210,7 @@ public final class Torture {
       mix.stop();
       stop(writers, readers);
       tell("reading everything back");
-      List<String> broken = new ArrayList<>(harms.unhealed());
+      List<String> broken = new ArrayList<>(injector.unhealed());
       FILES.keySet().forEach(file -> seal(client, file, broken));
       ReadBack back = new ReadBack(client);
       HistoryCheck.Story story = story(writers, readers, back);
@@ -224,8 +224,8 @@ public final class Torture {
               story,
               copies,
               clocks.trueTimes(MiniDemoCluster.readAll(cluster.folder())),
-              harms.deaths(),
-              fastEnough ? counts(harms) : Map.of(),
+              injector.deaths(),
+              fastEnough ? counts(injector) : Map.of(),
               writers.stream().mapToLong(each -> each.failures().size()).sum(),
               report));
     } finally {
@@ -240,7 +240,7 @@ public final class Torture {
   private MixReport finish(WorkloadMix mix) throws InterruptedException {
     tell("checking memory and descriptors");
     return mix.finish(
-        kinds.contains(Harms.Kind.FREEZE)
+        kinds.contains(FaultInjector.Kind.FREEZE)
             ? Optional.of(Duration.ofNanos(terms.grantorValidityNanos()))
             : Optional.empty());
   }
@@ -346,11 +346,11 @@ public final class Torture {
     return Math.max(MIN_READER_REST_NANOS, durationNanos / MAX_READS * readers);
   }
 
-  private Map<String, Integer> counts(Harms harms) {
+  private Map<String, Integer> counts(FaultInjector injector) {
     Map<String, Integer> counts = new TreeMap<>();
-    harms.counts().forEach((kind, count) -> counts.put(kind.text(), count));
+    injector.counts().forEach((kind, count) -> counts.put(kind.text(), count));
     if (!clocks.driftPpm().isEmpty()) {
-      counts.put(Harms.Kind.WRONG_CLOCKS.text(), clocks.driftPpm().size());
+      counts.put(FaultInjector.Kind.WRONG_CLOCKS.text(), clocks.driftPpm().size());
     }
     return counts;
   }

@@ -74,7 +74,7 @@ public record TortureVerdict(
       HistoryCheck.Story story,
       List<Copy> copies,
       List<ClusterEvent> events,
-      List<Harms.Death> deaths,
+      List<FaultInjector.Death> deaths,
       Map<String, Integer> faults,
       long clientsEnded,
       MixReport mix) {}
@@ -208,9 +208,9 @@ public record TortureVerdict(
   }
 
   /** Ends a tenure at its holder's death, even if the lease was still valid. */
-  private static Tenure untilDeath(Tenure tenure, List<Harms.Death> deaths) {
+  private static Tenure untilDeath(Tenure tenure, List<FaultInjector.Death> deaths) {
     long end = tenure.holderEndNanos();
-    for (Harms.Death death : deaths) {
+    for (FaultInjector.Death death : deaths) {
       if (death.server().equals(tenure.holder().name())
           && death.atNanos() >= tenure.grantedNanos()) {
         end = Math.min(end, death.atNanos());
@@ -232,7 +232,7 @@ public record TortureVerdict(
    * hour.
    */
   private static Map<String, List<ClusterEvent>> byChunk(
-      List<ClusterEvent> events, List<Harms.Death> deaths) {
+      List<ClusterEvent> events, List<FaultInjector.Death> deaths) {
     Map<String, List<ClusterEvent>> byChunk = new TreeMap<>();
     for (ClusterEvent event : events) {
       if (event.kind() == EventKind.LEASE_GRANTED) {
@@ -241,8 +241,8 @@ public record TortureVerdict(
     }
     List<ClusterEvent> sorted = new ArrayList<>(events);
     sorted.sort(Comparator.comparingLong(ClusterEvent::monotonicNanos));
-    List<Harms.Death> dying = new ArrayList<>(deaths);
-    dying.sort(Comparator.comparingLong(Harms.Death::atNanos));
+    List<FaultInjector.Death> dying = new ArrayList<>(deaths);
+    dying.sort(Comparator.comparingLong(FaultInjector.Death::atNanos));
     Held held = new Held();
     int died = 0;
     for (ClusterEvent event : sorted) {

@@ -40,7 +40,7 @@ class TortureVerdictTest {
   private final List<Found> found = new ArrayList<>();
   private final List<Copy> copies = new ArrayList<>();
   private final List<ClusterEvent> events = new ArrayList<>();
-  private final List<Harms.Death> deaths = new ArrayList<>();
+  private final List<FaultInjector.Death> deaths = new ArrayList<>();
   private Map<String, Integer> faults = Map.of("kill", 1);
   private MixReport mix = MixReport.NONE;
   private long perSecond = 500;
@@ -99,7 +99,7 @@ class TortureVerdictTest {
     assertThat(verdict().failures())
         .containsExactly("1 grants came before the old holder's end", "two primaries for 500 ms");
 
-    deaths.add(new Harms.Death("cs1", 11 * SECOND));
+    deaths.add(new FaultInjector.Death("cs1", 11 * SECOND));
     assertThat(verdict().failures()).isEmpty();
   }
 

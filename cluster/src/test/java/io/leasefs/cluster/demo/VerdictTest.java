@@ -276,22 +276,22 @@ class VerdictTest {
   @Test
   void evidenceThatIsNoneIsRefusedWithFileAndLine(@TempDir Path folder) throws IOException {
     goodFailover();
-    new EvidenceFolder(folder).write(evidence());
+    new EvidenceDirectory(folder).write(evidence());
     String events = Files.readString(folder.resolve("events.jsonl"));
     for (String line : List.of("", "garbage}", "{}", "{\"kind\":\"FOO\"}", "[]")) {
       Files.writeString(folder.resolve("events.jsonl"), events + line + "\n");
-      assertThatThrownBy(() -> new EvidenceFolder(folder).read())
+      assertThatThrownBy(() -> new EvidenceDirectory(folder).read())
           .isInstanceOf(LeaseFsException.class)
           .hasMessageContaining("events.jsonl:7: cannot be read: ");
     }
     Files.writeString(folder.resolve("events.jsonl"), events);
     Files.writeString(folder.resolve("facts.json"), "{}\n");
-    assertThatThrownBy(() -> new EvidenceFolder(folder).read())
+    assertThatThrownBy(() -> new EvidenceDirectory(folder).read())
         .isInstanceOf(LeaseFsException.class)
         .hasMessageContaining("facts.json:1: cannot be read: demo");
-    new EvidenceFolder(folder.resolve("again")).write(evidence());
+    new EvidenceDirectory(folder.resolve("again")).write(evidence());
     Files.write(folder.resolve("again/copies.jsonl"), new byte[] {(byte) 0xff, 10});
-    assertThatThrownBy(() -> new EvidenceFolder(folder.resolve("again")).read())
+    assertThatThrownBy(() -> new EvidenceDirectory(folder.resolve("again")).read())
         .isInstanceOf(LeaseFsException.class)
         .hasMessageContaining("copies.jsonl:1: cannot be read: not UTF-8 text");
   }
@@ -301,8 +301,8 @@ class VerdictTest {
     goodFailover();
     found.add(new Found(Evidence.APPENDS, 0, 4, 900));
     Evidence evidence = evidence();
-    new EvidenceFolder(folder).write(evidence);
-    Evidence read = new EvidenceFolder(folder).read();
+    new EvidenceDirectory(folder).write(evidence);
+    Evidence read = new EvidenceDirectory(folder).read();
     assertThat(read).isEqualTo(evidence);
     assertThat(Verdict.of(read)).isEqualTo(Verdict.of(evidence));
   }

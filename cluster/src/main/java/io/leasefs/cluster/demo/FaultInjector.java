@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  * durations. At most {@link #AT_ONCE} chunkservers and one master are faulty at a time. The kinds
  * are injected in shuffled rounds. Not thread-safe.
  */
-final class Harms {
+final class FaultInjector {
   /** A kind of fault. */
   enum Kind {
     /** SIGKILL, with a restart later. */
@@ -89,7 +89,7 @@ final class Harms {
   private final List<String> unhealed = new ArrayList<>();
 
   /** {@code story} receives a line for each fault. */
-  Harms(
+  FaultInjector(
       MiniCluster cluster,
       RaftLinks links,
       LeaseTerms terms,

@@ -23,17 +23,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** A chunkserver stub that sends every call and stream over the simulated network. */
-final class FarChunkServer implements ChunkApi {
+final class ChunkServerStub implements ChunkApi {
   private static final long CALL_NANOS = 5_000_000_000L;
 
   private final Wires wires;
   private final Life from;
   private final ServerAddress address;
-  private final Watch watch;
+  private final MessageObserver watch;
   private final BooleanSupplier refusesRead;
   private final Consumer<ReadRequest> readSent;
 
-  FarChunkServer(Wires wires, Life from, ServerAddress address, Watch watch) {
+  ChunkServerStub(Wires wires, Life from, ServerAddress address, MessageObserver watch) {
     this(wires, from, address, watch, () -> false, request -> {});
   }
 
@@ -41,11 +41,11 @@ final class FarChunkServer implements ChunkApi {
    * @param refusesRead whether to fail the next read, so that the client tries another server
    * @param readSent receives each read request that is sent
    */
-  FarChunkServer(
+  ChunkServerStub(
       Wires wires,
       Life from,
       ServerAddress address,
-      Watch watch,
+      MessageObserver watch,
       BooleanSupplier refusesRead,
       Consumer<ReadRequest> readSent) {
     this.readSent = readSent;
@@ -256,9 +256,9 @@ final class FarChunkServer implements ChunkApi {
       ServerId server,
       ReadRequest request,
       Sink<ReadPart> sink,
-      Watch watch,
+      MessageObserver watch,
       BooleanSupplier isEnding) {
-    ReadRules.Came read = watch.arrives(server, request);
+    ReadRules.ReadArrival read = watch.arrives(server, request);
     return chunks
         .read(request, sink)
         .whenComplete(

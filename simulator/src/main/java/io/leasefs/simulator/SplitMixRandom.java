@@ -3,13 +3,13 @@ package io.leasefs.simulator;
 import java.util.Random;
 
 /** A SplitMix64 random number generator. Not thread-safe, and faster than {@link Random}. */
-final class Chance extends Random {
+final class SplitMixRandom extends Random {
   private static final long serialVersionUID = 1;
   private static final long GOLDEN = 0x9E3779B97F4A7C15L;
 
   private long state;
 
-  Chance(long seed) {
+  SplitMixRandom(long seed) {
     super(0);
     state = seed * GOLDEN + 0x51c;
   }

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A master stub that sends every call and stream over the simulated network. */
-final class FarMaster implements ClusterApi {
+final class MasterStub implements ClusterApi {
   private static final long REGISTER_NANOS = 2_000_000_000L;
   private static final long CALL_NANOS = 5_000_000_000L;
 
@@ -32,11 +32,11 @@ final class FarMaster implements ClusterApi {
   private final Wires wires;
   private final Life from;
   private final ServerAddress address;
-  private final Watch watch;
+  private final MessageObserver watch;
   private final MasterApi clients;
   private final AdminApi operators;
 
-  FarMaster(Wires wires, Life from, ServerAddress address, Watch watch) {
+  MasterStub(Wires wires, Life from, ServerAddress address, MessageObserver watch) {
     this.wires = wires;
     this.from = from;
     this.address = address;
@@ -64,7 +64,7 @@ final class FarMaster implements ClusterApi {
   private <A> A proxy(Class<A> api) {
     Object proxy =
         Proxy.newProxyInstance(
-            FarMaster.class.getClassLoader(),
+            MasterStub.class.getClassLoader(),
             new Class<?>[] {api},
             (self, method, arguments) -> {
               Object[] given = arguments == null ? new Object[0] : arguments;

@@ -22,7 +22,7 @@ import java.util.Random;
  * writers must get an error. A file restored from the trash must have every acknowledged record.
  * The workload has a separate random source.
  */
-final class SpareFiles {
+final class DeletionWorkload {
   private static final long MILLI = 1_000_000;
 
   /**
@@ -110,7 +110,7 @@ final class SpareFiles {
    * @param client the process that owns these files
    * @param shared the files that any client may write to
    */
-  SpareFiles(
+  DeletionWorkload(
       EventLoop loop,
       Life life,
       Swarm swarm,

@@ -1,7 +1,7 @@
 package io.leasefs.simulator;
 
 /** A point at which a task can be paused. */
-enum Point {
+enum PausePoint {
   /** After reading the clock, before using the value. */
   CLOCK_READ,
   /** Before a disk operation. */

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
  * Specifies which task of a process to pause, at which point and for how long. Applies to one task
  * only.
  */
-final class Aim {
-  private final Point point;
+final class PauseTarget {
+  private final PausePoint point;
   private final @Nullable String task;
   private final long pauseNanos;
   private int left;
@@ -17,7 +17,7 @@ final class Aim {
    * @param skipped how many matching points to skip first
    * @param pauseNanos the length of the pause in true time
    */
-  Aim(Point point, @Nullable String task, int skipped, long pauseNanos) {
+  PauseTarget(PausePoint point, @Nullable String task, int skipped, long pauseNanos) {
     this.point = point;
     this.task = task;
     this.left = skipped;
@@ -30,7 +30,7 @@ final class Aim {
   }
 
   /** Counts a point that a matching task passes, and returns whether to pause there. */
-  boolean hits(Point passed) {
+  boolean hits(PausePoint passed) {
     return passed == point && left-- <= 0;
   }
 

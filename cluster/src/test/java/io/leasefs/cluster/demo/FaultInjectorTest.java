@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(90)
-class HarmsTest {
+class FaultInjectorTest {
   private static final long SECOND = 1_000_000_000;
 
   @Test
@@ -28,7 +28,8 @@ class HarmsTest {
         MiniCluster cluster = MiniCluster.start(config)) {
       Files.writeString(folder.resolve("master/VERSION"), "rubbish");
       LeaseTerms terms = LeaseTerms.ofTtl(3 * SECOND);
-      new Harms(cluster, links, terms, Set.of(Harms.Kind.MASTER_KILL), 1, story::add)
+      new FaultInjector(
+              cluster, links, terms, Set.of(FaultInjector.Kind.MASTER_KILL), 1, story::add)
           .run(System.nanoTime() + 3_600 * SECOND);
     }
     assertThat(story.getLast()).startsWith("master did not come up again: ");

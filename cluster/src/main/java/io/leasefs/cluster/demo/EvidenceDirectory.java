@@ -26,12 +26,12 @@ import java.util.function.Function;
  * Stores evidence in a directory: {@code facts.json}, and JSON lines in {@code acknowledged.jsonl},
  * {@code refused.jsonl}, {@code found.jsonl}, {@code copies.jsonl} and {@code events.jsonl}.
  */
-final class EvidenceFolder {
+final class EvidenceDirectory {
   private static final Gson GSON = new Gson();
 
   private final Path directory;
 
-  EvidenceFolder(Path directory) {
+  EvidenceDirectory(Path directory) {
     this.directory = directory;
   }
 

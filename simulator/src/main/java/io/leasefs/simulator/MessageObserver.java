@@ -12,7 +12,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Observes the messages that processes send and receive, for the invariant checks. */
-interface Watch {
+interface MessageObserver {
   /** Returns the rules that check the timing of renewals. */
   SessionRules sessions();
 
@@ -69,8 +69,8 @@ interface Watch {
   void arrives(ServerId at, PeerMessage message);
 
   /** Called when a read arrives at a chunkserver. */
-  ReadRules.Came arrives(ServerId at, ReadRequest request);
+  ReadRules.ReadArrival arrives(ServerId at, ReadRequest request);
 
   /** Called when a read has been served. */
-  void served(ReadRules.Came read, ReadEnd end);
+  void served(ReadRules.ReadArrival read, ReadEnd end);
 }
