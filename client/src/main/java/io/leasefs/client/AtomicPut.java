@@ -2,6 +2,7 @@ package io.leasefs.client;
 
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -70,12 +71,10 @@ public final class AtomicPut implements AutoCloseable {
    */
   public LeaseFsException notPut(LeaseFsException failure) {
     boolean unknown = failure.code() == ErrorCode.OUTCOME_UNKNOWN;
-    String prefix = target + ": ";
-    String message = String.valueOf(failure.getMessage());
-    String reason = message.startsWith(prefix) ? message.substring(prefix.length()) : message;
+    String reason = ErrorSubjects.withoutPath(target.text(), String.valueOf(failure.getMessage()));
     return new LeaseFsException(
         unknown ? ErrorCode.TIMED_OUT : failure.code(),
-        prefix + "not put, and nothing of it is kept: " + reason,
+        target + ": not put, and nothing of it is kept: " + reason,
         unknown ? null : failure.hint(),
         failure);
   }

@@ -102,7 +102,7 @@ final class FileLengths {
   /** Older masters do not mark incomplete lengths. */
   private static boolean mayGrow(FileStatus status) {
     return status.lengthIncomplete()
-        || (!status.folder() && status.openWriters() > 0 && status.chunkCount() > 0);
+        || (!status.isDirectory() && status.openWriters() > 0 && status.chunkCount() > 0);
   }
 
   /** Returns the lengths that could be determined. */

@@ -426,7 +426,7 @@ public final class LeaseFs implements AutoCloseable {
   public void truncate(String path, long length, long token) {
     // Checked first because opening the file for writing can change its time and fencing token.
     FileStatus file = lengths.complete(uncachedStatus(path), IfUnavailable.FAIL);
-    if (file.folder()) {
+    if (file.isDirectory()) {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     }
     if (length < 0 || (length > file.lengthBytes() && !file.lengthIncomplete())) {
@@ -523,7 +523,7 @@ public final class LeaseFs implements AutoCloseable {
   public AtomicPut put(String path, CreateOptions options, boolean replace, long token) {
     FilePath target = FilePath.parse(path);
     Optional<FileStatus> existing = ifFound(() -> uncachedStatus(path));
-    if (existing.isPresent() && existing.get().folder()) {
+    if (existing.isPresent() && existing.get().isDirectory()) {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     }
     if (existing.isPresent() && !replace) {

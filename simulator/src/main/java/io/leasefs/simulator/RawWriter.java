@@ -11,6 +11,7 @@ import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.concurrent.SerialExecutor;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
@@ -581,7 +582,10 @@ final class RawWriter implements ChunkWrites.Listener {
       case INVALID_ARGUMENT -> {
         boolean leavesGap =
             pending.op.kind() == MutationKind.WRITE || pending.op.kind() == MutationKind.TRUNCATE;
-        boolean gap = leavesGap && !refused.message().contains("another mutation");
+        boolean gap =
+            leavesGap
+                && ErrorReason.decode(refused.code(), refused.message())
+                    != ErrorReason.SEQUENCE_REUSED;
         if (gap && pending.lateRefusals > 0) {
           pending.lateRefusals--;
           return;

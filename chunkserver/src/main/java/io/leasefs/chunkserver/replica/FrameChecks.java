@@ -7,6 +7,7 @@ import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.api.FrameAnswer.Refused;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkSpec;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -83,7 +84,8 @@ final class FrameChecks {
     if (known != null) {
       return !abort && known.applied() && !sameFrame(known, frame)
           ? new Refused(
-              ErrorCode.INVALID_ARGUMENT, "sequence " + frame.sequence() + " was another mutation")
+              ErrorCode.INVALID_ARGUMENT,
+              "sequence " + frame.sequence() + ErrorReason.SEQUENCE_REUSED.text())
           : Waiters.answerOf(known, seal).orElseThrow();
     }
     if (sequenceOf(frame) < table.floor(frame.session())) {

@@ -12,6 +12,7 @@ import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.PeerMessage.Health;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.LeaseGrant;
@@ -161,7 +162,7 @@ final class PrimaryRole {
       refuse(
           ticket,
           ErrorCode.INVALID_ARGUMENT,
-          "sequence " + frame.sequence() + " was another mutation");
+          "sequence " + frame.sequence() + ErrorReason.SEQUENCE_REUSED.text());
       return true;
     }
     replica.waiters.forResult(ticket, known);

@@ -3,6 +3,7 @@ package io.leasefs.cli.command;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -12,12 +13,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** An error as the user sees it: one clear line, and what to do. */
+/** Prints an error as one line with a hint, or as JSON. */
 public final class ErrorReport {
-  private static final String NOTHING_THERE = ": no such file or ";
-  private static final String NO_PARENT = ": parent directory does not exist";
-  private static final String OPEN_CHUNK = "a chunk counts at its full size";
-
   private final LeaseFsException error;
   private final String command;
 
@@ -26,7 +23,7 @@ public final class ErrorReport {
     this.command = command;
   }
 
-  /** Any failure of a command, with a message and an exit code. */
+  /** Converts any failure of a command to one with a message and an exit code. */
   public static LeaseFsException explain(Throwable error) {
     if ((error instanceof ExecutionException || error instanceof CompletionException)
         && error.getCause() != null) {
@@ -66,7 +63,7 @@ public final class ErrorReport {
                       "code", code.name(),
                       "exit", code.exitCode(),
                       "command", command,
-                      "path", path(),
+                      "path", ErrorSubjects.path(error).orElse(null),
                       "message", error.getMessage(),
                       "hint", hint(),
                       "requestId", error.requestId(),
@@ -80,41 +77,37 @@ public final class ErrorReport {
     }
   }
 
-  /** The master knows nothing of commands: what it refuses most often is explained here. */
+  /** Servers do not know the commands, so hints that name one are added here. */
   private @Nullable String hint() {
-    String message = String.valueOf(error.getMessage());
-    int end = message.indexOf(NO_PARENT);
-    int slash = message.lastIndexOf('/', Math.max(0, end));
-    if (error.hint() == null && error.code() == ErrorCode.NOT_FOUND && end > 0 && slash > 0) {
-      return "create it with 'leasefs mkdir -p "
-          + Printable.shellWord(message.substring(0, slash))
-          + "'";
-    }
-    String path = path();
-    if (error.hint() == null && path != null && message.startsWith(path + NOTHING_THERE)) {
-      String folder = path.substring(0, Math.max(1, path.lastIndexOf('/')));
-      return NamePattern.looksLikePattern(path)
-          ? GlobOption.HINT
-          : "see 'leasefs ls " + Printable.shellWord(folder) + "'";
-    }
-    if (error.code() == ErrorCode.PERMISSION && message.contains("needs -w- on / (")) {
-      return "an administrator can give you a directory: 'leasefs mkdir -p --owner NAME /user/NAME'";
-    }
-    if (error.code() == ErrorCode.QUOTA_EXCEEDED && message.contains(OPEN_CHUNK)) {
-      return "an open chunk is charged in full, so a file that was created with a smaller --chunk-size may fit; otherwise "
-          + usualHint(error.code());
-    }
-    return error.hint() == null ? usualHint(error.code()) : error.hint();
+    String usual = error.hint() == null ? usualHint(error.code()) : error.hint();
+    return switch (error.reason()) {
+      case NO_PARENT ->
+          usual != null
+              ? usual
+              : ErrorSubjects.missingParent(error).map(ErrorReport::mkdirHint).orElse(null);
+      case NO_SUCH_PATH ->
+          usual != null ? usual : ErrorSubjects.path(error).map(ErrorReport::listHint).orElse(null);
+      case ROOT_NOT_WRITABLE ->
+          "an administrator can give you a directory: 'leasefs mkdir -p --owner NAME /user/NAME'";
+      case OPEN_CHUNK_QUOTA ->
+          "an open chunk is charged in full, so a file that was created with a smaller --chunk-size may fit; otherwise "
+              + usualHint(error.code());
+      case UNSPECIFIED, MASTER_UNANSWERED, NO_QUORUM, STALE_TOKEN, SEQUENCE_REUSED -> usual;
+    };
   }
 
-  /** What lines begin with that are about one path of the cluster; null for other lines. */
-  private @Nullable String path() {
-    String message = String.valueOf(error.getMessage());
-    int end = message.indexOf(": ");
-    return message.startsWith("/") && end > 0 ? message.substring(0, end) : null;
+  private static String mkdirHint(String directory) {
+    return "create it with 'leasefs mkdir -p " + Printable.shellWord(directory) + "'";
   }
 
-  /** Servers refuse in few words: what to do about it is the same for all such refusals. */
+  private static String listHint(String path) {
+    String parent = path.substring(0, Math.max(1, path.lastIndexOf('/')));
+    return NamePattern.looksLikePattern(path)
+        ? GlobOption.HINT
+        : "see 'leasefs ls " + Printable.shellWord(parent) + "'";
+  }
+
+  /** Returns the hint for errors that have none of their own. */
   private static @Nullable String usualHint(ErrorCode code) {
     return switch (code) {
       case FENCED -> "acquire the file's lock and pass its token with --token";

@@ -1,5 +1,6 @@
 package io.leasefs.cli.output;
 
+import com.google.common.base.Throwables;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.BufferedOutputStream;
@@ -10,40 +11,46 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Standard output that tells when its reader has gone, which {@code System.out} hides. */
+/** Standard output that reports write failures, which {@code System.out} hides. */
 public final class StandardOutput extends OutputStream {
-  private static final String PREFIX = "standard output: ";
-
-  /** The first failure has been thrown: what is buffered still goes nowhere. */
+  /** Set once a failure has been thrown; buffered output is then discarded. */
   private boolean failed;
 
   private final OutputStream out =
       new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16);
 
-  /** Nobody reads the output any more; the command ends quietly with exit code 141. */
+  /** The reader has closed the pipe; the command ends quietly with exit code 141. */
   public static final class ClosedPipeException extends RuntimeException {
     ClosedPipeException(IOException cause) {
       super(cause);
     }
   }
 
-  /** True for what this has thrown because nothing more could be written. */
-  public static boolean isFailure(Throwable error) {
-    return error instanceof LeaseFsException told
-        && told.code() == ErrorCode.INTERNAL
-        && String.valueOf(told.getMessage()).startsWith(PREFIX);
+  /** Marks the cause of a failure as a write to standard output. */
+  private static final class WriteException extends IOException {
+    WriteException(IOException cause) {
+      super(cause);
+    }
   }
 
-  /** A reader that has gone is no error; a full disk is one, whatever language says so. */
+  /** Whether the error says that standard output cannot be written. */
+  public static boolean isFailure(Throwable error) {
+    return error instanceof LeaseFsException
+        && Throwables.getCausalChain(error).stream().anyMatch(WriteException.class::isInstance);
+  }
+
+  /**
+   * A closed pipe is not an error, but a full disk is. The message is localized, so it is not used.
+   */
   private RuntimeException failed(IOException e) {
     failed = true;
     return hasReader()
         ? new ClosedPipeException(e)
         : new LeaseFsException(
             ErrorCode.INTERNAL,
-            PREFIX + e.getMessage(),
+            "standard output: " + e.getMessage(),
             "the output is incomplete; free some space and try again",
-            e);
+            new WriteException(e));
   }
 
   private static boolean hasReader() {
@@ -51,7 +58,7 @@ public final class StandardOutput extends OutputStream {
       String target = Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString();
       return target.startsWith("pipe:") || target.startsWith("socket:");
     } catch (IOException | RuntimeException e) {
-      return true; // no such file system here: pipes are what fails most
+      return true; // Without /proc, assume the most common cause.
     }
   }
 
@@ -73,7 +80,7 @@ public final class StandardOutput extends OutputStream {
     }
   }
 
-  /** Fails once: whoever was told needs not be told again at the end of the command. */
+  /** Does nothing after a failure, so that it is not reported again when the command ends. */
   @Override
   public void flush() {
     if (failed) {

@@ -78,7 +78,7 @@ public final class AsyncReader {
                 .ask("open " + path, master -> master.layout(path, 0, LocationCache.PAGE));
     return firstPage.thenApply(
         layout -> {
-          if (layout.status().folder()) {
+          if (layout.status().isDirectory()) {
             throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
           }
           source.cache().put(layout, 0, askedAt);

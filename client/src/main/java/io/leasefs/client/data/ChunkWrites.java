@@ -5,6 +5,7 @@ import io.leasefs.common.api.ChunkApi.FrameStream;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.concurrent.SerialExecutor;
+import io.leasefs.common.error.StreamEnd;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerAddress;
 import java.util.List;
@@ -89,7 +90,7 @@ public final class ChunkWrites {
     }
 
     private void broken(String reason) {
-      mailbox.execute(() -> end(reason.startsWith("reset")));
+      mailbox.execute(() -> end(StreamEnd.decode(reason) == StreamEnd.RESET));
     }
 
     void close() {

@@ -1,10 +1,10 @@
 package io.leasefs.client.meta;
 
 import io.leasefs.client.edge.Futures;
+import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 
 /**
  * Puts the caller's path into the errors of requests that address a file by id. The master names
@@ -12,15 +12,11 @@ import java.util.regex.Pattern;
  * path.
  */
 public final class FileErrors {
-  private static final Pattern FILE_ID = Pattern.compile("(^|(?<=: ))(write to )?file \\d+: ");
-
   private FileErrors() {}
 
   /** Returns the failure with a message that starts with the path and has no file id. */
   public static LeaseFsException about(FilePath path, LeaseFsException failure) {
-    String message = FILE_ID.matcher(String.valueOf(failure.getMessage())).replaceAll("");
-    String prefix = path + ": ";
-    return failure.saying(message.startsWith(prefix) ? message : prefix + message);
+    return ErrorSubjects.withPath(path.text(), failure);
   }
 
   /** Returns the outcome of a request, with the path in place of a file id in its failure. */
@@ -29,10 +25,9 @@ public final class FileErrors {
     Futures.onDone(
         request,
         result::complete,
-        failure -> {
-          boolean namesId = FILE_ID.matcher(String.valueOf(failure.getMessage())).lookingAt();
-          result.completeExceptionally(namesId ? about(path, failure) : failure);
-        });
+        failure ->
+            result.completeExceptionally(
+                ErrorSubjects.isFileId(failure) ? about(path, failure) : failure));
     return result;
   }
 }

@@ -6,9 +6,9 @@ import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
-import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.RequestId;
@@ -47,8 +47,6 @@ public final class MasterRouter {
   private static final int ELECTION_BACK_OFFS = 4;
 
   private static final int MAX_SPARE_IDS = 1024;
-
-  private static final String UNANSWERED = ": no answer from master ";
 
   private static final Set<ErrorCode> NO_REPLY =
       Set.of(ErrorCode.TIMED_OUT, ErrorCode.UNREACHABLE, ErrorCode.OUTCOME_UNKNOWN);
@@ -274,13 +272,12 @@ public final class MasterRouter {
 
   /** True for the failure of a request that no master answered in its whole time. */
   public static boolean isUnanswered(LeaseFsException failure) {
-    return String.valueOf(failure.getMessage()).contains(UNANSWERED);
+    return failure.reason() == ErrorReason.MASTER_UNANSWERED;
   }
 
   /** True for the answer of a master that reaches too few others to elect a leader. */
   public static boolean isNoQuorum(LeaseFsException failure) {
-    return failure.code() == ErrorCode.NOT_LEADER
-        && String.valueOf(failure.getMessage()).startsWith(MastersApi.NO_QUORUM);
+    return failure.reason() == ErrorReason.NO_QUORUM;
   }
 
   /** Nothing is asked any more; who waits for an answer is told so at its next attempt. */
@@ -499,8 +496,9 @@ public final class MasterRouter {
           failure.code() == ErrorCode.NOT_LEADER ? ErrorCode.UNREACHABLE : failure.code();
       return new LeaseFsException(
           code,
+          ErrorReason.MASTER_UNANSWERED,
           what
-              + UNANSWERED
+              + ": no answer from master "
               + asked
               + " within "
               + (timeoutNanos % 1_000_000_000 == 0

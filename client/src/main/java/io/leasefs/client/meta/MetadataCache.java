@@ -6,6 +6,7 @@ import io.leasefs.client.meta.CacheSession.Entry;
 import io.leasefs.client.meta.CacheSession.Time;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -151,7 +152,9 @@ public final class MetadataCache {
                 found.orElseThrow(
                     () ->
                         new LeaseFsException(
-                            ErrorCode.NOT_FOUND, path + ": no such file or directory")));
+                            ErrorCode.NOT_FOUND,
+                            ErrorReason.NO_SUCH_PATH,
+                            path + ErrorReason.NO_SUCH_PATH.text())));
     Entry entry = cached(path.text());
     if (entry != null && (maxChunks == 0 || hasLocations(entry))) {
       hits.increment();

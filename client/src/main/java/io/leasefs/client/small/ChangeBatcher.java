@@ -35,7 +35,7 @@ final class ChangeBatcher {
   record Answer(Outcome outcome, SessionId session, long openNumber) {
     FileStatus statusOrThrow() {
       if (outcome instanceof Failed failed) {
-        throw new LeaseFsException(failed.code(), failed.message());
+        throw LeaseFsException.decode(failed.code(), failed.message());
       }
       return ((Succeeded) outcome).status();
     }

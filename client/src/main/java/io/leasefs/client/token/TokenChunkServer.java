@@ -4,11 +4,11 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.ChunkApi;
-import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.ChunkTokens.Access;
 import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
@@ -93,7 +93,7 @@ record TokenChunkServer(ChunkApi server, TokenCache tokens, ClientEdges edges) i
         tokens.get(needed).thenCompose(token -> call.apply(server.withAccessToken(token.text()))),
         result::complete,
         failure -> {
-          if (ChunkTokens.isStale(failure.code(), failure.getMessage())
+          if (failure.reason() == ErrorReason.STALE_TOKEN
               && RetryPolicy.DEFAULT.asksAgain(failure.code(), number)) {
             tokens.invalidate(needed);
             long pause = RetryPolicy.DEFAULT.pauseNanos(number, edges.random().nextLong());

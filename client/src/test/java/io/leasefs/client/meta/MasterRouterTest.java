@@ -12,6 +12,7 @@ import io.leasefs.client.fake.VirtualTime;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
@@ -275,6 +276,7 @@ class MasterRouterTest {
     assertThatThrownBy(answer::join)
         .cause()
         .hasMessageContaining("stat /file: no answer from master m")
+        .hasFieldOrPropertyWithValue("reason", ErrorReason.MASTER_UNANSWERED)
         .hasMessageContaining("within 10 s")
         .hasMessageContaining("nobody there")
         .extracting(failure -> ((LeaseFsException) failure).code())

@@ -1,6 +1,7 @@
 package io.leasefs.common.api;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import java.util.Locale;
@@ -12,8 +13,6 @@ import org.jspecify.annotations.Nullable;
  * fencing tokens.
  */
 public final class ChunkTokens {
-  private static final String STALE = "the access token has expired or its key is unknown here";
-
   private ChunkTokens() {}
 
   /** What a token allows. Tokens contain the ordinal, so new constants go at the end. */
@@ -74,11 +73,12 @@ public final class ChunkTokens {
 
   /** The refusal after which a client gets a new token and tries again. */
   public static LeaseFsException stale() {
-    return new LeaseFsException(ErrorCode.BUSY, STALE);
+    return new LeaseFsException(
+        ErrorCode.BUSY, ErrorReason.STALE_TOKEN, ErrorReason.STALE_TOKEN.text());
   }
 
-  /** Whether an error is {@link #stale}. */
+  /** Whether a refusal that arrived as a code and a message is {@link #stale}. */
   public static boolean isStale(ErrorCode code, @Nullable String message) {
-    return code == ErrorCode.BUSY && message != null && message.contains(STALE);
+    return message != null && ErrorReason.decode(code, message) == ErrorReason.STALE_TOKEN;
   }
 }

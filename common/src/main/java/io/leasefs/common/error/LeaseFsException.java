@@ -2,13 +2,17 @@ package io.leasefs.common.error;
 
 import org.jspecify.annotations.Nullable;
 
-/** The one exception that crosses modules: a code, one clear line, and what to do about it. */
+/**
+ * A failure with a code, a one-line message and an optional hint. Base decisions on {@link #code}
+ * and {@link #reason}; the message is for people.
+ */
 public final class LeaseFsException extends RuntimeException {
   private final ErrorCode code;
+  private final ErrorReason reason;
   private final @Nullable String hint;
   private final @Nullable String requestId;
 
-  /** The message says what and where, in one line. */
+  /** The message says what failed and where, in one line. */
   public LeaseFsException(ErrorCode code, String message) {
     this(code, message, null, null);
   }
@@ -18,47 +22,81 @@ public final class LeaseFsException extends RuntimeException {
     this(code, message, hint, null);
   }
 
+  /** Inherits the reason of the cause, if that reason applies to the code. */
   public LeaseFsException(
       ErrorCode code, String message, @Nullable String hint, @Nullable Throwable cause) {
-    this(code, message, hint, null, cause);
+    this(code, inheritedReason(code, cause), message, hint, null, cause);
+  }
+
+  /** Creates a failure with a specific reason. */
+  public LeaseFsException(ErrorCode code, ErrorReason reason, String message) {
+    this(code, reason, message, null, null);
+  }
+
+  /** Creates a failure with a specific reason, a hint and a cause. */
+  public LeaseFsException(
+      ErrorCode code,
+      ErrorReason reason,
+      String message,
+      @Nullable String hint,
+      @Nullable Throwable cause) {
+    this(code, reason, message, hint, null, cause);
   }
 
   private LeaseFsException(
       ErrorCode code,
+      ErrorReason reason,
       @Nullable String message,
       @Nullable String hint,
       @Nullable String requestId,
       @Nullable Throwable cause) {
     super(message, cause);
     this.code = code;
+    this.reason = reason;
     this.hint = hint;
     this.requestId = requestId;
   }
 
-  /** The same, as the answer to this request. */
+  private static ErrorReason inheritedReason(ErrorCode code, @Nullable Throwable cause) {
+    return cause instanceof LeaseFsException known && known.reason.appliesTo(code)
+        ? known.reason
+        : ErrorReason.UNSPECIFIED;
+  }
+
+  /** Returns the failure that a server reported as a code and a message. */
+  public static LeaseFsException decode(ErrorCode code, String message) {
+    return new LeaseFsException(code, ErrorReason.decode(code, message), message);
+  }
+
+  /** Returns a copy with the id of the request that failed. */
   public LeaseFsException ofRequest(String id) {
-    return new LeaseFsException(code, getMessage(), hint, id, this);
+    return new LeaseFsException(code, reason, getMessage(), hint, id, this);
   }
 
-  /** The same failure in other words, with a trace of its own. */
+  /** Returns a copy with another message and its own stack trace. */
   public LeaseFsException saying(String message) {
-    return new LeaseFsException(code, message, hint, requestId, this);
+    return new LeaseFsException(code, reason, message, hint, requestId, this);
   }
 
-  /** The same failure with this to do about it. */
+  /** Returns a copy with another hint. */
   public LeaseFsException hinting(String todo) {
-    return new LeaseFsException(code, getMessage(), todo, requestId, this);
+    return new LeaseFsException(code, reason, getMessage(), todo, requestId, this);
   }
 
   public ErrorCode code() {
     return code;
   }
 
+  /** Returns the specific cause, or {@link ErrorReason#UNSPECIFIED}. */
+  public ErrorReason reason() {
+    return reason;
+  }
+
   public @Nullable String hint() {
     return hint;
   }
 
-  /** The request that failed, where it had an id. */
+  /** Returns the id of the request that failed, if it had one. */
   public @Nullable String requestId() {
     return requestId;
   }

@@ -1,20 +1,20 @@
 package io.leasefs.common.model;
 
 /**
- * What {@code stat} tells of a file or folder.
+ * The attributes of a file or directory.
  *
- * @param path where it was found
- * @param id its identity
- * @param folder true for a folder
+ * @param path the path by which it was found
+ * @param id its id, which does not change on rename
+ * @param folder true for a directory; see {@link #isDirectory}
  * @param lengthBytes of a file; a lower bound if {@code lengthIncomplete}
- * @param replication goal: copies wanted
+ * @param replication the target number of replicas
  * @param chunkBytes capacity of its chunks
  * @param durability of its mutations
  * @param mode permission bits, as of chmod; enforced in secure mode
- * @param modifiedMillis wall time
- * @param createdMillis wall time
+ * @param modifiedMillis milliseconds since the epoch
+ * @param createdMillis milliseconds since the epoch
  * @param openWriters sessions that have it open for writing
- * @param chunkCount of a file; of a folder: the number of entries
+ * @param chunkCount of a file; for a directory, the number of entries
  * @param owner empty if it belongs to the administrators, like everything created without TLS
  * @param group empty if it belongs to the administrators
  * @param lengthIncomplete whether {@code lengthBytes} leaves out what has been appended to an open
@@ -100,6 +100,11 @@ public record FileStatus(
         chunkCount,
         "",
         "");
+  }
+
+  /** Whether this is a directory. The same as {@link #folder}. */
+  public boolean isDirectory() {
+    return folder;
   }
 
   /** Returns a copy with this length, which counts as complete. */

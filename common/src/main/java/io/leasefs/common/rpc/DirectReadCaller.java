@@ -3,6 +3,7 @@ package io.leasefs.common.rpc;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.DirectReads.ChunkRange;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.security.AccessControl;
 import io.leasefs.common.security.AuditEvent;
@@ -62,7 +63,7 @@ final class DirectReadCaller implements AccessControl.OpenCall {
           caller.name(), accessToken, List.of(ChunkTokens.Request.forRead(range.chunk(), length)));
       return true;
     } catch (LeaseFsException refusal) {
-      if (!ChunkTokens.isStale(refusal.code(), refusal.getMessage())) {
+      if (refusal.reason() != ErrorReason.STALE_TOKEN) {
         audit(
             Map.of("chunk", range.chunk().value(), "offset", range.offset(), "lengthBytes", length),
             refusal);

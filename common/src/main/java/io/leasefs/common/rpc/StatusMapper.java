@@ -11,7 +11,9 @@ import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.StreamEnd;
 import io.leasefs.common.model.ServerAddress;
 import java.io.IOException;
 import java.util.HexFormat;
@@ -25,12 +27,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Errors as gRPC carries them: code, hint and request id travel in a {@code google.rpc.ErrorInfo},
- * the status is for tools that know no LeaseFS. Any thread.
+ * Converts failures to and from gRPC statuses. The code, reason, hint and request id travel in a
+ * {@code google.rpc.ErrorInfo}; the status code is for generic gRPC tools. Thread-safe.
  */
 final class StatusMapper {
   private static final Logger log = LoggerFactory.getLogger(StatusMapper.class);
   private static final String DOMAIN = "leasefs.io";
+  private static final String REASON = "reason";
   private static final String HINT = "hint";
   private static final String REQUEST = "request";
 
@@ -39,7 +42,7 @@ final class StatusMapper {
   private static final int MAX_MESSAGE_WEIGHT = 2_000;
   private static final int MAX_HINT_WEIGHT = 1_500;
 
-  /** What the native transport says before the reason that people know. */
+  /** The prefix that the native transport puts before the usual text of a system error. */
   private static final Pattern SYSTEM_CALL =
       Pattern.compile("^\\w+\\(\\.\\.\\) failed with error\\(-?\\d+\\): ");
 
@@ -66,21 +69,22 @@ final class StatusMapper {
   }
 
   /**
-   * What a server answers. An exception that is no LeaseFsException is a bug: it is logged here
-   * under a request id, and only the id is told.
+   * Converts a server's failure. Any exception other than a LeaseFsException is a bug: it is logged
+   * under a request id, and the client gets only that id.
    *
    * @param call the name of the call, for the log
    */
   static Closing toStatus(Throwable failure, String call) {
     Throwable cause = unwrap(failure);
     if (cause instanceof LeaseFsException known && known.code() != ErrorCode.INTERNAL) {
-      return closing(known.code(), text(known), known.hint(), "");
+      return closing(known.code(), known.reason(), text(known), known.hint(), "");
     }
     String request = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
     log.error("event=rpc_failed call={} request={}", call, request, cause);
     String text = cause instanceof LeaseFsException ? text(cause) : "internal error";
     return closing(
         ErrorCode.INTERNAL,
+        ErrorReason.UNSPECIFIED,
         text + " in " + call + ", request " + request,
         "look for this request in the server's log",
         request);
@@ -92,8 +96,12 @@ final class StatusMapper {
   }
 
   private static Closing closing(
-      ErrorCode code, String message, @Nullable String hint, String request) {
+      ErrorCode code, ErrorReason reason, String message, @Nullable String hint, String request) {
     ErrorInfo.Builder info = ErrorInfo.newBuilder().setReason(code.name()).setDomain(DOMAIN);
+    // A reason without a text describes the process that raised it, not this call.
+    if (!reason.text().isEmpty()) {
+      info.putMetadata(REASON, reason.name());
+    }
     if (hint != null) {
       info.putMetadata(HINT, shorten(hint, MAX_HINT_WEIGHT));
     }
@@ -173,10 +181,10 @@ final class StatusMapper {
   }
 
   /**
-   * What a client throws.
+   * Converts a failed call to the exception that the client throws.
    *
-   * @param call what was asked, for the message
-   * @param timeoutNanos how long it could wait
+   * @param call the name of the call, for the message
+   * @param timeoutNanos the call's timeout
    */
   static LeaseFsException toModel(
       Status status,
@@ -188,18 +196,20 @@ final class StatusMapper {
     String description = description(status);
     if (info != null) {
       String hint = info.getMetadataOrDefault(HINT, "");
-      String whole = status.getDescription(); // a name in it may have more than one line
+      String whole = status.getDescription(); // A file name in it may span several lines.
+      String message = whole == null || whole.isEmpty() ? description : whole;
       return new LeaseFsException(
           code(info.getReason()),
-          whole == null || whole.isEmpty() ? description : whole,
+          reason(info, message),
+          message,
           hint.isEmpty() ? null : hint,
           status.getCause());
     }
-    // Where a connection ends at a bad moment the transport says that it does not know.
+    // The transport reports some lost connections as UNKNOWN.
     boolean cut =
         status.getCode() == Status.Code.UNKNOWN && status.getCause() instanceof IOException;
     return switch (cut ? Status.Code.UNAVAILABLE : status.getCode()) {
-      // cancelled, but not by us: the server stopped while it was at it
+      // CANCELLED means that the server stopped during the call.
       case UNAVAILABLE, CANCELLED ->
           new LeaseFsException(
               ErrorCode.UNREACHABLE,
@@ -233,26 +243,24 @@ final class StatusMapper {
     };
   }
 
-  /**
-   * Why a stream ended, in one line that starts with what a peer's core looks for: {@code reset:}
-   * the other process or its port is gone; {@code timeout:} silence; {@code refused:} it said no,
-   * and why; {@code closed:} it ended in order.
-   */
+  /** Describes why a stream ended, in the format of {@link StreamEnd}. */
   static String broken(Status status, @Nullable Metadata trailers, ServerAddress address) {
     ErrorInfo info = errorInfo(status, trailers);
     String description = description(status);
     if (info != null) {
-      return "refused: " + info.getReason() + ": " + description;
+      return StreamEnd.REFUSED.describe(info.getReason() + ": " + description);
     }
+    // gRPC distinguishes a local shutdown and a timeout from a reset only by its description.
     if (description.startsWith("Channel shutdown")) {
-      return "closed: by this side";
+      return StreamEnd.CLOSED.describe("by this side");
     }
     return switch (status.getCode()) {
-      case OK -> "closed: " + address + " ended the stream";
-      case DEADLINE_EXCEEDED -> "timeout: " + address + ": " + description;
+      case OK -> StreamEnd.CLOSED.describe(address + " ended the stream");
+      case DEADLINE_EXCEEDED -> StreamEnd.TIMEOUT.describe(address + ": " + description);
       case UNAVAILABLE, CANCELLED ->
-          (isSilence(status) ? "timeout: " : "reset: ") + address + ": " + description;
-      default -> "refused: " + status.getCode() + ": " + address + ": " + description;
+          (isSilence(status) ? StreamEnd.TIMEOUT : StreamEnd.RESET)
+              .describe(address + ": " + description);
+      default -> StreamEnd.REFUSED.describe(status.getCode() + ": " + address + ": " + description);
     };
   }
 
@@ -261,7 +269,7 @@ final class StatusMapper {
     return text.contains("keepalive failed") || text.contains("timed out");
   }
 
-  /** One line: the cause's words where gRPC has none of its own. */
+  /** Returns the first line of the description, followed by that of the root cause. */
   private static String description(Status status) {
     String own = status.getDescription();
     String first = own == null ? "" : own.lines().findFirst().orElse("");
@@ -276,6 +284,16 @@ final class StatusMapper {
       text = text.isEmpty() ? message : text.contains(message) ? text : text + ": " + message;
     }
     return text.isEmpty() ? status.getCode().toString() : text;
+  }
+
+  private static ErrorReason reason(ErrorInfo info, String message) {
+    String name = info.getMetadataOrDefault(REASON, "");
+    for (ErrorReason reason : ErrorReason.values()) {
+      if (reason.name().equals(name)) {
+        return reason;
+      }
+    }
+    return ErrorReason.decode(code(info.getReason()), message);
   }
 
   private static ErrorCode code(String reason) {

@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
@@ -87,7 +88,8 @@ final class Namespace {
   Inode require(FilePath path) {
     Inode inode = findOrNull(path);
     if (inode == null) {
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": no such file or directory");
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, ErrorReason.NO_SUCH_PATH, path + ErrorReason.NO_SUCH_PATH.text());
     }
     return inode;
   }
@@ -253,7 +255,8 @@ final class Namespace {
     }
     List<String> missing = names.subList(at, names.size() - 1);
     if (!missing.isEmpty() && !parents) {
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": parent directory does not exist");
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, ErrorReason.NO_PARENT, path + ErrorReason.NO_PARENT.text());
     }
     if (missing.isEmpty()) {
       Inode existing = directory.children.get(bytes(path.name()));

@@ -1,6 +1,7 @@
 package io.leasefs.master.state;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
@@ -37,7 +38,7 @@ final class Quotas {
   /** Checks the bytes that a chunk reserves when it is created or reopened. */
   void checkOpenChunk(Inode.@Nullable Directory directory, long bytes) {
     for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
-      check(at, bytes, 0, " (a chunk counts at its full size while it is open)");
+      check(at, bytes, 0, ErrorReason.OPEN_CHUNK_QUOTA.text());
     }
   }
 

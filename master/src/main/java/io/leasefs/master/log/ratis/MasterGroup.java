@@ -5,6 +5,7 @@ import io.leasefs.common.api.MastersApi.Backup;
 import io.leasefs.common.api.MastersApi.MasterState;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
@@ -148,18 +149,20 @@ public final class MasterGroup {
     }
     Voters voters = self.voters();
     Set<ServerId> up = peers.up();
+    if (voters.current().isEmpty() || voters.isQuorum(up)) {
+      return new LeaseFsException(ErrorCode.NOT_LEADER, "the masters are electing a leader");
+    }
     return new LeaseFsException(
         ErrorCode.NOT_LEADER,
-        voters.current().isEmpty() || voters.isQuorum(up)
-            ? "the masters are electing a leader"
-            : MastersApi.NO_QUORUM
-                + ": "
-                + self.id
-                + " reaches "
-                + up.size()
-                + " of "
-                + voters.all().size()
-                + " masters, itself included");
+        ErrorReason.NO_QUORUM,
+        ErrorReason.NO_QUORUM.text()
+            + ": "
+            + self.id
+            + " reaches "
+            + up.size()
+            + " of "
+            + voters.all().size()
+            + " masters, itself included");
   }
 
   static LeaseFsException notLeader() {

@@ -1,0 +1,85 @@
+package io.leasefs.common.error;
+
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A specific cause of a failure, for callers that need more than its {@link ErrorCode}.
+ *
+ * <p>A failed RPC carries the reason by name. Older servers, results in the operation log, batch
+ * results and answers to frames carry only a code and a message, from which {@link #decode}
+ * recovers it. Older clients match the same text, so neither names nor texts may change.
+ */
+public enum ErrorReason {
+  /** The error code says all that is known. */
+  UNSPECIFIED,
+
+  /** No master answered within the timeout. Raised only by the client itself. */
+  MASTER_UNANSWERED,
+
+  /** Too few masters are up to elect a leader. */
+  NO_QUORUM(ErrorCode.NOT_LEADER, "no quorum", String::startsWith),
+
+  /** The client must get a new access token and try again. */
+  STALE_TOKEN(
+      ErrorCode.BUSY, "the access token has expired or its key is unknown here", String::contains),
+
+  /** A frame has the sequence number of a different mutation. */
+  SEQUENCE_REUSED(ErrorCode.INVALID_ARGUMENT, " was another mutation", String::endsWith),
+
+  /** The path does not exist. */
+  NO_SUCH_PATH(ErrorCode.NOT_FOUND, ": no such file or directory", String::endsWith),
+
+  /** The directory in which the path would be created does not exist. */
+  NO_PARENT(ErrorCode.NOT_FOUND, ": parent directory does not exist", String::endsWith),
+
+  /** The caller may not create or remove entries in the root directory. */
+  ROOT_NOT_WRITABLE(ErrorCode.PERMISSION, "needs -w- on / (", String::contains),
+
+  /** A quota has no room for the full capacity of an open chunk. */
+  OPEN_CHUNK_QUOTA(
+      ErrorCode.QUOTA_EXCEEDED,
+      " (a chunk counts at its full size while it is open)",
+      String::endsWith);
+
+  /** How masters that said "folder" reported {@link #NO_SUCH_PATH}. */
+  private static final String OLD_NO_SUCH_PATH = ": no such file or folder";
+
+  private final @Nullable ErrorCode code;
+  private final String text;
+
+  @SuppressWarnings("ImmutableEnumChecker") // The predicates have no state.
+  private final BiPredicate<String, String> matches;
+
+  ErrorReason() {
+    this(null, "", (message, text) -> false);
+  }
+
+  ErrorReason(@Nullable ErrorCode code, String text, BiPredicate<String, String> matches) {
+    this.code = code;
+    this.text = text;
+    this.matches = matches;
+  }
+
+  /** Returns the part of a message that identifies this reason; empty if it is never sent. */
+  public String text() {
+    return text;
+  }
+
+  /** Whether a failure with this code can have this reason. */
+  boolean appliesTo(ErrorCode other) {
+    return code == null || code == other;
+  }
+
+  /** Returns the reason of a failure that arrived as a code and a message. */
+  public static ErrorReason decode(ErrorCode code, String message) {
+    for (ErrorReason reason : values()) {
+      if (reason.code == code && reason.matches.test(message, reason.text)) {
+        return reason;
+      }
+    }
+    return code == ErrorCode.NOT_FOUND && message.endsWith(OLD_NO_SUCH_PATH)
+        ? NO_SUCH_PATH
+        : UNSPECIFIED;
+  }
+}
