@@ -74,7 +74,7 @@ public final class AtomicPut implements AutoCloseable {
     String reason = ErrorSubjects.withoutPath(target.text(), String.valueOf(failure.getMessage()));
     return new LeaseFsException(
         unknown ? ErrorCode.TIMED_OUT : failure.code(),
-        target + ": not put, and nothing of it is kept: " + reason,
+        target + ": upload failed, nothing was stored: " + reason,
         unknown ? null : failure.hint(),
         failure);
   }
@@ -90,7 +90,7 @@ public final class AtomicPut implements AutoCloseable {
     try {
       files.delete(sibling, false, true);
     } catch (LeaseFsException unreachable) {
-      // The master drops the sibling of a dead put.
+      // The master deletes the hidden file when the session ends.
     }
   }
 }

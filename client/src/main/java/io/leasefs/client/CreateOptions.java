@@ -13,7 +13,7 @@ import io.leasefs.common.model.Durability;
  */
 public record CreateOptions(
     boolean parents, int replication, long chunkBytes, Durability durability, int mode) {
-  /** No parents made, the cluster's defaults, {@code replicated}, rw-r--r--. */
+  /** No parent creation, the cluster's defaults, {@code replicated} durability, mode rw-r--r--. */
   public static final CreateOptions DEFAULT =
       new CreateOptions(false, 0, 0, Durability.REPLICATED, 0644);
 

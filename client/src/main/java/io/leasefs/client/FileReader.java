@@ -45,7 +45,7 @@ public final class FileReader implements AutoCloseable {
   /** How much to request beyond the sealed chunks, where the length is unknown. Grows with use. */
   private int tailPartBytes = MIN_TAIL_PART;
 
-  /** Bytes asked for ahead; the buffer is filled once the future is done. */
+  /** A requested range. Its buffer is filled once the future completes. */
   private record Part(long from, int bytes, Loan loan, CompletableFuture<Integer> filled) {}
 
   FileReader(AsyncReader reader, BoundedBufferPool pool, int readAheadParts) {
@@ -273,7 +273,7 @@ public final class FileReader implements AutoCloseable {
       tailPartBytes = Math.max(MIN_TAIL_PART, Math.min(PART, 16 * filled));
     }
     if (filled < part.bytes()) {
-      // What follows was asked for from beyond a gap.
+      // This part was short, so the parts after it would leave a gap.
       dropAhead();
     }
     wantedParts = Math.min(maxParts, wantedParts * 2);
@@ -282,7 +282,7 @@ public final class FileReader implements AutoCloseable {
 
   private void dropAhead() {
     for (Part part : ahead) {
-      // Its buffer is in use until the answer is there.
+      // The read may write to the buffer until it completes.
       Futures.onDone(
           part.filled(), count -> part.loan().release(), failure -> part.loan().discard());
     }

@@ -393,7 +393,7 @@ public final class FileWriter extends OutputStream {
     }
   }
 
-  /** Hands the file's fate to an {@link AtomicPut}. */
+  /** Leaves closing the file to an {@link AtomicPut}. */
   synchronized void stage(FilePath target) {
     putTarget = target;
   }
@@ -413,7 +413,7 @@ public final class FileWriter extends OutputStream {
     }
   }
 
-  /** The same; the file gets its name with it. Where it cannot, it is closed without. */
+  /** Closes the file and renames it in the same step. If the rename fails, only closes it. */
   synchronized FileStatus publish(Publication publication) {
     if (closed) {
       throwFailure();
@@ -425,7 +425,7 @@ public final class FileWriter extends OutputStream {
     return closedAs().orElseThrow();
   }
 
-  /** True once the master has been asked for the new name; only then it may have given it. */
+  /** Whether the rename has been requested. Until then it cannot have happened. */
   synchronized boolean isPublishing() {
     return publishing;
   }
@@ -505,7 +505,7 @@ public final class FileWriter extends OutputStream {
     return true;
   }
 
-  /** Where another writer has reopened the chunk that we sealed, its seal is no more. */
+  /** Closes without the seal if another writer has reopened the chunk that this one sealed. */
   private FileStatus closeOpening(Optional<Publication> publication) {
     try {
       return await(appender.close(seal, publication, endsSession));
@@ -518,7 +518,7 @@ public final class FileWriter extends OutputStream {
         try {
           FileStatus unused = closeOpening(Optional.empty());
         } catch (LeaseFsException again) {
-          failed.addSuppressed(again); // the session's end closes it
+          failed.addSuppressed(again); // The master closes it when the session ends.
         }
       }
       throw failed;
@@ -540,7 +540,7 @@ public final class FileWriter extends OutputStream {
     try {
       closedAs = await(appender.close(Optional.empty(), endsSession));
     } catch (LeaseFsException ignored) {
-      // The session's end closes it.
+      // The master closes it when the session ends.
     }
   }
 

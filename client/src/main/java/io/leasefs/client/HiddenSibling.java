@@ -4,11 +4,11 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.nio.charset.StandardCharsets;
 
-/** Names of files that are still being put. */
+/** Names the hidden file that holds the content of an unfinished put. */
 final class HiddenSibling {
   private HiddenSibling() {}
 
-  /** {@code .leasefs-put-0123456789abcdef-name}, the name cut to what fits. */
+  /** Returns {@code .leasefs-put-0123456789abcdef-name}, truncated to the maximum name length. */
   static FilePath of(FilePath target, long random) {
     String start = FilePath.HIDDEN_PREFIX + String.format("%016x", random) + "-";
     String name = target.name();

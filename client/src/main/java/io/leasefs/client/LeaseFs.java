@@ -102,8 +102,8 @@ public final class LeaseFs implements AutoCloseable {
     this.scheduler = new ThreadScheduler();
     ClientEdges plain = new ClientEdges(new NanoTimeClock(), scheduler, random, network);
     long timeoutNanos = config.timeoutNanos();
-    // Drawn anew by each process: its requests and frames are numbered from 1, and with an identity
-    // that had been used before they would be taken for repetitions.
+    // Every client needs a new id: its requests and frames are numbered from 1, so under a reused
+    // id they would be treated as duplicates.
     ClientId client = new ClientId(random.nextLong(), random.nextLong());
     this.router =
         new MasterRouter(config.masters(), client, plain, RetryPolicy.DEFAULT, timeoutNanos);
@@ -129,7 +129,7 @@ public final class LeaseFs implements AutoCloseable {
         new FileLengths(timeout -> source(currentMode(), timeout), currentMode(), timeoutNanos);
   }
 
-  /** The longest that one call may take before another master, or the same again, is asked. */
+  /** The timeout of a single RPC, after which it is retried. */
   private static final long CALL_TIMEOUT_NANOS = 10_000_000_000L;
 
   /** Creates a client. It connects on the first call that needs the cluster. */
@@ -174,7 +174,7 @@ public final class LeaseFs implements AutoCloseable {
                   ErrorCode.WRONG_CLUSTER,
                   "the master at "
                       + config.masters().get(0)
-                      + " is of cluster "
+                      + " belongs to cluster "
                       + greeting.clusterId()
                       + ", not "
                       + id,
@@ -183,7 +183,7 @@ public final class LeaseFs implements AutoCloseable {
     return greeting;
   }
 
-  /** Once per client, where a cluster id was given. */
+  /** Verifies the configured cluster id, if any, once per client. */
   private void checkCluster() {
     if (!greeted && config.clusterId().isPresent()) {
       Greeting unused = greeting();
@@ -954,7 +954,7 @@ public final class LeaseFs implements AutoCloseable {
 
   private FileLayout wholeLayout(String what, FileLayout first) {
     FileLayout page = first;
-    // Later pages go by id: the path may name another file by then.
+    // Later pages are requested by id, because the path may name another file by then.
     FileId file = page.file();
     List<ChunkLayout> chunks = new ArrayList<>(page.chunks());
     while (!page.complete() && !page.chunks().isEmpty()) {

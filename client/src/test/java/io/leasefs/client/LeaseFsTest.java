@@ -251,7 +251,7 @@ class LeaseFsTest {
         LeaseFs.connect(LeaseFsConfig.of("m1:9000").withClusterId("mine"), network)) {
       assertThatThrownBy(() -> other.stat("/"))
           .isInstanceOf(LeaseFsException.class)
-          .hasMessageContaining("is of cluster cluster, not mine");
+          .hasMessageContaining("belongs to cluster cluster, not mine");
     }
   }
 

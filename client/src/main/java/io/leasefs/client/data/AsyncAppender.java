@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A file that this process may append to: the client without its blocking face. Any thread; never
- * blocks. Appends take effect exactly once, in the order of the calls.
+ * The non-blocking interface for appending to an open file. Appends take effect exactly once, in
+ * call order. Thread-safe.
  */
 public final class AsyncAppender {
   private final OpenFiles owner;
@@ -24,7 +24,7 @@ public final class AsyncAppender {
   private final WriteStream stream = new WriteStream();
   private final AtomicBoolean ended = new AtomicBoolean();
 
-  /** Which opening the master is to close: that of the newest session, once one was lost. */
+  /** The opening to close at the master. After a session loss, that of the newest session. */
   private volatile long toClose;
 
   AsyncAppender(
@@ -37,7 +37,7 @@ public final class AsyncAppender {
     this.toClose = openNumber;
   }
 
-  /** The file as it was when opened. */
+  /** Returns the file's status at the time it was opened. */
   public FileStatus status() {
     return status;
   }
@@ -45,16 +45,16 @@ public final class AsyncAppender {
   /**
    * Appends one record.
    *
-   * @param payload at most 1 MiB; its bytes must not change until the answer is there
+   * @param payload at most 1 MiB; must not change until the append completes
    */
   public CompletableFuture<Written> append(ByteBuffer payload) {
     return append(payload, Checksums.of(payload, Frame.PIECE), false);
   }
 
   /**
-   * The same with checksums that are there already.
+   * Appends one record with precomputed checksums.
    *
-   * @param endsChunk true where the file's chunk shall end with this record: before a close
+   * @param endsChunk whether this record also seals the chunk, as before a close
    */
   public CompletableFuture<Written> append(
       ByteBuffer payload, Checksums checksums, boolean endsChunk) {
@@ -62,8 +62,8 @@ public final class AsyncAppender {
   }
 
   /**
-   * Appends the next part of a stream: once a part could not be written, no later part is. In the
-   * file is then a beginning of the stream.
+   * Appends the next part of a stream. After one part fails, all later ones do, so the file holds a
+   * prefix of the stream.
    */
   public CompletableFuture<Written> appendNext(
       ByteBuffer payload, Checksums checksums, boolean endsChunk) {
@@ -71,25 +71,24 @@ public final class AsyncAppender {
   }
 
   /**
-   * Ends the last chunk behind all appends so far, as a part of the stream; no seal where the file
-   * has no chunk.
+   * Seals the last chunk after all earlier appends, as part of the stream. The result has no seal
+   * if the file has no chunk.
    */
   public CompletableFuture<Written> seal() {
     return writes.seal(stream, token);
   }
 
   /**
-   * Closes this opening; what is still under way is given up by this process. May be asked again
-   * where it failed.
+   * Closes this opening and abandons writes in flight. May be retried after a failure.
    *
-   * @param seal of the last chunk, where this writer has sealed it
-   * @param endSession true with the last operation of a short-lived process
+   * @param seal the seal of the last chunk, if this writer sealed it
+   * @param endSession whether this is the last operation of a short-lived process
    */
   public CompletableFuture<FileStatus> close(Optional<SealedChunk> seal, boolean endSession) {
     return close(seal, Optional.empty(), endSession);
   }
 
-  /** The same; where there is a publication the file gets its name with it. */
+  /** Closes this opening and, if there is a publication, renames the file in the same step. */
   public CompletableFuture<FileStatus> close(
       Optional<SealedChunk> seal, Optional<Publication> publication, boolean endSession) {
     leave();
@@ -124,7 +123,7 @@ public final class AsyncAppender {
     }
   }
 
-  /** The state of its file's writing, for traces. */
+  /** Describes the file's write state, for traces. */
   @Override
   public String toString() {
     return writes.toString();

@@ -19,10 +19,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads of one file, over all its chunks: the client without its blocking face. Any thread; never
- * blocks.
- */
+/** The non-blocking interface for reading a file across its chunks. Thread-safe. */
 public final class AsyncReader {
   private final FileId file;
   private final FilePath path;
@@ -30,7 +27,7 @@ public final class AsyncReader {
   private final ReadMode mode;
   private final long openedAt;
 
-  /** What all readers of a process share. */
+  /** The dependencies that all readers of a client share. */
   public record Source(
       ClientEdges edges,
       MasterRouter router,
@@ -90,15 +87,15 @@ public final class AsyncReader {
     return file;
   }
 
-  /** The path it was opened by. */
+  /** Returns the path the file was opened by. */
   public FilePath path() {
     return path;
   }
 
   /**
-   * Reads committed bytes from the position until the target is full or the file ends now; answers
-   * how many, -1 where the position is at the end. The target's position moves as bytes come in and
-   * is right once the future is done.
+   * Reads committed bytes until the target is full or the file ends. Completes with the number of
+   * bytes read, or -1 at the end of the file. The target's position is final only once the future
+   * completes.
    */
   public CompletableFuture<Integer> read(long position, ByteBuffer target) {
     return read(position, target, new ReadCancellation());
@@ -120,12 +117,12 @@ public final class AsyncReader {
     return new DirectCursor(file, source, this::oldestUsable, maxReadAheadBytes);
   }
 
-  /** Where the sealed chunks end that are known now: up to there reading ahead is safe. */
+  /** Returns the end of the known sealed chunks. Reading ahead is safe up to this offset. */
   public long sealedEnd() {
     return source.cache().sealedLength(file);
   }
 
-  /** The file's length now; an open last chunk's primary is asked. */
+  /** Returns the current length. If the last chunk is open, asks its primary. */
   public CompletableFuture<Long> length() {
     long started = now();
     RangeRead probe = new RangeRead(Long.MAX_VALUE, ByteBuffer.allocate(0), new ReadCancellation());
@@ -144,7 +141,7 @@ public final class AsyncReader {
     return source.edges().clock().nanos();
   }
 
-  /** One read through all chunks and retries, one step at a time. */
+  /** One read, with its retries. Its steps run one at a time. */
   private final class RangeRead {
     private final ByteBuffer target;
     private final int start;
@@ -184,8 +181,8 @@ public final class AsyncReader {
     }
 
     /**
-     * What is known ends here. Where it was asked for before this read began, the file may have
-     * gone on since, and records behind this end may have been acknowledged (protocol, section 7).
+     * Handles the end of the known layout. If the layout predates this read, later records may have
+     * been acknowledged since, so it is fetched again (protocol, section 7).
      */
     private void endsAsOf(long askedAt) {
       if (askedAt >= startedAt) {
@@ -231,16 +228,16 @@ public final class AsyncReader {
       if (chunk.seal().isPresent() || !target.hasRemaining()) {
         go();
       } else if (end.sealed()) {
-        // The layout does not know of the seal. Where it was asked for since this read began, the
-        // chunk had no successor then (its length is logged first), so there was an instant since
-        // at which the file ended with it.
+        // The layout lacks the seal. If it was requested after this read began, the chunk had no
+        // successor then (its length is logged first), so the file ended with this chunk at some
+        // instant during the read.
         endsAsOf(askedAt);
       } else {
         result.complete(total() > 0 ? total() : -1);
       }
     }
 
-    /** Where the last chunk ends, by its seal or by its primary. */
+    /** Finds the end of the last chunk, from its seal or from its primary. */
     void length(CompletableFuture<Long> answer) {
       LocationCache.Found found = source.cache().find(file, Long.MAX_VALUE - 1, notBefore);
       if (found.chunk().isPresent()) {
@@ -280,7 +277,7 @@ public final class AsyncReader {
           answer::completeExceptionally);
     }
 
-    /** A fresh layout, a pause, once more; until it is final or too late. */
+    /** Retries with a new layout after a pause, unless the failure is final or time has run out. */
     private void failed(LeaseFsException failure, Runnable then, CompletableFuture<?> answer) {
       failures++;
       if (source.metadata() != null) {
@@ -297,14 +294,13 @@ public final class AsyncReader {
       if (isFinal || late) {
         String what = path + ": " + failure.getMessage();
         if (failure.getCause() instanceof LeaseFsException why && why.code() == ErrorCode.CORRUPT) {
-          // All have answered to the last: some are damaged, and the others cannot do without them.
+          // Every replica answered: some are corrupt, and the others cannot serve the read alone.
           answer.completeExceptionally(why.saying(path + ": " + why.getMessage()));
           return;
         }
         answer.completeExceptionally(
             failure.code() == ErrorCode.NOT_FOUND
-                // The file is there: a server that should have a copy has none, and no other
-                // answers.
+                // The file exists, but one server lacks its replica and no other answers.
                 ? new LeaseFsException(ErrorCode.TIMED_OUT, what, null, failure)
                 : failure.saying(what));
         return;

@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread-safe; never blocks.
  */
 public final class ChunkReads {
-  /** A replica that sends nothing for this long is left for another. */
+  /** A replica that sends nothing for this long is abandoned. */
   private static final long SILENT_NANOS = 2_000_000_000L;
 
   /** Keeps a timer that fires slightly early from being set again and again. */
@@ -54,10 +54,10 @@ public final class ChunkReads {
   }
 
   /**
-   * Reads from {@code offset} of the chunk until the target is full or the chunk ends; the target's
-   * position moves by what came. With no room in the target it only tells the chunk's length. Fails
-   * with CORRUPT where no replica is good, with STALE_VERSION where the layout does not hold any
-   * more, with UNREACHABLE where nobody answers.
+   * Reads from {@code offset} in the chunk until the target is full or the chunk ends, and advances
+   * the target's position. With a full target it only reports the chunk's length. Fails with
+   * CORRUPT if no replica is intact, STALE_VERSION if the layout is out of date, and UNREACHABLE if
+   * no replica answers.
    */
   public CompletableFuture<ReadEnd> read(
       ChunkLayout chunk,
@@ -71,7 +71,7 @@ public final class ChunkReads {
     return reading.result;
   }
 
-  /** A replica has a bad block at this offset of the chunk. */
+  /** A replica with a corrupt block at this offset of the chunk. */
   private record BadAt(Location location, long offset) {}
 
   /** One read. Its monitor guards its fields and those of its attempts. */
@@ -85,7 +85,7 @@ public final class ChunkReads {
     private final ReadCancellation cancellation;
     private final CompletableFuture<ReadEnd> result = new CompletableFuture<>();
 
-    /** Replicas that were left at a bad block: past it they are as good as any. */
+    /** Replicas that failed at a corrupt block. They are usable again beyond it. */
     private final List<BadAt> bad = new ArrayList<>();
 
     /** Oldest first. All are at the same offset: one that advances ends the others. */
@@ -126,7 +126,7 @@ public final class ChunkReads {
           return;
         }
         if (turn >= candidates.size()) {
-          takeBackThoseThatArePastTheirBadBlock();
+          reuseReplicasPastCorruptBlocks();
         }
         boolean cancelled = cancellation.isCancelled();
         if (!cancelled && turn < candidates.size()) {
@@ -147,8 +147,8 @@ public final class ChunkReads {
       }
     }
 
-    /** Each needs to have been got past by another one, so this comes to an end. */
-    private void takeBackThoseThatArePastTheirBadBlock() {
+    /** Terminates, because a replica returns only after another has read past its corrupt block. */
+    private void reuseReplicasPastCorruptBlocks() {
       long reached = reached();
       Iterator<BadAt> each = bad.iterator();
       while (each.hasNext()) {
@@ -173,8 +173,8 @@ public final class ChunkReads {
     }
 
     /**
-     * A layout that does not hold weighs most, then silence, then bad copies: as long as there is
-     * hope it is worth another try. What lies in the way of it for good is the cause of that error.
+     * Keeps the failure to report. A stale layout ranks above silence, and silence above
+     * corruption, so that the caller retries while that may help. Corruption is kept as the cause.
      */
     private void note(LeaseFsException failure) {
       someSilent |= failure.code().reaction() == ErrorCode.Reaction.RETRY;
@@ -195,7 +195,7 @@ public final class ChunkReads {
       };
     }
 
-    /** One replica asked. What it sends after it was left is dropped. */
+    /** A request to one replica. Data that arrives after it was abandoned is dropped. */
     private final class Attempt implements Sink<ReadPart> {
       private final Location location;
       private final ReadRequest request;
@@ -296,7 +296,7 @@ public final class ChunkReads {
         }
       }
 
-      /** Checks and copies; a bad piece ends the attempt with all good bytes before it kept. */
+      /** Verifies and copies. A corrupt piece ends the attempt; the bytes before it are kept. */
       @Override
       public void accept(ReadPart part) {
         long badPiece;
@@ -322,7 +322,7 @@ public final class ChunkReads {
         }
       }
 
-      /** Answers the chunk offset of the first bad piece, -1 where all are good. */
+      /** Returns the chunk offset of the first corrupt piece, or -1 if there is none. */
       private long take(ReadPart part) {
         long expected = reached();
         ByteBuffer payload = part.payload().duplicate();
@@ -388,7 +388,7 @@ public final class ChunkReads {
         if (failure.code() == ErrorCode.CORRUPT) {
           Futures.ignore(
               router.ask(
-                  "report of a bad copy",
+                  "report of a corrupt replica",
                   master ->
                       master.reportDamaged(
                           chunk.handle(), location.member().server(), at / Frame.PIECE)));

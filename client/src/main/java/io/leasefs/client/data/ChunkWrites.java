@@ -14,21 +14,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream of frames per server, shared by all writers of the process. A broken stream is told to
- * everyone who has sent on it; the next frame opens a new one. Any thread; never blocks.
+ * Keeps one frame stream per server, shared by all writers of the client. When a stream breaks, all
+ * its senders are notified, and the next frame opens a new one. Thread-safe; never blocks.
  */
 public final class ChunkWrites {
   private final Network network;
   private final ConcurrentHashMap<ServerAddress, Stream> streams = new ConcurrentHashMap<>();
 
-  /** Who sends frames of a chunk. Called on the network's threads. */
+  /** The sender of a chunk's frames. Called on network threads. */
   public interface Listener {
     void answered(NamedAnswer answer);
 
     /**
-     * The stream to this server has ended: what was under way on it has an unknown fate.
+     * The stream to this server has ended. The outcome of its unanswered frames is unknown.
      *
-     * @param reset true where the connection itself was cut: the process there may be gone
+     * @param reset whether the connection was reset, which suggests that the server has crashed
      */
     void broken(ServerAddress server, boolean reset);
   }
@@ -37,19 +37,19 @@ public final class ChunkWrites {
     this.network = network;
   }
 
-  /** Sends; frames of one sender to one server keep their order, or the stream breaks. */
+  /** Sends a frame. One sender's frames reach a server in order, unless the stream breaks. */
   public void send(ServerAddress server, Frame frame, Listener listener) {
     streams.computeIfAbsent(server, Stream::new).send(frame, listener);
   }
 
-  /** No more frames of this chunk will be sent there, and no answer is awaited. */
+  /** Unregisters a listener that will send no more frames of this chunk and awaits no answer. */
   public void forget(ChunkHandle chunk, Listener listener) {
     for (Stream stream : streams.values()) {
       stream.listeners.remove(chunk, listener);
     }
   }
 
-  /** Ends all streams; their senders are told. */
+  /** Closes all streams and notifies their senders. */
   public void close() {
     for (Stream stream : List.copyOf(streams.values())) {
       stream.close();

@@ -62,7 +62,8 @@ public final class DirectCursor implements AutoCloseable {
       runStart = at;
       position = at;
       if (shortSeek) {
-        return 0; // More are likely, and the caller's buffer serves them without a request each.
+        return 0; // More short seeks are likely, and the caller's buffer serves them without
+        // requests.
       }
     }
     Transfer current = transfer;

@@ -25,8 +25,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out what the {@link WriteCore} of one file decides, for all that have the file open for
- * writing in this process. Any thread; the core runs in the mailbox.
+ * Performs the actions of one file's {@link WriteCore}, for all of this client's writers of that
+ * file. Thread-safe; the core runs in the mailbox.
  */
 final class FileWrites
     implements WriteAction.Carrier<CompletableFuture<Written>>, ChunkWrites.Listener {
@@ -42,19 +42,19 @@ final class FileWrites
   private final WriteCore<CompletableFuture<Written>> core;
   private final SerialExecutor mailbox = SerialExecutor.direct();
 
-  // in the mailbox
+  // Confined to the mailbox.
   private long token;
   private Scheduler.@Nullable Cancellable timer;
   private long timerAt = WriteCore.NEVER;
   private boolean closed;
   private boolean fenced;
 
-  /** The numbers of the openings that share this; guarded by the owner. */
+  /** The numbers of the openings that share this object. Guarded by the owner. */
   final TreeSet<Long> openings = new TreeSet<>();
 
   /**
-   * The opening in the newest session: it stands for all older ones, which ended with theirs. 0
-   * where the session of the first one lives. Guarded by the owner.
+   * The opening in the newest session, which replaces those that ended with older sessions. 0 while
+   * the first session is alive. Guarded by the owner.
    */
   long reopenedAs;
 
@@ -77,7 +77,7 @@ final class FileWrites
     this.core = core;
   }
 
-  /** Which file it is. */
+  /** Returns the file's id. */
   FileId file() {
     return opened.status().id();
   }
@@ -124,7 +124,7 @@ final class FileWrites
     return ticket;
   }
 
-  /** The file was opened once more, with this token. */
+  /** Records that the file was opened again with this fencing token. */
   void openedAgain(long newToken) {
     mailbox.execute(
         () -> {
@@ -139,12 +139,15 @@ final class FileWrites
     return path() + " " + core;
   }
 
-  /** The process's session has ended, says the master. */
+  /** The master reported that a session of this client has ended. */
   void sessionEnded(SessionId ended) {
     mailbox.execute(() -> carryOut(core.sessionEnded(ended, now())));
   }
 
-  /** Nobody writes any more; the last used sequence goes back to the owner. */
+  /**
+   * Ends an opening. After the last one, fails unfinished writes and returns the next sequence to
+   * the owner.
+   */
   void end() {
     mailbox.execute(
         () -> {
@@ -206,7 +209,7 @@ final class FileWrites
     wakeUpInTime();
   }
 
-  /** Keeps at most one timer, and leaves one alone that comes early enough. */
+  /** Keeps at most one timer, and replaces it only if it would fire too late. */
   private void wakeUpInTime() {
     long at = closed ? WriteCore.NEVER : core.wakeAt();
     if (at >= timerAt) {
@@ -228,7 +231,7 @@ final class FileWrites
     }
   }
 
-  // from the streams
+  // ChunkWrites.Listener
 
   @Override
   public void answered(NamedAnswer answer) {
@@ -240,7 +243,7 @@ final class FileWrites
     mailbox.execute(() -> carryOut(core.broken(server, reset, now())));
   }
 
-  // what the core wants
+  // WriteAction.Carrier
 
   @Override
   public void send(WriteAction.Send<CompletableFuture<Written>> action) {

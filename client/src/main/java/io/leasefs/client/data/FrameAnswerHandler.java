@@ -43,7 +43,7 @@ final class FrameAnswerHandler<T> {
       }
     } else if (answer instanceof FrameAnswer.ChunkFull full) {
       if (cursor.seal.isEmpty() && full.version() < cursor.layout().configuration().version()) {
-        retry(write, now); // the chunk has been opened again since, and the write sent there
+        retry(write, now); // The chunk has since been reopened, and the write was sent again.
       } else {
         write.displace();
         cursor.sealed(full.seal(), full.version());
@@ -136,8 +136,8 @@ final class FrameAnswerHandler<T> {
           INTERNAL ->
           window.fail(write, new LeaseFsException(refused.code(), refused.message()));
       case OUTCOME_UNKNOWN -> {
-        // The chunk has forgotten our session, and takes nothing more in it. What was sent before
-        // may be there; what was sent this once is not.
+        // The chunk has forgotten this session and accepts no more of its writes. A write that was
+        // sent before may be in the chunk; one that was sent only once is not.
         sender.sessionLost = true;
         if (write.sendings > 1) {
           window.fail(write, new LeaseFsException(refused.code(), refused.message()));

@@ -20,8 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The files that this process has open for writing. Openings of one file share its sequences, which
- * count per session and file, and so share one {@link WriteCore}. Any thread; never blocks.
+ * The files that this client has open for writing. Sequences count per session and file, so all
+ * openings of a file share one {@link WriteCore}. Thread-safe; never blocks.
  */
 public final class OpenFiles {
   private final ClientEdges edges;
@@ -32,7 +32,7 @@ public final class OpenFiles {
 
   private final Map<FileId, FileWrites> files = new LinkedHashMap<>();
 
-  /** Above every sequence that a file had which is not open any more. */
+  /** Greater than every sequence used for a file that has since been closed. */
   private long firstSequence = 1;
 
   public OpenFiles(
@@ -54,9 +54,9 @@ public final class OpenFiles {
   }
 
   /**
-   * Opens a file to append to it.
+   * Opens a file for appending.
    *
-   * @param token fencing token; 0 = none
+   * @param token the fencing token; 0 for none
    */
   public CompletableFuture<AsyncAppender> openForWrite(FilePath path, long token) {
     return FileErrors.withPath(
@@ -72,12 +72,12 @@ public final class OpenFiles {
         .thenCompose(open -> opened(open, 0, true));
   }
 
-  /** How many files are open. */
+  /** Returns the number of open files. */
   public synchronized int count() {
     return files.size();
   }
 
-  /** Ends all streams; what is under way is given up. */
+  /** Closes all streams and abandons writes in flight. */
   public void end() {
     for (FileWrites writes : all()) {
       synchronized (this) {
@@ -148,14 +148,14 @@ public final class OpenFiles {
             (master, id) -> master.close(id, status.id(), openNumber, seal, publication, last)));
   }
 
-  /** Nobody has this opening any more; answers which one the master is to close for it. */
+  /** Removes an opening and returns the number under which the master must close it. */
   synchronized long leave(FileWrites writes, long openNumber) {
     writes.openings.remove(openNumber);
     boolean olderLeft = !writes.openings.isEmpty() && writes.openings.first() < writes.reopenedAs;
     return openNumber < writes.reopenedAs && !olderLeft ? writes.reopenedAs : openNumber;
   }
 
-  /** The file is open in a new session; where nobody has it any more, it is closed again. */
+  /** Records the opening in a new session, or closes it if the file has no writer left. */
   void reopened(FileWrites writes, FileStatus status, OpenFile again) {
     session.seen(again.session());
     synchronized (this) {
@@ -167,7 +167,7 @@ public final class OpenFiles {
     Futures.ignore(close(status, again.openNumber(), Optional.empty(), Optional.empty(), false));
   }
 
-  /** An opening has ended; true where it was the last, and the file is forgotten. */
+  /** Forgets the file and returns true if its last opening has ended. */
   synchronized boolean forgotten(FileWrites writes, long nextSequence) {
     if (!writes.openings.isEmpty() || files.get(writes.file()) != writes) {
       return false;

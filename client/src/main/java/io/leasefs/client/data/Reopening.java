@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 final class Reopening {
   private Reopening() {}
 
-  /** Looks at the path first, because older masters would open and fence any file there. */
+  /** Checks the path first, because older masters would open and fence any file there. */
   static CompletableFuture<OpenFile> request(
       MasterRouter router, FilePath path, long token, FileId file) {
     return router

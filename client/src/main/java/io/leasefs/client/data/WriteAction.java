@@ -10,15 +10,15 @@ import io.leasefs.common.model.ServerAddress;
 import java.util.Optional;
 
 /**
- * What {@link WriteCore} wants done, in this order.
+ * An action that {@link WriteCore} requests. Actions must be performed in order.
  *
- * @param <T> how the caller of the core names its writes
+ * @param <T> the caller's tag for a write
  */
 public sealed interface WriteAction<T> {
-  /** Calls the method of the carrier that belongs to this action. */
+  /** Calls the carrier's method for this action. */
   void carryOut(Carrier<T> carrier);
 
-  /** Who does it. */
+  /** Performs actions. */
   interface Carrier<T> {
     void send(Send<T> action);
 
@@ -35,7 +35,7 @@ public sealed interface WriteAction<T> {
     void failed(Failed<T> action);
   }
 
-  /** Send the frame to the server there, after all sent before. */
+  /** Send the frame to the server, after all earlier frames. */
   record Send<T>(ServerAddress target, Frame frame) implements WriteAction<T> {
     @Override
     public void carryOut(Carrier<T> carrier) {
@@ -43,7 +43,7 @@ public sealed interface WriteAction<T> {
     }
   }
 
-  /** Ask the master for the chunk's layout; answer with {@code layoutArrived} or failed. */
+  /** Request the chunk's layout, then call {@code layoutArrived} or {@code layoutFailed}. */
   record FetchLayout<T>(ChunkHandle chunk, long knownVersion, long waitNanos)
       implements WriteAction<T> {
     @Override
@@ -52,7 +52,7 @@ public sealed interface WriteAction<T> {
     }
   }
 
-  /** Ask the master for the next chunk; answer with {@code chunkAdded} or failed. */
+  /** Request the next chunk, then call {@code chunkAdded} or {@code addFailed}. */
   record AddChunk<T>(int afterIndex, Optional<ChunkSeal> seal) implements WriteAction<T> {
     @Override
     public void carryOut(Carrier<T> carrier) {
@@ -60,7 +60,7 @@ public sealed interface WriteAction<T> {
     }
   }
 
-  /** Tell the master what was seen of the primary; no answer is awaited. */
+  /** Report an unresponsive primary to the master. No answer is needed. */
   record ReportSilent<T>(ChunkHandle chunk, long version, boolean connectionReset)
       implements WriteAction<T> {
     @Override
@@ -69,7 +69,7 @@ public sealed interface WriteAction<T> {
     }
   }
 
-  /** The session is lost: open the file anew; answer with {@code reopened} or failed. */
+  /** Open the file in a new session, then call {@code reopened} or {@code reopenFailed}. */
   record Reopen<T>() implements WriteAction<T> {
     @Override
     public void carryOut(Carrier<T> carrier) {
@@ -78,11 +78,11 @@ public sealed interface WriteAction<T> {
   }
 
   /**
-   * A write has its one true result.
+   * A write has succeeded.
    *
-   * @param result empty for a pure seal
-   * @param seal set where the chunk ends with it
-   * @param sentOnce true where no second copy of the frame can be under way
+   * @param result empty for a seal without data
+   * @param seal present if the chunk ends with this write
+   * @param sentOnce whether no duplicate of the frame can be in flight
    */
   record Completed<T>(
       T tag, Optional<AppendResult> result, Optional<SealedChunk> seal, boolean sentOnce)
@@ -93,7 +93,7 @@ public sealed interface WriteAction<T> {
     }
   }
 
-  /** A write is given up; OUTCOME_UNKNOWN where it may be in the file. */
+  /** A write has failed. OUTCOME_UNKNOWN means that it may be in the file. */
   record Failed<T>(T tag, LeaseFsException failure) implements WriteAction<T> {
     @Override
     public void carryOut(Carrier<T> carrier) {

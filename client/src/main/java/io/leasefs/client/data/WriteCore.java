@@ -97,7 +97,8 @@ public final class WriteCore<T> {
       @Nullable WriteStream stream,
       long now) {
     if (payload.remaining() > Frame.MAX_PAYLOAD) {
-      throw new IllegalArgumentException("more than a frame holds: " + payload.remaining());
+      throw new IllegalArgumentException(
+          "the payload exceeds the frame limit: " + payload.remaining());
     }
     return submit(
         new PendingWrite<>(tag, MutationKind.APPEND, payload, checksums, endsChunk, stream, now),
@@ -248,8 +249,8 @@ public final class WriteCore<T> {
   }
 
   /**
-   * The file was truncated or deleted, and AddChunk will tell which. Writes that may have reached
-   * the chunk fail, because repeating them could apply them twice.
+   * The file was truncated or deleted; AddChunk will show which. Writes that may have reached the
+   * chunk fail, because repeating them could apply them twice.
    */
   private void leaveRemovedChunk(LeaseFsException failure) {
     for (PendingWrite<T> write : List.copyOf(window.numbered.values())) {
@@ -285,7 +286,7 @@ public final class WriteCore<T> {
     if (failure.code() == ErrorCode.UNKNOWN_SESSION) {
       sender.sessionLost = true;
     } else {
-      // The chunk may have been opened again: its layout tells.
+      // The chunk may have been reopened; its layout will show that.
       cursor.layoutWanted |= failure.code() == ErrorCode.STALE_VERSION;
       masterFailed(failure, now);
     }

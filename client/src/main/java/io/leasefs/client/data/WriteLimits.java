@@ -3,17 +3,17 @@ package io.leasefs.client.data;
 import io.leasefs.common.api.Frame;
 
 /**
- * Bounds of one file's writing.
+ * The limits on writing to one file.
  *
- * @param inFlightBytes most payload under way
- * @param silentNanos without any answer for this long, the primary counts as silent
- * @param writesOn true: silence of the primary is told to the master, which may seal the chunk so
- *     that the file goes on in a new one; false: writes wait for the chunk's next primary
+ * @param inFlightBytes the maximum unacknowledged payload
+ * @param silentNanos the time without an answer after which the primary counts as unresponsive
+ * @param writesOn whether an unresponsive primary is reported to the master, which may seal the
+ *     chunk so that writing continues in a new one; otherwise writes wait for the next primary
  * @param timeoutNanos a write that makes no progress for this long fails
  */
 public record WriteLimits(
     long inFlightBytes, long silentNanos, boolean writesOn, long timeoutNanos) {
-  /** 8 MiB, 1 s, 30 s. */
+  /** 8 MiB in flight, 1 s of silence, and a 30 s timeout. */
   public static final WriteLimits DEFAULT =
       new WriteLimits(8L * Frame.MAX_PAYLOAD, 1_000_000_000L, true, 30_000_000_000L);
 

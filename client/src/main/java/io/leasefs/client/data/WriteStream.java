@@ -5,9 +5,8 @@ import io.leasefs.common.error.LeaseFsException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes of one writer that make sense only one after another: once one of them is given up, so are
- * all later ones. What is in the file of them is then a beginning of the stream, without a hole.
- * Used in the mailbox of one file.
+ * A sequence of dependent writes. After one fails, all later ones do, so the file holds a prefix of
+ * the stream without gaps. Confined to the file's mailbox.
  */
 final class WriteStream {
   private @Nullable LeaseFsException failure;
@@ -20,11 +19,11 @@ final class WriteStream {
     failure = why;
   }
 
-  /** Why nothing more is written. */
+  /** Returns the failure that ended the stream. */
   LeaseFsException failure() {
     LeaseFsException why = failure;
     return why == null
-        ? new LeaseFsException(ErrorCode.INTERNAL, "a stream that is whole has no failure")
+        ? new LeaseFsException(ErrorCode.INTERNAL, "the stream has not failed")
         : why;
   }
 }

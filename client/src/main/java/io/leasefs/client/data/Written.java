@@ -5,11 +5,11 @@ import io.leasefs.common.model.SealedChunk;
 import java.util.Optional;
 
 /**
- * What became of a write.
+ * The result of a successful write.
  *
- * @param result where it is; empty for a pure seal
- * @param seal set where the chunk ended with it
- * @param sentOnce true where no second copy of its frame can be under way: its buffer may be reused
+ * @param result its location; empty for a seal without data
+ * @param seal present if the chunk ended with this write
+ * @param sentOnce whether no duplicate of its frame can be in flight, so its buffer may be reused
  */
 public record Written(
     Optional<AppendResult> result, Optional<SealedChunk> seal, boolean sentOnce) {}

@@ -1,6 +1,7 @@
 /**
- * Moving bytes: {@code WriteCore} decides (pure), shells carry out. No threads of its own: runs on
- * callers', on the network's and on the injected scheduler's threads, one at a time per file.
+ * Reads and writes file data. {@code WriteCore} makes decisions without I/O, and the classes around
+ * it perform them. Starts no threads: code runs on caller, network and scheduler threads, one at a
+ * time per file.
  */
 @NullMarked
 package io.leasefs.client.data;

@@ -8,11 +8,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/** Ends of futures, with the one exception that crosses modules. */
+/** Helpers for futures that fail with {@link LeaseFsException}. */
 public final class Futures {
   private Futures() {}
 
-  /** The LeaseFsException inside; anything else is a bug and becomes INTERNAL. */
+  /**
+   * Unwraps a failure. Any exception other than a LeaseFsException is a bug and becomes INTERNAL.
+   */
   public static LeaseFsException failureOf(Throwable failure) {
     Throwable inner = failure;
     while ((inner instanceof CompletionException || inner instanceof ExecutionException)
@@ -24,8 +26,8 @@ public final class Futures {
         : new LeaseFsException(ErrorCode.INTERNAL, String.valueOf(inner), null, inner);
   }
 
-  /** Calls one of the two when the future is done; at once where it is so already. */
-  @SuppressWarnings("FutureReturnValueIgnored") // both ends are handled here
+  /** Calls one of the callbacks when the future completes, or at once if it already has. */
+  @SuppressWarnings("FutureReturnValueIgnored") // Both outcomes are handled.
   public static <T> void onDone(
       CompletableFuture<T> future, Consumer<T> value, Consumer<LeaseFsException> failed) {
     future.whenComplete(
@@ -38,12 +40,12 @@ public final class Futures {
         });
   }
 
-  /** The second ends as the first does. */
+  /** Completes {@code to} with the outcome of {@code from}. */
   public static <T> void pass(CompletableFuture<T> from, CompletableFuture<T> to) {
     onDone(from, to::complete, to::completeExceptionally);
   }
 
-  /** Nobody waits for the answer; a failure is nothing to act on. */
+  /** Discards the future's result or failure. */
   public static void ignore(CompletableFuture<?> future) {
     onDone(future, answer -> {}, failure -> {});
   }

@@ -7,8 +7,8 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.model.ServerAddress;
 
 /**
- * Reaches the servers of a cluster. Any thread; never blocks: a server that cannot be reached shows
- * in its answers (UNREACHABLE). The same address gives the same connection.
+ * Connects to the servers of a cluster. Calls to an unreachable server fail with UNREACHABLE. Calls
+ * to one address share a connection. Thread-safe; never blocks.
  */
 public interface Network {
   MasterApi master(ServerAddress address);
@@ -29,6 +29,6 @@ public interface Network {
     return DirectReads.NONE;
   }
 
-  /** Ends all connections; what is under way fails. */
+  /** Closes all connections. Calls in progress fail. */
   void close();
 }

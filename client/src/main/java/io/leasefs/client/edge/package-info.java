@@ -1,4 +1,4 @@
-/** What the client needs from the world outside, injected: time, chance, network. */
+/** The client's injected dependencies: time, randomness and the network. */
 @NullMarked
 package io.leasefs.client.edge;
 

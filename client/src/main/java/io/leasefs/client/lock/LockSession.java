@@ -49,7 +49,7 @@ final class LockSession {
     this.settings = settings;
   }
 
-  /** Any thread. */
+  /** Thread-safe. */
   synchronized boolean isValid() {
     return !ended && client.now() < validUntil;
   }
@@ -107,7 +107,7 @@ final class LockSession {
     return closeAtMaster();
   }
 
-  /** Tells the claims first, and frees their locks only after the notice period. */
+  /** Notifies the claims first, and frees their locks only after the notice period. */
   void lose(String reason) {
     if (!ended) {
       end().forEach(claim -> claim.sessionEnded(reason));

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session of this process, from its first mutation on: renewed every tenth of its TTL until it
- * ends. Any thread; listeners are called outside the lock.
+ * The client's session, which begins with its first mutation and is renewed every tenth of its TTL.
+ * Thread-safe; listeners are called outside the lock.
  */
 public final class ClientSession {
   private static final long FIRST_TTL_NANOS = 60_000_000_000L;
@@ -31,12 +31,12 @@ public final class ClientSession {
     this.router = router;
   }
 
-  /** Told when the master says that a session of ours has ended. */
+  /** Adds a listener that is called when the master reports that a session has ended. */
   public void whenEnded(Consumer<SessionId> listener) {
     listeners.add(listener);
   }
 
-  /** The master has named our session. */
+  /** Records the session that a master's reply named. */
   public synchronized void seen(SessionId named) {
     if (!named.equals(session)) {
       session = named;
@@ -44,7 +44,7 @@ public final class ClientSession {
     }
   }
 
-  /** No more renewals: the session runs out. */
+  /** Stops renewing, so that the session expires. */
   public synchronized void stop() {
     stopped = true;
     if (timer != null) {

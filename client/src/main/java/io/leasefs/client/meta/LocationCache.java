@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Layouts of files, each used at most T from when it was asked for (protocol, section 7). Kept in
- * pages of chunks, so that a large file is not fetched anew as a whole. The longest unused file is
- * forgotten first.
+ * Caches file layouts. Each is used for at most the time T after it was requested (protocol,
+ * section 7). Layouts are kept in pages of chunks, so that a large file is never fetched whole. The
+ * least recently used file is evicted first.
  *
- * <p>Any thread; the lock is never held over a call to anybody. Reads no clock.
+ * <p>Thread-safe; makes no outside call under its lock and reads no clock.
  */
 public final class LocationCache {
   /** Chunks in a page. */
@@ -27,7 +27,7 @@ public final class LocationCache {
 
   private record Page(FileLayout layout, long askedAt) {}
 
-  /** What is known about a place in a file. */
+  /** The result of looking up a file offset. */
   public record Found(
       Optional<ChunkLayout> chunk, int missingPage, boolean isEnd, long askedAt, long sealedEnd) {}
 
@@ -36,10 +36,10 @@ public final class LocationCache {
   }
 
   /**
-   * Keeps a page, unless one that was requested later has arrived first.
+   * Stores a page, unless one that was requested later has arrived first.
    *
-   * @param fromIndex the first chunk asked for, a multiple of {@link #PAGE}
-   * @param askedAt when the request left, on this process's clock
+   * @param fromIndex the first requested chunk, a multiple of {@link #PAGE}
+   * @param askedAt when the request was sent, on this process's clock
    */
   public synchronized void put(FileLayout layout, int fromIndex, long askedAt) {
     TreeMap<Integer, Page> pages = files.computeIfAbsent(layout.file(), f -> new TreeMap<>());
@@ -64,10 +64,10 @@ public final class LocationCache {
   }
 
   /**
-   * Looks up the chunk that holds the file's byte at {@code offset}: the chunk, or the page that
-   * must be fetched first, or the end of the file.
+   * Looks up the byte at {@code offset}. Returns its chunk, the page that must be fetched first, or
+   * the end of the file.
    *
-   * @param notBefore pages asked for before this are not used
+   * @param notBefore pages requested before this time are ignored
    */
   public synchronized Found find(FileId file, long offset, long notBefore) {
     Map<Integer, Page> pages = files.get(file);
@@ -106,7 +106,7 @@ public final class LocationCache {
     return Optional.empty();
   }
 
-  /** Where the last known chunk ends, by its seal; 0 where there is none. */
+  /** Returns the end of the last known sealed chunk, or 0 if there is none. */
   public synchronized long sealedLength(FileId file) {
     TreeMap<Integer, Page> pages = files.get(file);
     if (pages == null || pages.isEmpty()) {
@@ -129,7 +129,7 @@ public final class LocationCache {
     return last.fileOffset() + last.seal().map(ChunkSeal::lengthBytes).orElse(0L);
   }
 
-  /** Something of it did not hold any more. */
+  /** Drops a file's layout because it is out of date. */
   public synchronized void forget(FileId file) {
     files.remove(file);
   }

@@ -24,22 +24,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings each request to the leading master and asks again, by {@link ErrorCode.Reaction}, until it
- * is answered or its time is up. A change keeps its {@link RequestId} through all attempts, so it
+ * Sends each request to the leading master and retries according to {@link ErrorCode.Reaction},
+ * until it is answered or times out. A change keeps its {@link RequestId} across attempts, so it
  * takes effect once.
  *
- * <p>Any thread; never blocks.
+ * <p>Thread-safe; never blocks.
  */
 public final class MasterRouter {
   /**
-   * An attempt that is silent for this long is given up and asked elsewhere. More than a master
-   * keeps an opening back until its chunk can be written, or no attempt would ever be answered.
+   * After this long without an answer, the request goes to the next master. It must exceed the time
+   * for which a master delays an open until the chunk is writable, or no attempt would succeed.
    */
   private static final long ATTEMPT_NANOS = 5_000_000_000L;
 
   /**
-   * The same of a question that says how long the master may keep it, counted from then: a writer
-   * or reader stands still meanwhile, and asking again costs nothing.
+   * The same limit for a request with a wait time, counted from the end of that wait. It is shorter
+   * because a writer or reader is stalled meanwhile, and retrying is cheap.
    */
   private static final long LATE_NANOS = 1_500_000_000L;
 
@@ -66,10 +66,10 @@ public final class MasterRouter {
   private @Nullable CompletableFuture<Greeting> greeting;
 
   /**
-   * A router.
+   * Creates a router.
    *
-   * @param masters at least one; the first is asked first
-   * @param timeoutNanos bound on one request with all its attempts
+   * @param masters at least one; the first is tried first
+   * @param timeoutNanos the limit on one request with all its attempts
    */
   public MasterRouter(
       List<ServerAddress> masters,
@@ -142,12 +142,12 @@ public final class MasterRouter {
     return closed || (owner != null && owner.isClosed());
   }
 
-  /** Who this process is to the masters. */
+  /** Returns the id by which the masters know this client. */
   public ClientId client() {
     return client;
   }
 
-  /** What the cluster said of itself; asked once. */
+  /** Returns the cluster's id and defaults, which are cached. */
   public CompletableFuture<Greeting> greeting() {
     CompletableFuture<Greeting> asked;
     synchronized (this) {
@@ -161,23 +161,23 @@ public final class MasterRouter {
     return asked;
   }
 
-  /** A question, safe to repeat. */
+  /** Sends a request that is safe to repeat. */
   public <T> CompletableFuture<T> ask(
       String what, Function<MasterApi, CompletableFuture<T>> question) {
     return ask(what, 0, question);
   }
 
   /**
-   * A question that the master may keep waiting.
+   * Sends a request that the master may delay.
    *
-   * @param waitNanos how long at most
+   * @param waitNanos the longest delay
    */
   public <T> CompletableFuture<T> ask(
       String what, long waitNanos, Function<MasterApi, CompletableFuture<T>> question) {
     return start(what, waitNanos, a -> question.apply(edges.network().master(a)));
   }
 
-  /** A question of an operator, or an order that is safe to repeat. */
+  /** Sends an administrative request that is safe to repeat. */
   public <T> CompletableFuture<T> askAdmin(
       String what, long waitNanos, Function<AdminApi, CompletableFuture<T>> question) {
     return start(what, waitNanos, a -> question.apply(edges.network().admin(a)));
@@ -197,8 +197,8 @@ public final class MasterRouter {
   }
 
   /**
-   * A change: asked again with the same id, so that it takes effect once. The greeting comes first:
-   * its newest forgetting is part of the id.
+   * Sends a change. Retries use the same id, so it takes effect once. The greeting is fetched
+   * first, because the id includes its {@code newestForgetting}.
    */
   public <T> CompletableFuture<T> change(
       String what, BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {
@@ -223,10 +223,11 @@ public final class MasterRouter {
   }
 
   /**
-   * One change under its id.
+   * Sends a change under the given id.
    *
-   * @param greeted where the master may have forgotten us since this greeting, it is asked once
-   *     more, after another; only a request that was sent but once surely had no effect
+   * @param greeted if not null, and the master may have forgotten this client since that greeting,
+   *     the change is retried once after a new greeting. That requires that it was sent only once,
+   *     because only then is it certain to have had no effect.
    */
   private <T> void change(
       String what,
@@ -258,29 +259,29 @@ public final class MasterRouter {
     request.next();
   }
 
-  @SuppressWarnings("ReferenceEquality") // unless somebody has greeted anew already
+  @SuppressWarnings("ReferenceEquality") // Keeps a newer greeting.
   private synchronized void forget(CompletableFuture<Greeting> old) {
     if (greeting == old) {
       greeting = null;
     }
   }
 
-  /** Who is told of attempts that fail, from now on. */
+  /** Sets the listener for failed attempts. */
   public void patience(Patience told) {
     patience = told;
   }
 
-  /** True for the failure of a request that no master answered in its whole time. */
+  /** Whether no master answered the request within the timeout. */
   public static boolean isUnanswered(LeaseFsException failure) {
     return failure.reason() == ErrorReason.MASTER_UNANSWERED;
   }
 
-  /** True for the answer of a master that reaches too few others to elect a leader. */
+  /** Whether too few masters are up to elect a leader. */
   public static boolean isNoQuorum(LeaseFsException failure) {
     return failure.reason() == ErrorReason.NO_QUORUM;
   }
 
-  /** Nothing is asked any more; who waits for an answer is told so at its next attempt. */
+  /** Stops sending. Pending requests fail at their next attempt. */
   public void close() {
     closed = true;
   }
@@ -292,7 +293,7 @@ public final class MasterRouter {
     return request.result;
   }
 
-  /** One request through all its attempts, which follow one another. */
+  /** One request and its attempts, which run one at a time. */
   private final class Request<T> {
     private final String what;
     private final long waitNanos;
@@ -304,16 +305,16 @@ public final class MasterRouter {
     private int refusals;
     private int tlsFailures;
 
-    /** Answers of masters that do not lead, in a row. */
+    /** The number of consecutive NOT_LEADER answers. */
     private int followers;
 
-    /** The position in {@code masters} of the last one that was asked in turn. */
+    /** The index in {@code masters} of the last master tried in round-robin order. */
     private int cursor = masters.indexOf(current);
 
     private ServerAddress target = current;
     private boolean followingHint;
 
-    /** Why the last master that answered does not lead. */
+    /** The latest NOT_LEADER answer. */
     private @Nullable LeaseFsException noLeader;
 
     /** Refusals that do not rule out that an earlier attempt was applied. Empty for a lookup. */
@@ -468,10 +469,10 @@ public final class MasterRouter {
       }
     }
 
-    /** Who does not lead is no reason to wait before the others have been asked, too. */
+    /** After NOT_LEADER, there is no pause until every master has been tried. */
     private boolean isWithinARound(LeaseFsException failure) {
       if (failure.code() != ErrorCode.NOT_LEADER) {
-        followers = 0; // it rests now, and what they have said is old by then
+        followers = 0; // A pause follows, after which the earlier answers are out of date.
         return false;
       }
       followers++;
@@ -520,7 +521,7 @@ public final class MasterRouter {
           ? Optional.of(ServerAddress.parse(hint))
           : Optional.empty();
     } catch (LeaseFsException notAnAddress) {
-      return Optional.empty(); // older masters send a name
+      return Optional.empty(); // Older masters send a name.
     }
   }
 }

@@ -8,14 +8,14 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Numbers a client's changes and keeps the floor: the lowest number whose answer is still awaited.
- * The master remembers results of at most {@value #WINDOW} numbers from the floor on, so a change
- * further up waits here.
+ * Numbers a client's changes and tracks the floor: the lowest number that still awaits an answer.
+ * The master keeps results for at most {@value #WINDOW} numbers from the floor, so later changes
+ * wait here.
  *
- * <p>Any thread; waiters are called outside the lock.
+ * <p>Thread-safe; waiters are called outside the lock.
  */
 final class RequestIds {
-  /** What the master remembers above a client's floor. */
+  /** The number of results that the master keeps from a client's floor. */
   static final int WINDOW = 64;
 
   private final ClientId client;
@@ -36,12 +36,12 @@ final class RequestIds {
     return awaited.isEmpty() && waiting.isEmpty();
   }
 
-  /** What ids name from now on: never less than before. */
+  /** Raises the {@code newestForgetting} that later ids carry. It never decreases. */
   synchronized void told(long forgetting) {
     newestForgetting = Math.max(newestForgetting, forgetting);
   }
 
-  /** Gives the next id to the taker: at once, or when an older one has been answered. */
+  /** Passes the next id to the callback, as soon as the window has room. */
   void take(Consumer<RequestId> taker) {
     RequestId id;
     synchronized (this) {
@@ -54,7 +54,7 @@ final class RequestIds {
     taker.accept(id);
   }
 
-  /** The answer has come, or nobody waits for it any more. */
+  /** Marks a request as answered or abandoned. */
   void done(RequestId id) {
     synchronized (this) {
       awaited.remove(id.sequence());

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/** The operator's questions, at the leading master and asked again where that helps. */
+/** Sends administrative requests to the leader, with retries. */
 public final class RoutedAdmin implements AdminApi {
   private static final int LEASE_PAGE = 1_000;
 
@@ -119,18 +119,18 @@ public final class RoutedAdmin implements AdminApi {
 
   @Override
   public CompletableFuture<Integer> raiseGeneration() {
-    return ask("raising of the generation", 0, AdminApi::raiseGeneration);
+    return ask("raise the generation", 0, AdminApi::raiseGeneration);
   }
 
   @Override
   public CompletableFuture<List<QuarantinedCopy>> quarantined(Optional<CopyName> after, int limit) {
-    return ask("list of copies in quarantine", 0, admin -> admin.quarantined(after, limit));
+    return ask("list of quarantined replicas", 0, admin -> admin.quarantined(after, limit));
   }
 
   @Override
   public CompletableFuture<Void> deleteQuarantined(CopyName copy, ReplicaId replica) {
     return remove(
-        "deletion of the copy of " + copy.chunk() + " at " + copy.server(),
+        "deletion of the replica of " + copy.chunk() + " at " + copy.server(),
         admin -> admin.deleteQuarantined(copy, replica));
   }
 

@@ -1,6 +1,6 @@
 /**
- * Asking the masters: routing, retries, the session, cached locations. No threads of its own: runs
- * on callers', on the network's and on the injected scheduler's threads.
+ * Requests to the masters: routing, retries, the session and cached locations. Starts no threads:
+ * code runs on caller, network and scheduler threads.
  */
 @NullMarked
 package io.leasefs.client.meta;

@@ -3,14 +3,14 @@ package io.leasefs.client.retry;
 import io.leasefs.common.error.ErrorCode;
 
 /**
- * When a failed request is asked again. Pure.
+ * Decides whether and when a failed request is retried. Stateless.
  *
- * @param firstPauseNanos pause before the second attempt
- * @param maxPauseNanos pauses double up to this
- * @param maxBackOffs how often a request is repeated that a server refused for lack of something
+ * @param firstPauseNanos the pause before the second attempt
+ * @param maxPauseNanos pauses double up to this limit
+ * @param maxBackOffs how often to retry a request that a server refused for lack of resources
  */
 public record RetryPolicy(long firstPauseNanos, long maxPauseNanos, int maxBackOffs) {
-  /** 20 ms doubling to 1 s; eight refusals for lack of something. */
+  /** Pauses from 20 ms to 1 s, and at most eight refusals for lack of resources. */
   public static final RetryPolicy DEFAULT = new RetryPolicy(20_000_000, 1_000_000_000, 8);
 
   public RetryPolicy {
@@ -21,9 +21,9 @@ public record RetryPolicy(long firstPauseNanos, long maxPauseNanos, int maxBackO
   }
 
   /**
-   * Whether a request to the master that failed so is asked again.
+   * Whether to retry a request to the master that failed with this code.
    *
-   * @param failures how often this request has failed, this time included
+   * @param failures how often the request has failed, including this time
    */
   public boolean asksAgain(ErrorCode code, int failures) {
     return switch (code.reaction()) {
@@ -34,11 +34,11 @@ public record RetryPolicy(long firstPauseNanos, long maxPauseNanos, int maxBackO
   }
 
   /**
-   * The pause before the next attempt: doubling, and a quarter of it by chance, so that clients
-   * that failed together do not come back together.
+   * Returns the pause before the next attempt. It doubles each time, and a quarter of it is random,
+   * so that clients that failed together do not retry together.
    *
    * @param failures at least 1
-   * @param random any 64 bits
+   * @param random 64 random bits
    */
   public long pauseNanos(int failures, long random) {
     long pause =

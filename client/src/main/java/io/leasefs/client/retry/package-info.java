@@ -1,4 +1,4 @@
-/** When to ask again, and after which pause. Pure. */
+/** The retry policy, which has no state and does no I/O. */
 @NullMarked
 package io.leasefs.client.retry;
 

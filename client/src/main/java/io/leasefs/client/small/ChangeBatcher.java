@@ -28,7 +28,7 @@ import java.util.concurrent.Executor;
  * flight forms the next one. Confined to the serial executor.
  */
 final class ChangeBatcher {
-  /** How long a change that nobody waits for is held back, so that it can share a batch. */
+  /** How long a change with no waiting caller is delayed, so that it can share a batch. */
   private static final long LINGER_NANOS = 1_000_000;
 
   /** The master's answer to one change. */

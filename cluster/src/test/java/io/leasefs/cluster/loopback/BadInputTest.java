@@ -453,8 +453,10 @@ class BadInputTest {
             + cluster.masterAddress()
             + "\n    cluster: ";
     Files.writeString(config, context + "another\n");
-    elsewhere.run("ls", "/").mustFail(2, "is of cluster ", ", not another");
-    elsewhere.pipe(new byte[1], "put", "-", "/x").mustFail(2, "is of cluster ", ", not another");
+    elsewhere.run("ls", "/").mustFail(2, "belongs to cluster ", ", not another");
+    elsewhere
+        .pipe(new byte[1], "put", "-", "/x")
+        .mustFail(2, "belongs to cluster ", ", not another");
     elsewhere.run("-m", cluster.masterAddress().toString(), "ls", "/").mustBe(0);
     try (LeaseFs client = cluster.client()) {
       Files.writeString(config, context + client.greeting().clusterId() + "\n");

@@ -298,7 +298,7 @@ class DamageTest {
     assertThat(refused.err()).startsWith("leasefs: put: ").doesNotContain("\tat ");
     cluster.names().forEach(name -> fault(name, "heal"));
     assertThat(refused.err())
-        .contains("leasefs: put: /all-full: not put, and nothing of it is kept");
+        .contains("leasefs: put: /all-full: upload failed, nothing was stored");
     shell.run("stat", "/all-full").mustFail(3, "/all-full");
     assertThat(shell.run("cat", "/one-full").mustBe(0).outBytes()).isEqualTo(content);
     shell.pipe(content, "put", "-", "/roomy").mustBe(0);

@@ -100,7 +100,7 @@ class ErrorPathsTest {
       put.writer().write(1);
       assertThatThrownBy(put.writer()::flush).hasMessageMatching("/directory/f: " + GONE);
       assertThatThrownBy(put::commit)
-          .hasMessageMatching("/directory/f: not put, and nothing of it is kept: " + GONE);
+          .hasMessageMatching("/directory/f: upload failed, nothing was stored: " + GONE);
     }
   }
 }

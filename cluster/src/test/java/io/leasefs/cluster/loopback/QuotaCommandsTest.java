@@ -58,7 +58,7 @@ class QuotaCommandsTest {
     pipe(9 * MIB, "put --chunk-size 16MiB - /source").mustBe(0);
     for (String copy : List.of("put --chunk-size 16MiB - /tight/f", "cp /source /tight/f")) {
       assertThat(pipe(2 * MIB, copy).mustBe(9).err())
-          .contains("/tight/f: not put, and nothing of it is kept: /tight: quota exceeded")
+          .contains("/tight/f: upload failed, nothing was stored: /tight: quota exceeded")
           .contains("--chunk-size")
           .doesNotContain(FilePath.HIDDEN_PREFIX);
     }

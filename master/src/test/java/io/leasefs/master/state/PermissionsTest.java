@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.master.log.Operation;
 import java.util.Optional;
@@ -167,6 +170,16 @@ class PermissionsTest {
     assertThat(analyst.access().mayWrite(file)).isTrue();
     assertThat(analyst.access().mayRead(file)).isFalse();
     assertThat(guest.access().mayOpenForWrite(file)).isFalse();
+  }
+
+  @Test
+  void refusalToWriteInTheRootHasItsOwnReason() {
+    assertThatThrownBy(() -> guest.access().check(path("/"), FileMode.WRITE))
+        .isInstanceOfSatisfying(
+            LeaseFsException.class,
+            denied ->
+                assertThat(ErrorReason.decode(denied.code(), String.valueOf(denied.getMessage())))
+                    .isEqualTo(ErrorReason.ROOT_NOT_WRITABLE));
   }
 
   @Test
