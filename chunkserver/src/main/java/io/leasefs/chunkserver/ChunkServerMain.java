@@ -27,8 +27,9 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.Channels;
 import io.leasefs.common.rpc.ChunkServerEndpoint;
+import io.leasefs.common.rpc.DataServer;
+import io.leasefs.common.rpc.DirectPort;
 import io.leasefs.common.rpc.DirectReadSecurity;
-import io.leasefs.common.rpc.DirectReadServer;
 import io.leasefs.common.rpc.EventLoops;
 import io.leasefs.common.rpc.PayloadPool;
 import io.leasefs.common.rpc.RemoteChunkServer;
@@ -37,6 +38,8 @@ import io.leasefs.common.rpc.RpcService;
 import io.leasefs.common.rpc.ServerIdentity;
 import io.leasefs.common.rpc.Servers;
 import io.leasefs.common.rpc.Traffic;
+import io.leasefs.common.rpc.data.DataLoop;
+import io.leasefs.common.rpc.data.DataLoops;
 import io.leasefs.common.token.TokenVerifier;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
@@ -70,6 +73,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,11 +113,17 @@ public final class ChunkServerMain {
       ConfigKey.onOff("cache-writes", "write streams through the page cache instead of O_DIRECT");
   private static final ConfigKey<Long> DIRECT_READ_PORT =
       ConfigKey.number(
-              "direct-read.port", "port for reads that bypass gRPC; 0 picks a free one", 0, 65_535)
+              "direct-read.port",
+              "port for reads and writes that bypass gRPC; 0 picks a free one",
+              0,
+              65_535)
           .withDefault("0");
   private static final ConfigKey<Long> DIRECT_READ_CONNECTIONS =
       ConfigKey.number(
-              "direct-read.connections", "most connections on that port; 0 disables it", 0, 4_096)
+              "direct-read.connections",
+              "most reading connections on that port; 0 disables it",
+              0,
+              4_096)
           .withDefault("128");
   private static final ConfigKey<ServerAddress> LISTEN = ServerKeys.listen(9810);
 
@@ -124,6 +134,7 @@ public final class ChunkServerMain {
   private static final int CORE_THREADS = Math.max(8, CORES);
   private static final int DISK_THREADS = Math.max(48, 4 * CORES);
   private static final int PARALLEL_FORCES = 8;
+  private static final int MAX_DATA_CONNECTIONS = 1_024;
   private static final long PEER_TIMEOUT_NANOS = 5_000_000_000L;
 
   /** Longer than the interval between registration attempts, so that a late answer arrives. */
@@ -202,8 +213,10 @@ public final class ChunkServerMain {
     process.onStop("chunk threads", coreThreads);
     ThreadPool heartbeatThread = new ThreadPool("heartbeat", 1);
     process.onStop("heartbeat thread", heartbeatThread);
-    EventLoops loops = EventLoops.workers("network", EVENT_LOOPS);
+    EventLoops loops = new EventLoops("network", EVENT_LOOPS);
     process.onStop("event loops", loops);
+    DataLoops dataLoops = new DataLoops("data", EVENT_LOOPS);
+    process.onStop("data loops", dataLoops);
     SecureChance chance = new SecureChance();
 
     String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
@@ -227,7 +240,7 @@ public final class ChunkServerMain {
                         bootId,
                         openFiles,
                         PARALLEL_FORCES,
-                        loops.moveToLoop(diskThreads))));
+                        DataLoop.stayOnLoop(diskThreads))));
     VolumeSet volumes =
         DataDirectories.open(
             names(stores.keySet()), _ -> new VolumeSet(List.copyOf(stores.values()), chance));
@@ -246,7 +259,8 @@ public final class ChunkServerMain {
     process.startAudit(stores.keySet().iterator().next().lock().path());
     Channels heartbeatChannels = new Channels("heartbeat", 1).secure(process.tls().orElse(null));
     process.onStop("heartbeat channels", heartbeatChannels);
-    Channels peerChannels = new Channels(loops).secure(process.tls().orElse(null));
+    Channels peerChannels =
+        new Channels(loops).secure(process.tls().orElse(null)).withDataProtocol(dataLoops);
     process.onStop("peer channels", peerChannels);
     Optional<TokenVerifier> tokens = process.tls().map(_ -> new TokenVerifier(clock::nanos));
     ChunkServer server =
@@ -257,7 +271,7 @@ public final class ChunkServerMain {
             new ChunkServer.Edges(
                 clock,
                 timer,
-                EventLoops.stayOnLoop(coreThreads),
+                DataLoop.stayOnLoop(coreThreads),
                 diskThreads,
                 heartbeatThread,
                 chance,
@@ -276,7 +290,7 @@ public final class ChunkServerMain {
             loops, new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
     process.onStop("listeners", servers);
     process.instrument(servers);
-    RpcService endpoint = withDirectReads(process, server, tokens);
+    RpcService endpoint = endpoint(process, server, servers, dataLoops, tokens);
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
     Optional<ServerAddress> boundExternal =
         config.find(ServerKeys.LISTEN_EXTERNAL).map(external -> servers.listen(external, endpoint));
@@ -315,10 +329,17 @@ public final class ChunkServerMain {
     };
   }
 
-  private static RpcService withDirectReads(
-      ServerProcess process, ChunkServer server, Optional<TokenVerifier> tokens)
+  /** Returns the gRPC service, and opens the direct port unless it is disabled. */
+  private static RpcService endpoint(
+      ServerProcess process,
+      ChunkServer server,
+      Servers servers,
+      DataLoops loops,
+      Optional<TokenVerifier> tokens)
       throws IOException {
-    RpcService endpoint = new ChunkServerEndpoint(server, tokens);
+    ChunkServerEndpoint endpoint = new ChunkServerEndpoint(server, tokens);
+    meterWrites(process, "direct", endpoint, ChunkServerEndpoint::directBytes);
+    meterWrites(process, "grpc", endpoint, ChunkServerEndpoint::grpcBytes);
     Config config = process.config();
     // Each connection takes two descriptors; half of those meant for connections stay with gRPC.
     int connections =
@@ -326,8 +347,8 @@ public final class ChunkServerMain {
     if (connections == 0) {
       return endpoint;
     }
-    DirectReadServer direct =
-        new DirectReadServer(
+    DirectPort direct =
+        new DirectPort(
             new ServerAddress(config.get(LISTEN).host(), config.get(DIRECT_READ_PORT).intValue()),
             connections,
             server::readDirect,
@@ -337,10 +358,32 @@ public final class ChunkServerMain {
                 .orElse(null));
     process.onStop("direct reads", direct);
     var _ =
-        FunctionCounter.builder("leasefs.direct.read.bytes", direct, DirectReadServer::bytesSent)
+        FunctionCounter.builder("leasefs.direct.read.bytes", direct, DirectPort::bytesSent)
             .description("bytes sent by direct reads")
             .register(process.metrics());
-    return direct.offeredBy(endpoint);
+    DataServer data =
+        new DataServer(
+            servers,
+            endpoint,
+            loops,
+            Math.min(MAX_DATA_CONNECTIONS, DescriptorBudget.openFiles() / 4));
+    var _ =
+        Gauge.builder("leasefs.data.connections", data, DataServer::connections)
+            .description("open connections of the data protocol")
+            .register(process.metrics());
+    return direct.serving(data).offeredBy(endpoint);
+  }
+
+  private static void meterWrites(
+      ServerProcess process,
+      String transport,
+      ChunkServerEndpoint endpoint,
+      ToDoubleFunction<ChunkServerEndpoint> bytes) {
+    var _ =
+        FunctionCounter.builder("leasefs.write.received.bytes", endpoint, bytes)
+            .description("payload bytes received from writers and from the previous replica")
+            .tag("transport", transport)
+            .register(process.metrics());
   }
 
   /** A locked data directory; {@code disk} is {@code local} with any injected faults. */

@@ -10,14 +10,16 @@ import io.leasefs.common.rpc.Channels;
 import io.leasefs.common.rpc.DirectReadClient;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.common.rpc.data.DataLoops;
 import io.leasefs.common.rpc.tls.Tls;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The real network: a connection per address, all carried by two threads. Any thread. */
+/** Reaches servers over gRPC and over the chunkservers' direct ports. Thread-safe. */
 public final class RemoteNetwork implements Network {
+  private final DataLoops dataLoops = new DataLoops("leasefs-client-data", 1);
   private final Channels channels;
   private final Map<ServerAddress, RemoteMaster> masters = new ConcurrentHashMap<>();
   private final Map<ServerAddress, RemoteChunkServer> chunkServers = new ConcurrentHashMap<>();
@@ -45,7 +47,7 @@ public final class RemoteNetwork implements Network {
       long callTimeoutNanos, boolean staleLookups, Optional<Credentials> credentials) {
 
     this.tls = credentials.isPresent() ? Tls.load(credentials.get()) : null;
-    this.channels = new Channels("leasefs-client", 2).secure(tls);
+    this.channels = new Channels("leasefs-client", 2).secure(tls).withDataProtocol(dataLoops);
     this.directReads = new DirectReadClient(channels, this::remoteChunkServer);
     this.staleLookups = staleLookups;
     this.callTimeoutNanos = callTimeoutNanos;
@@ -91,6 +93,7 @@ public final class RemoteNetwork implements Network {
   public void close() {
     directReads.close();
     channels.close();
+    dataLoops.close();
     if (tls != null) {
       tls.stopReloading();
     }

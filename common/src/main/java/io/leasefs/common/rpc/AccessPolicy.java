@@ -67,7 +67,7 @@ final class AccessPolicy {
         .allow(CHUNKSERVERS, "Peer", "Copy")
         .allow(ADMINS, "ServerEvents")
         .allowAndAudit(ADMINS, "Fault");
-    service("leasefs.v1.DirectReadService").allow(CLIENTS, "Offer");
+    service("leasefs.v1.DirectReadService").allow(CLIENTS, "Offer").allow(EVERYONE, "OfferData");
     // Each call in a batch is also checked by its own rule.
     service("leasefs.v1.BatchService").allow(CLIENTS, "Calls");
     service("grpc.health.v1.Health").allow(EVERYONE, "Check", "Watch");

@@ -2,12 +2,13 @@ package io.leasefs.common.rpc;
 
 import com.google.common.net.InetAddresses;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.data.DataLoops;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.common.rpc.tls.Tls;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.WriteBufferWaterMark;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -30,9 +31,7 @@ public final class Channels implements AutoCloseable {
   private static final long KEEP_ALIVE_SECONDS = 10; // gRPC allows no less
   private static final long KEEP_ALIVE_TIMEOUT_MILLIS = 2_000;
 
-  /** HTTP/2 hands the socket at most the high mark per system call. */
-  private static final WriteBufferWaterMark WRITE_BATCH =
-      new WriteBufferWaterMark(1 << 20, 2 << 20);
+  private static final int WINDOW_BYTES = 4 << 20;
 
   /** Above this many addresses, those without a connection are forgotten. */
   private static final int MAX_ADDRESSES = 4_096;
@@ -50,6 +49,7 @@ public final class Channels implements AutoCloseable {
   private final Traffic traffic = new Traffic();
   private final Map<Target, Connection> channels = new HashMap<>();
   private volatile @Nullable Tls tls;
+  private volatile @Nullable DataClient data;
   private boolean closed;
 
   /** Starts its threads with the first connection. */
@@ -71,6 +71,20 @@ public final class Channels implements AutoCloseable {
   public Channels secure(@Nullable Tls tls) {
     this.tls = tls;
     return this;
+  }
+
+  /**
+   * Lets data calls use the chunkservers' direct ports. Call it after {@link #secure}. The caller
+   * closes the loops.
+   */
+  public Channels withDataProtocol(DataLoops dataLoops) {
+    data = new DataClient(this, dataLoops, tls);
+    return this;
+  }
+
+  /** Returns null if this method can only be called over gRPC. */
+  @Nullable DataClient dataClient(MethodDescriptor<?, ?> method) {
+    return DataMessages.carries(method) ? data : null;
   }
 
   @Nullable Tls tls() {
@@ -128,16 +142,14 @@ public final class Channels implements AutoCloseable {
         .intercept(traffic.counting())
         .directExecutor()
         // Automatic sizing adds a ping and its answer to every few small messages.
-        .flowControlWindow(BulkConnections.WINDOW_BYTES)
+        .flowControlWindow(WINDOW_BYTES)
         .disableRetry()
         .disableServiceConfigLookUp()
         .proxyDetector(target -> null)
         .eventLoopGroup(loops.group())
         .channelType(loops.channelType())
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
-        .withOption(ChannelOption.ALLOCATOR, NetworkBuffers.SHARED)
         .withOption(ChannelOption.TCP_NODELAY, true)
-        .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BATCH)
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
         .build();

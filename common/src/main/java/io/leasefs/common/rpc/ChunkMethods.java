@@ -10,28 +10,24 @@ import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.ReadHeaderProto;
 import io.leasefs.proto.v1.ReadRequestProto;
 
-/** The methods of the data path: as generated, but with payloads marshalled by {@link ZeroCopy}. */
+/**
+ * The methods of the data path: as generated, but with payloads marshalled by {@link
+ * EnvelopeMarshaller}.
+ */
 final class ChunkMethods {
-  private static final ZeroCopy<PeerHeaderProto> PEER_MESSAGES =
-      new ZeroCopy<>(
-          PeerHeaderProto.parser(), PeerHeaderProto.getDefaultInstance(), PayloadPool.SHARED);
+  private static final EnvelopeMarshaller<PeerHeaderProto> PEER_MESSAGES =
+      new EnvelopeMarshaller<>(PeerHeaderProto.parser(), PayloadPool.SHARED);
 
   static final MethodDescriptor<Envelope<FrameHeaderProto>, NamedAnswerProto> MUTATE =
       ChunkServiceGrpc.getMutateMethod().toBuilder(
-              new ZeroCopy<>(
-                  FrameHeaderProto.parser(),
-                  FrameHeaderProto.getDefaultInstance(),
-                  PayloadPool.SHARED),
+              new EnvelopeMarshaller<>(FrameHeaderProto.parser(), PayloadPool.SHARED),
               ChunkServiceGrpc.getMutateMethod().getResponseMarshaller())
           .build();
 
   static final MethodDescriptor<ReadRequestProto, Envelope<ReadHeaderProto>> READ =
       ChunkServiceGrpc.getReadMethod().toBuilder(
               ChunkServiceGrpc.getReadMethod().getRequestMarshaller(),
-              new ZeroCopy<>(
-                  ReadHeaderProto.parser(),
-                  ReadHeaderProto.getDefaultInstance(),
-                  PayloadPool.SHARED))
+              new EnvelopeMarshaller<>(ReadHeaderProto.parser(), PayloadPool.SHARED))
           .build();
 
   static final MethodDescriptor<Envelope<PeerHeaderProto>, Envelope<PeerHeaderProto>> PEER =
@@ -40,10 +36,7 @@ final class ChunkMethods {
   static final MethodDescriptor<CopyRequestProto, Envelope<CopyHeaderProto>> COPY =
       ChunkServiceGrpc.getCopyMethod().toBuilder(
               ChunkServiceGrpc.getCopyMethod().getRequestMarshaller(),
-              new ZeroCopy<>(
-                  CopyHeaderProto.parser(),
-                  CopyHeaderProto.getDefaultInstance(),
-                  PayloadPool.SHARED))
+              new EnvelopeMarshaller<>(CopyHeaderProto.parser(), PayloadPool.SHARED))
           .build();
 
   private ChunkMethods() {}

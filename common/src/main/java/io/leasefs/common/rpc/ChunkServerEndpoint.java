@@ -3,7 +3,6 @@ package io.leasefs.common.rpc;
 import com.google.protobuf.MessageLite;
 import io.grpc.ServerServiceDefinition;
 import io.leasefs.common.api.ChunkApi;
-import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -18,11 +17,9 @@ import io.leasefs.proto.v1.NamedAnswerProto;
 import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.ReadHeaderProto;
 import io.leasefs.proto.v1.ReadRequestProto;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -30,19 +27,17 @@ import java.util.function.Function;
  * A chunkserver's service. The Api is called on the listener's threads and must return at once;
  * answers, parts and futures may come on any thread.
  *
- * <p>Frames that have no answer yet are bounded: {@value #STREAM_BYTES} bytes of payload per stream
- * and {@value #TOTAL_BYTES} for all, but one frame per stream in any case. Payloads of frames and
- * peers' messages belong to the Api, see {@link PayloadPool}.
+ * <p>The Api bounds the frames and messages in flight, by its streams' readiness. It owns their
+ * payloads; see {@link PayloadPool}.
  */
 public final class ChunkServerEndpoint extends RpcService {
-  static final long STREAM_BYTES = 8L << 20;
-  static final long TOTAL_BYTES = 32L << 20;
+
   private static final int MAX_MESSAGE_BYTES = 4 << 20;
-  private static final int MIN_FRAME_BYTES = 1 << 10; // what a frame without payload counts as
 
   private final ChunkApi chunks;
   private final Consumer<Object> tokenCheck;
-  private final AtomicLong unansweredBytes = new AtomicLong();
+  private final LongAdder directBytes = new LongAdder();
+  private final LongAdder grpcBytes = new LongAdder();
 
   public ChunkServerEndpoint(ChunkApi chunks) {
     this(chunks, Optional.empty());
@@ -52,6 +47,20 @@ public final class ChunkServerEndpoint extends RpcService {
   public ChunkServerEndpoint(ChunkApi chunks, Optional<TokenVerifier> tokens) {
     this.tokenCheck = tokens.isPresent() ? new TokenCheck(tokens.get()) : request -> {};
     this.chunks = chunks;
+  }
+
+  /** Returns the payload bytes received from clients and peers over the data protocol. */
+  public long directBytes() {
+    return directBytes.sum();
+  }
+
+  /** Returns the payload bytes received from clients and peers over gRPC streams. */
+  public long grpcBytes() {
+    return grpcBytes.sum();
+  }
+
+  private LongAdder counter(ServerStream<?, ?> stream) {
+    return stream.isDirect() ? directBytes : grpcBytes;
   }
 
   @Override
@@ -105,40 +114,25 @@ public final class ChunkServerEndpoint extends RpcService {
     }
   }
 
-  /** Names a frame. */
-  private record FrameName(ChunkHandle chunk, long session, long sequence) {}
-
   /** A client's frames on their way in. */
   private final class FrameIntake implements ServerStream.Inbound<Envelope<FrameHeaderProto>> {
     private final ServerStream<Envelope<FrameHeaderProto>, NamedAnswerProto> stream;
     private final ChunkApi.FrameStream frames;
-    // both guarded by unanswered
-    private final Map<FrameName, Long> unanswered = new HashMap<>();
-    private long streamBytes;
+    private final LongAdder received;
 
     FrameIntake(ServerStream<Envelope<FrameHeaderProto>, NamedAnswerProto> stream) {
       this.stream = stream;
-      this.frames = chunks.mutate(this::answer, stream::end);
+      this.received = counter(stream);
+      this.frames = chunks.mutate(answer -> stream.send(ChunkCodec.toProto(answer)), stream::end);
       frames.onReady(stream::pull);
     }
 
     @Override
     public void accept(Envelope<FrameHeaderProto> message) {
-      if (!admit(message)) {
-        return;
+      received.add(message.payloadBytes());
+      if (admit(message)) {
+        frames.send(decode(message, ChunkCodec::toModelFrame));
       }
-      Frame frame = decode(message, ChunkCodec::toModelFrame);
-      long bytes = Math.max(MIN_FRAME_BYTES, frame.payload().remaining());
-      synchronized (unanswered) {
-        // a frame sent twice may be answered once
-        unanswered.merge(
-            new FrameName(frame.chunk(), frame.session().value(), frame.sequence()),
-            bytes,
-            Long::sum);
-        streamBytes += bytes;
-      }
-      unansweredBytes.addAndGet(bytes);
-      frames.send(frame);
     }
 
     /** A stale token refuses one frame. An invalid one ends the stream, which is audited. */
@@ -163,38 +157,13 @@ public final class ChunkServerEndpoint extends RpcService {
       }
     }
 
-    private void answer(ChunkApi.NamedAnswer answer) {
-      Long bytes;
-      synchronized (unanswered) {
-        bytes =
-            unanswered.remove(new FrameName(answer.chunk(), answer.session(), answer.sequence()));
-        streamBytes -= bytes == null ? 0 : bytes;
-      }
-      unansweredBytes.addAndGet(bytes == null ? 0 : -bytes);
-      stream.send(ChunkCodec.toProto(answer));
-      stream.pull();
-    }
-
-    /** Whoever finds the total used up has a frame to be answered, which asks again. */
     @Override
     public boolean isReady() {
-      long mine;
-      synchronized (unanswered) {
-        mine = streamBytes;
-      }
-      return frames.isReady()
-          && (mine == 0 || (mine < STREAM_BYTES && unansweredBytes.get() < TOTAL_BYTES));
+      return frames.isReady();
     }
 
     @Override
     public void close() {
-      long bytes;
-      synchronized (unanswered) {
-        bytes = streamBytes;
-        streamBytes = 0;
-        unanswered.clear();
-      }
-      unansweredBytes.addAndGet(-bytes);
       frames.close();
     }
   }
@@ -202,8 +171,10 @@ public final class ChunkServerEndpoint extends RpcService {
   /** A peer's messages on their way in; how many bytes of them wait is the Api's to bound. */
   private final class PeerIntake implements ServerStream.Inbound<Envelope<PeerHeaderProto>> {
     private final ChunkApi.PeerStream messages;
+    private final LongAdder received;
 
     PeerIntake(ServerStream<Envelope<PeerHeaderProto>, Envelope<PeerHeaderProto>> stream) {
+      this.received = counter(stream);
       this.messages = chunks.peer(answer -> stream.send(ChunkCodec.toProto(answer)), stream::end);
       messages.onReady(stream::pull);
     }
@@ -216,6 +187,7 @@ public final class ChunkServerEndpoint extends RpcService {
         messages.introduce(
             new ServerId(introduction.getFrom()), ChunkCodec.listening(introduction));
       } else {
+        received.add(message.payloadBytes());
         messages.send(decode(message, ChunkCodec::toModelMessage));
       }
     }

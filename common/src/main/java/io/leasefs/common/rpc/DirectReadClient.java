@@ -1,27 +1,15 @@
 package io.leasefs.common.rpc;
 
-import com.google.protobuf.ByteString;
-import io.grpc.CallOptions;
-import io.grpc.ClientCall;
-import io.grpc.Grpc;
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.common.rpc.tls.Tls;
-import io.leasefs.common.security.Identity;
-import io.leasefs.common.security.Role;
-import io.leasefs.proto.v1.DirectReadOffer;
-import io.leasefs.proto.v1.DirectReadOfferRequest;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedSelectorException;
-import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,9 +21,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,10 +57,6 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   private final List<Loan> returned = new ArrayList<>();
   private boolean sweepScheduled;
   private boolean closed;
-
-  /** Over TLS, the port must have a certificate for {@code host} and {@code peer}. */
-  private record Offer(
-      InetSocketAddress address, ByteString token, String host, ExpectedPeer peer) {}
 
   public DirectReadClient(Channels channels, Function<ServerAddress, RemoteChunkServer> servers) {
     this.channels = channels;
@@ -122,7 +103,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   private @Nullable RangeReader open(
       ServerAddress server, ChunkRange range, AccessTokens tokens, long timeoutNanos) {
     Negotiation negotiation = negotiation(server);
-    Offer offer = negotiation.offer();
+    DirectOffer offer = negotiation.offer();
     if (offer == null) {
       return null;
     }
@@ -146,7 +127,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   }
 
   private synchronized @Nullable Loan borrow(
-      Negotiation negotiation, Offer offer, ChunkRange range, AccessTokens tokens)
+      Negotiation negotiation, DirectOffer offer, ChunkRange range, AccessTokens tokens)
       throws IOException {
     if (closed || active.size() >= MAX_CONNECTIONS) {
       return null;
@@ -161,7 +142,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   }
 
   /** A connection that was made with a replaced certificate is not reused. */
-  private DirectReadConnection connection(Offer offer, long tlsVersion) throws IOException {
+  private DirectReadConnection connection(DirectOffer offer, long tlsVersion) throws IOException {
     for (int i = returned.size() - 1; i >= 0; i--) {
       if (returned.get(i).offer.equals(offer) && returned.get(i).tlsVersion == tlsVersion) {
         return returned.remove(i).connection;
@@ -170,13 +151,8 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
     if (active.size() + returned.size() >= MAX_CONNECTIONS) {
       discard(returned.remove(0));
     }
-    Tls tls = channels.tls();
-    SSLEngine engine =
-        tls == null
-            ? null
-            : tls.socketClientEngine(
-                offer.peer(), offer.host(), offer.address().getPort(), NetworkBuffers.SHARED);
-    return new DirectReadConnection(offer.token().toByteArray(), buffers.take(), engine);
+    return new DirectReadConnection(
+        offer.token().toByteArray(), buffers.take(), offer.newEngine(channels.tls()));
   }
 
   private synchronized void giveBack(Loan loan, boolean reusable) {
@@ -232,7 +208,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   /** A connection, lent for one range. */
   private final class Loan implements RangeReader {
     private final Negotiation negotiation;
-    private final Offer offer;
+    private final DirectOffer offer;
     private final long tlsVersion;
     private final ChunkRange range;
     private final AccessTokens tokens;
@@ -242,7 +218,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
 
     Loan(
         Negotiation negotiation,
-        Offer offer,
+        DirectOffer offer,
         long tlsVersion,
         ChunkRange range,
         AccessTokens tokens,
@@ -287,14 +263,14 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   private final class Negotiation {
     private final ServerAddress server;
     private final AtomicLong askAt = new AtomicLong(System.nanoTime());
-    private volatile @Nullable Offer current;
+    private volatile @Nullable DirectOffer current;
 
     Negotiation(ServerAddress server) {
       this.server = server;
     }
 
-    @Nullable Offer offer() {
-      Offer known = current;
+    @Nullable DirectOffer offer() {
+      DirectOffer known = current;
       if (known == null) {
         long due = askAt.get();
         long now = System.nanoTime();
@@ -311,60 +287,16 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
     }
 
     private void ask() {
-      RemoteCalls calls = servers.apply(server).calls();
-      ClientCall<DirectReadOfferRequest, DirectReadOffer> call =
-          calls.call(
-              DirectReadServiceGrpc.getOfferMethod(),
-              CallOptions.DEFAULT.withDeadlineAfter(calls.timeoutNanos(), TimeUnit.NANOSECONDS));
-      call.start(
-          new ClientCall.Listener<>() {
-            @Override
-            public void onMessage(DirectReadOffer offer) {
-              if (call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
-                      instanceof InetSocketAddress dialed
-                  && isUsable(offer, dialed)) {
-                current =
-                    new Offer(
-                        new InetSocketAddress(dialed.getAddress(), offer.getPort()),
-                        offer.getToken(),
-                        server.host(),
-                        offeringPeer(call));
-              }
+      DirectOffer.request(
+          servers.apply(server).calls(),
+          DirectReadServiceGrpc.getOfferMethod(),
+          (offer, status, trailers) -> {
+            if (status.isOk()) {
+              current = offer;
+            } else if (status.getCode() != Status.Code.UNIMPLEMENTED) {
+              withdraw(RETRY_NANOS);
             }
-
-            @Override
-            public void onClose(Status status, Metadata trailers) {
-              if (!status.isOk() && status.getCode() != Status.Code.UNIMPLEMENTED) {
-                withdraw(RETRY_NANOS);
-              }
-            }
-          },
-          new Metadata());
-      call.request(2);
-      call.sendMessage(DirectReadOfferRequest.getDefaultInstance());
-      call.halfClose();
+          });
     }
-  }
-
-  /** The direct port must belong to the chunkserver that answered this call. */
-  private static ExpectedPeer offeringPeer(ClientCall<?, ?> call) {
-    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    if (session == null) {
-      return ExpectedPeer.CHUNKSERVER;
-    }
-    try {
-      Identity server = Identity.of((X509Certificate) session.getPeerCertificates()[0]);
-      return new ExpectedPeer(Role.CHUNKSERVER, server.name());
-    } catch (SSLPeerUnverifiedException e) {
-      throw new IllegalStateException("the handshake has verified the server", e);
-    }
-  }
-
-  /** Behind a proxy or a published container port, the offered port would lead somewhere else. */
-  static boolean isUsable(DirectReadOffer offer, InetSocketAddress dialed) {
-    return offer.getPort() != 0
-        && offer.getToken().size() == DirectReadFormat.TOKEN_BYTES
-        && offer.getCalledPort() == dialed.getPort()
-        && offer.getCalledIp().equals(ByteString.copyFrom(dialed.getAddress().getAddress()));
   }
 }

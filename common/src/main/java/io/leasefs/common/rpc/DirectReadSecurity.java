@@ -3,12 +3,13 @@ package io.leasefs.common.rpc;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.AccessControl;
 import io.leasefs.common.token.TokenVerifier;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.internal.PlatformDependent;
 import java.nio.channels.SocketChannel;
 import javax.net.ssl.SSLEngine;
 
-/** Makes a {@link DirectReadServer} require mutual TLS and access tokens. Thread-safe. */
+/** Makes a {@link DirectPort} require mutual TLS and access tokens. Thread-safe. */
 public final class DirectReadSecurity {
   private final SslContext context;
   private final AccessControl access;
@@ -40,6 +41,6 @@ public final class DirectReadSecurity {
 
   /** Engines created at the same time could resume each other's sessions; see {@link Tls}. */
   private synchronized SSLEngine newEngine() {
-    return context.newEngine(NetworkBuffers.SHARED);
+    return context.newEngine(ByteBufAllocator.DEFAULT);
   }
 }

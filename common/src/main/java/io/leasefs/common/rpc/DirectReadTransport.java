@@ -11,8 +11,8 @@ interface DirectReadTransport extends AutoCloseable {
   /** A valid request, which must be refused unless it is allowed. */
   record Request(ChunkRange range, boolean allowed) {}
 
-  /** Does what must precede the first request, and fails if the client is refused. */
-  void open() throws IOException;
+  /** Continues a connection that began with this byte, and fails if the client is refused. */
+  void open(byte first) throws IOException;
 
   /** Waits for the next request, and returns null when the client has closed the connection. */
   @Nullable Request next() throws IOException;

@@ -2,14 +2,15 @@ package io.leasefs.common.rpc;
 
 import com.google.protobuf.MessageLite;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
 
 /**
  * A message of the form {@code {header = 1, bytes payload = 2}}: the header as protobuf knows it,
  * the payload as a buffer.
  *
- * <p>gRPC reads an outgoing message while it is sent, except on a connection that is not there yet:
- * then later, on another thread. {@link #settle} makes up for that, so that nobody's buffer is read
- * after {@code send} has returned.
+ * <p>An outgoing message is read while it is sent, unless the call is still connecting. {@link
+ * #settle} then copies the payload, so that the sender's buffer is not read after {@code send} has
+ * returned.
  */
 final class Envelope<H extends MessageLite> {
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
@@ -42,8 +43,8 @@ final class Envelope<H extends MessageLite> {
   }
 
   /** Hands a view of the payload out to be written, once. */
-  synchronized void write(PayloadWriter writer) throws java.io.IOException {
-    writer.write(payload.duplicate());
+  synchronized void write(Consumer<ByteBuffer> writer) {
+    writer.accept(payload.duplicate());
     written = true;
     payload = EMPTY;
   }
@@ -55,10 +56,5 @@ final class Envelope<H extends MessageLite> {
       copy.put(payload.duplicate()).flip();
       payload = copy;
     }
-  }
-
-  /** Writes the remaining bytes. */
-  interface PayloadWriter {
-    void write(ByteBuffer payload) throws java.io.IOException;
   }
 }

@@ -1,6 +1,7 @@
 package io.leasefs.common.rpc;
 
 import io.leasefs.common.concurrent.BufferPool;
+import io.leasefs.common.rpc.data.Payloads;
 import io.netty.util.internal.PlatformDependent;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * pool keeps every returned buffer, because a dropped one would occupy native memory until the next
  * full garbage collection.
  */
-public final class PayloadPool {
+public final class PayloadPool implements Payloads {
   /** Up to here a payload gets a heap buffer of its own. */
   static final int HEAP_BYTES = 4 << 10;
 
@@ -72,8 +73,8 @@ public final class PayloadPool {
     return SHARED.lent();
   }
 
-  /** An empty buffer with room for exactly {@code length} bytes. */
-  ByteBuffer take(int length) {
+  @Override
+  public ByteBuffer take(int length) {
     SizeClass size = length <= SMALL_BYTES ? small : large;
     if (length <= HEAP_BYTES || length > LARGE_BYTES || !reserve(size)) {
       return ByteBuffer.allocate(length);
@@ -110,7 +111,8 @@ public final class PayloadPool {
     return true;
   }
 
-  void giveBack(ByteBuffer payload) {
+  @Override
+  public void giveBack(ByteBuffer payload) {
     if (!payload.isDirect()) {
       return;
     }

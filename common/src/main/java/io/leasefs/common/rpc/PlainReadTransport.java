@@ -21,17 +21,20 @@ final class PlainReadTransport implements DirectReadTransport {
   }
 
   @Override
-  public void open() {}
+  public void open(byte first) {
+    request.put(first);
+  }
 
   @Override
   public @Nullable Request next() throws IOException {
-    request.clear();
     while (request.hasRemaining()) {
       if (socket.read(request) < 0) {
         return null;
       }
     }
-    return new Request(DirectReadFormat.getRequest(request.flip(), token), true);
+    Request next = new Request(DirectReadFormat.getRequest(request.flip(), token), true);
+    request.clear();
+    return next;
   }
 
   @Override

@@ -23,6 +23,7 @@ final class RemoteCalls {
   private final int maxMessageBytes;
   private final @Nullable Metadata callee;
   private final ExpectedPeer server;
+  private final Callee identity;
   private final BatchClient batches = new BatchClient(this);
 
   RemoteCalls(
@@ -51,6 +52,14 @@ final class RemoteCalls {
     this.maxMessageBytes = maxMessageBytes;
     this.callee = callee;
     this.server = server;
+    this.identity = new Callee(address, server, String.valueOf(callee));
+  }
+
+  /** Identifies the server that these calls are meant for. */
+  record Callee(ServerAddress address, ExpectedPeer certificate, String headers) {}
+
+  Callee callee() {
+    return identity;
   }
 
   ServerAddress address() {
@@ -83,16 +92,24 @@ final class RemoteCalls {
     CompletableFuture<T> result = new CompletableFuture<>();
     UnaryAnswer<R, T> answer =
         new UnaryAnswer<>(result, toModel, address, name(method), deadlineNanos);
-    if (batches.tryCall(method, request, deadlineNanos, answer)) {
-      return result;
-    }
+    DataClient data = channels.dataClient(method);
     ClientCall<Q, R> call =
-        call(method, CallOptions.DEFAULT.withDeadlineAfter(deadlineNanos, TimeUnit.NANOSECONDS));
+        data == null ? null : data.tryUnary(this, method, within(deadlineNanos));
+    if (call == null) {
+      if (batches.tryCall(method, request, deadlineNanos, answer)) {
+        return result;
+      }
+      call = call(method, within(deadlineNanos));
+    }
     call.start(answer, new Metadata());
     call.request(2);
     call.sendMessage(request);
     call.halfClose();
     return result;
+  }
+
+  private static CallOptions within(long nanos) {
+    return CallOptions.DEFAULT.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS);
   }
 
   <Q, R> ClientStream<Q, R> stream(
@@ -102,7 +119,7 @@ final class RemoteCalls {
       Consumer<String> broken) {
     ClientStream<Q, R> stream =
         new ClientStream<>(
-            call(method, CallOptions.DEFAULT.withOnReadyThreshold(readyBytes)),
+            streamingCall(method, CallOptions.DEFAULT.withOnReadyThreshold(readyBytes)),
             address,
             messages,
             broken);
@@ -110,6 +127,13 @@ final class RemoteCalls {
     return stream;
   }
 
+  /** Creates a call over the data protocol if possible, and otherwise over gRPC. */
+  <Q, R> ClientCall<Q, R> streamingCall(MethodDescriptor<Q, R> method, CallOptions options) {
+    DataClient data = channels.dataClient(method);
+    return data == null ? call(method, options) : data.stream(this, method, options);
+  }
+
+  /** Creates a gRPC call. */
   <Q, R> ClientCall<Q, R> call(MethodDescriptor<Q, R> method, CallOptions options) {
     CallOptions named = callee == null ? options : options.withOption(Connection.CALLEE, callee);
     return connection().newCall(method, named.withMaxInboundMessageSize(maxMessageBytes));

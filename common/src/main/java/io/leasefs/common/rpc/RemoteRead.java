@@ -64,7 +64,7 @@ final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<
       ChunkApi.Sink<P> sink,
       Function<Envelope<H>, Optional<P>> part,
       Function<H, E> end) {
-    ClientCall<Q, Envelope<H>> call = calls.call(method, CallOptions.DEFAULT);
+    ClientCall<Q, Envelope<H>> call = calls.streamingCall(method, CallOptions.DEFAULT);
     RemoteRead<P, E, H> read =
         new RemoteRead<>(calls, RemoteCalls.name(method), call, sink, part, end);
     read.lastNanos = System.nanoTime();

@@ -43,7 +43,8 @@ final class SecureReadTransport implements DirectReadTransport {
   }
 
   @Override
-  public void open() throws IOException {
+  public void open(byte first) throws IOException {
+    channel.unread(first);
     channel.beginHandshake();
     caller.admit(channel.finishHandshake(requests));
     channel.write(plaintext.clear().put(DirectReadFormat.ADMITTED).flip());

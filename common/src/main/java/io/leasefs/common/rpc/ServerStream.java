@@ -85,7 +85,12 @@ final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
     }
   }
 
-  /** False where the peer does not take what we send. */
+  /** Whether the stream uses the data protocol instead of gRPC. */
+  boolean isDirect() {
+    return call.getAttributes().get(DataServer.DIRECT) != null;
+  }
+
+  /** False while the peer does not read what is sent. */
   boolean isReady() {
     return call.isReady();
   }

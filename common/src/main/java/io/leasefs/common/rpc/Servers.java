@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc;
 
+import io.grpc.Attributes;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -8,10 +9,13 @@ import io.grpc.netty.NettyServerBuilder;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.tls.PlaintextRefusal;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.AccessControl;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelOption;
-import io.netty.util.internal.PlatformDependent;
+import io.netty.channel.ReflectiveChannelFactory;
+import io.netty.channel.ServerChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -30,9 +34,8 @@ import org.jspecify.annotations.Nullable;
  * on at once, and a call so costs no change of thread. An implementation that has to block must
  * start a thread of its own.
  *
- * <p>What a peer can make us hold is bounded: {@value #WINDOW_BYTES} bytes per call that nobody has
- * asked for (more on a few {@link BulkConnections}), {@value #MAX_CALLS} calls per connection, and
- * the limits of each service.
+ * <p>What a peer can make us hold is bounded: {@value #WINDOW_BYTES} unrequested bytes per call,
+ * {@value #MAX_CALLS} calls per connection, and the limits of each service.
  */
 public final class Servers implements AutoCloseable {
   static final int WINDOW_BYTES = 256 << 10;
@@ -50,7 +53,7 @@ public final class Servers implements AutoCloseable {
 
   private final EventLoops loops;
   private final boolean ownsLoops;
-  private final BulkConnections bulk = new BulkConnections(PlatformDependent.maxDirectMemory() / 8);
+
   private final List<Server> servers = new ArrayList<>();
 
   private final List<ListenerExtension> extensions = new ArrayList<>();
@@ -106,12 +109,14 @@ public final class Servers implements AutoCloseable {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, "cannot listen on " + at + ": unknown host", null, e);
     }
+    ChannelFactory<ServerChannel> listeners =
+        new ReflectiveChannelFactory<>(loops.serverChannelType());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(host, at.port()))
             .directExecutor()
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
-            .channelFactory(bulk.listeners(loops.serverChannelType(), tls != null))
+            .channelFactory(tls == null ? listeners : PlaintextRefusal.addTo(listeners))
             .withChildOption(ChannelOption.TCP_NODELAY, true)
             .flowControlWindow(WINDOW_BYTES)
             .maxConcurrentCallsPerConnection(MAX_CALLS)
@@ -125,8 +130,7 @@ public final class Servers implements AutoCloseable {
     }
     List<String> offered = new ArrayList<>();
     List<ServerServiceDefinition> definitions = service.services();
-    List<ServerStreamTracer.Factory> tracers =
-        extensions.stream().flatMap(extension -> extension.tracers(definitions).stream()).toList();
+    List<ServerStreamTracer.Factory> tracers = tracers(definitions);
     tracers.forEach(builder::addStreamTracerFactory);
     for (ServerServiceDefinition definition : definitions) {
       builder.addService(definition);
@@ -156,8 +160,21 @@ public final class Servers implements AutoCloseable {
     return new ServerAddress(at.host(), server.getPort());
   }
 
-  /** The listener's interceptors do not see the calls inside a batch. */
-  private ServerServiceDefinition restricted(ServerServiceDefinition service) {
+  synchronized List<ServerStreamTracer.Factory> tracers(List<ServerServiceDefinition> services) {
+    return extensions.stream().flatMap(extension -> extension.tracers(services).stream()).toList();
+  }
+
+  synchronized @Nullable Tls tls() {
+    return tls;
+  }
+
+  /** Adds the caller's identity to the attributes of a connection that gRPC did not accept. */
+  synchronized Attributes identified(Attributes transport) {
+    return access == null ? transport : access.transportReady(transport);
+  }
+
+  /** The listener's interceptors see neither the calls in a batch nor those of the direct port. */
+  synchronized ServerServiceDefinition restricted(ServerServiceDefinition service) {
     return access == null ? service : ServerInterceptors.intercept(service, access);
   }
 

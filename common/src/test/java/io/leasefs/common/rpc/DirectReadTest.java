@@ -46,14 +46,14 @@ class DirectReadTest {
   private final Channels channels = new Channels("test-client", 1);
   private final DirectReadClient client =
       new DirectReadClient(channels, at -> new RemoteChunkServer(channels, at, PATIENT));
-  private final DirectReadServer server;
+  private final DirectPort server;
   private final ServerAddress address;
   private final Set<Thread> connections = ConcurrentHashMap.newKeySet();
   private volatile DirectReads.Provider provider = (range, reply) -> send(content, range, reply);
 
   DirectReadTest() throws Exception {
     new Random(1).nextBytes(content);
-    server = new DirectReadServer(ANY, 128, (range, reply) -> provider.serve(range, reply));
+    server = new DirectPort(ANY, 128, (range, reply) -> provider.serve(range, reply));
     address = servers.listen(ANY, server.offeredBy(new ChunkServerEndpoint(new FakeChunks())));
   }
 

@@ -60,9 +60,15 @@ public final class DirectWriter {
       if (!expected.equals(currentKey())) {
         throw new IOException("the file was replaced");
       }
-      for (int i = 0; i < sources.length && isAligned(sources[i]); i++) {
-        while (sources[i].hasRemaining()) {
-          at += channel.write(sources[i], at);
+      int count = 1;
+      while (count < sources.length && isAligned(sources[count])) {
+        count++;
+      }
+      // One gathering write gives the device all buffers at once.
+      channel.position(from);
+      for (int next = 0; next < count; next++) {
+        while (sources[next].hasRemaining()) {
+          at += channel.write(sources, next, count - next);
         }
       }
     } catch (IOException | UnsupportedOperationException e) {

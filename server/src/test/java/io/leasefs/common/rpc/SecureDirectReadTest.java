@@ -93,7 +93,7 @@ class SecureDirectReadTest {
   @TempDir Path directory;
   private CertificateAuthority ca;
   private DiskFile file;
-  private DirectReadServer server;
+  private DirectPort server;
   private ServerAddress address;
   private DirectReadOffer offer;
 
@@ -141,8 +141,7 @@ class SecureDirectReadTest {
   void littleMemoryLimitsTheConnectionsButNotTheReads() throws Exception {
     DirectReadSecurity security =
         new DirectReadSecurity(tls(CS1), access, verifier, 2L * SecureReadBuffers.SMALL_BYTES);
-    address =
-        offerAsCs1(closeLater(new DirectReadServer(ANY, MAX_CONNECTIONS, this::serve, security)));
+    address = offerAsCs1(closeLater(new DirectPort(ANY, MAX_CONNECTIONS, this::serve, security)));
     DirectReads client = client(tls(ETL), address);
     assertReads(client, 5, LENGTH, 100_000, Frame.PIECE);
     assertReads(client, 5, 60_000, 100_000, 0);
@@ -342,7 +341,7 @@ class SecureDirectReadTest {
     }
     assertThat(firstByte(silent.getLast())).isEqualTo(-1);
     assertThat(read(established, token(ETL))).isEqualTo("data");
-    server.disconnectOverdue(System.nanoTime() + DirectReadServer.HANDSHAKE_NANOS);
+    server.disconnectOverdue(System.nanoTime() + DirectPort.HANDSHAKE_NANOS);
     assertThat(silent).allMatch(socket -> firstByte(socket) < 0);
     assertThat(read(established, token(ETL))).isEqualTo("data");
   }
@@ -361,7 +360,7 @@ class SecureDirectReadTest {
     assertNotUsed(directServer(null));
   }
 
-  private void assertNotUsed(DirectReadServer direct) throws InterruptedException {
+  private void assertNotUsed(DirectPort direct) throws InterruptedException {
     ServerAddress at = offerAsCs1(direct);
     assertThat(client(tls(ETL), at).open(at, range(0, 1), PATIENT)).isNull();
   }
@@ -406,16 +405,16 @@ class SecureDirectReadTest {
     return true;
   }
 
-  private DirectReadServer directServer(@Nullable Tls tls) throws IOException {
+  private DirectPort directServer(@Nullable Tls tls) throws IOException {
     return closeLater(
-        new DirectReadServer(
+        new DirectPort(
             ANY,
             MAX_CONNECTIONS,
             this::serve,
             tls == null ? null : new DirectReadSecurity(tls, access, verifier)));
   }
 
-  private ServerAddress offerAsCs1(DirectReadServer direct) {
+  private ServerAddress offerAsCs1(DirectPort direct) {
     RpcService empty =
         new RpcService() {
           @Override

@@ -2,8 +2,11 @@ package io.leasefs.common.rpc.tls;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ServerChannel;
 import io.netty.handler.codec.http2.DefaultHttp2FrameWriter;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Settings;
@@ -17,6 +20,24 @@ public final class PlaintextRefusal extends ChannelInboundHandlerAdapter {
   static final String REASON = "this LeaseFS server requires TLS";
 
   private boolean refused;
+
+  /** Returns a factory of listening channels whose connections get this handler. */
+  public static ChannelFactory<ServerChannel> addTo(ChannelFactory<ServerChannel> listeners) {
+    return () -> {
+      ServerChannel listener = listeners.newChannel();
+      listener
+          .pipeline()
+          .addFirst(
+              new ChannelInboundHandlerAdapter() {
+                @Override
+                public void channelRead(ChannelHandlerContext context, Object accepted) {
+                  ((Channel) accepted).pipeline().addFirst(new PlaintextRefusal());
+                  context.fireChannelRead(accepted);
+                }
+              });
+      return listener;
+    };
+  }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {

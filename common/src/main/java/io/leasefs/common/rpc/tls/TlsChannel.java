@@ -14,16 +14,24 @@ import javax.net.ssl.SSLException;
 /**
  * Runs an {@link SSLEngine} over a socket on the calling thread, with as many records per system
  * call as its buffers hold. It sends no close_notify, so the protocol above it must detect
- * truncation. Used by one thread at a time, except that any thread may close it.
+ * truncation. One thread may read while another writes, and any thread may close it.
  */
 public final class TlsChannel implements AutoCloseable {
   /** Room for any one record, encrypted or not. */
   public static final int RECORD_BYTES = 17 << 10;
 
+  /** Takes encrypted bytes. */
+  public interface Output {
+    /** Consumes the whole buffer. */
+    void write(ByteBuffer records) throws IOException;
+  }
+
   private final SocketChannel socket;
+  private final Output output;
+  private final Object writeLock = new Object();
   private final SSLEngine engine;
   private final ByteBuffer incoming;
-  private ByteBuffer outgoing;
+  private ByteBuffer outgoing; // guarded by writeLock
   private final ByteBuffer nothing = ByteBuffer.allocate(0);
   private boolean closed; // guarded by this
 
@@ -33,10 +41,26 @@ public final class TlsChannel implements AutoCloseable {
    */
   public TlsChannel(
       SocketChannel socket, SSLEngine engine, ByteBuffer incoming, ByteBuffer outgoing) {
+    this(socket, records -> writeFully(socket, records), engine, incoming, outgoing);
+  }
+
+  /** Creates a channel that reads from the socket and writes to {@code output}. */
+  public TlsChannel(
+      SocketChannel socket,
+      Output output,
+      SSLEngine engine,
+      ByteBuffer incoming,
+      ByteBuffer outgoing) {
     this.socket = socket;
+    this.output = output;
     this.engine = engine;
     this.incoming = incoming.clear().flip();
     this.outgoing = outgoing.clear();
+  }
+
+  /** Supplies the stream's first byte, which the caller has read from the socket. */
+  public void unread(byte first) {
+    incoming.clear().put(first).flip();
   }
 
   /** Starts the handshake, which {@link #read} or {@link #finishHandshake} continues. */
@@ -80,8 +104,10 @@ public final class TlsChannel implements AutoCloseable {
     switch (status) {
       case NEED_TASK -> runTasks();
       case NEED_WRAP -> {
-        wrap(nothing);
-        flush();
+        synchronized (writeLock) {
+          wrap(nothing);
+          flush();
+        }
       }
       default -> {
         return unwrap(target, status);
@@ -111,15 +137,19 @@ public final class TlsChannel implements AutoCloseable {
 
   /** Replaces the buffer for outgoing records. Call it only after {@link #flush} or a failure. */
   public void setOutgoing(ByteBuffer buffer) {
-    outgoing = buffer.clear();
+    synchronized (writeLock) {
+      outgoing = buffer.clear();
+    }
   }
 
   /** Encrypts all remaining bytes. Some stay in the buffer until {@link #flush}. */
   public void write(ByteBuffer source) throws IOException {
-    while (source.hasRemaining()) {
-      SSLEngineResult result = wrap(source);
-      if (result.bytesConsumed() == 0 && result.bytesProduced() == 0) {
-        throw new SSLException("cannot encrypt: " + result);
+    synchronized (writeLock) {
+      while (source.hasRemaining()) {
+        SSLEngineResult result = wrap(source);
+        if (result.bytesConsumed() == 0 && result.bytesProduced() == 0) {
+          throw new SSLException("cannot encrypt: " + result);
+        }
       }
     }
   }
@@ -135,15 +165,21 @@ public final class TlsChannel implements AutoCloseable {
     return result;
   }
 
-  /** Sends what has been encrypted. Fails if a non-blocking socket cannot take it all. */
+  /** Sends what has been encrypted. */
   public void flush() throws IOException {
-    outgoing.flip();
-    while (outgoing.hasRemaining()) {
-      if (socket.write(outgoing) == 0) {
+    synchronized (writeLock) {
+      output.write(outgoing.flip());
+      outgoing.clear();
+    }
+  }
+
+  /** Fails if a non-blocking socket cannot take everything. */
+  private static void writeFully(SocketChannel socket, ByteBuffer records) throws IOException {
+    while (records.hasRemaining()) {
+      if (socket.write(records) == 0) {
         throw new IOException("the peer does not read");
       }
     }
-    outgoing.clear();
   }
 
   /** BoringSSL's tasks use the native engine without its lock, so they exclude {@link #close}. */

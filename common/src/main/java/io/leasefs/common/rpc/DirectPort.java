@@ -11,6 +11,7 @@ import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.data.DataFormat;
 import io.leasefs.proto.v1.DirectReadOffer;
 import io.leasefs.proto.v1.DirectReadOfferRequest;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
@@ -33,23 +34,30 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves {@link DirectReads} on a port of its own, with one thread per connection, so that a read
- * needs no hand-off and a slow disk blocks only its readers. Clients learn the port and its token
- * over gRPC. Connections beyond the limit are closed, and their clients use gRPC. With {@link
- * DirectReadSecurity}, the port accepts only mutual TLS.
+ * A chunkserver's port for data that bypasses gRPC. Clients learn the port and its token over gRPC,
+ * and use gRPC if they are refused. With {@link DirectReadSecurity}, it accepts only mutual TLS.
+ *
+ * <p>A connection's first byte selects its protocol. The data protocol is handed to a {@link
+ * DataServer}. {@link DirectReads} get one thread per connection, so that a read needs no hand-off
+ * and a slow disk blocks only its readers.
  */
-public final class DirectReadServer implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(DirectReadServer.class);
+public final class DirectPort implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(DirectPort.class);
 
   /** A connection that completes no request for this long is closed. */
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   static final long HANDSHAKE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** At the limit, a connection that has been idle for this long gives way to a new one. */
+  private static final long EVICT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final int SWEEP_MILLIS = 1_000;
 
   private final DirectReads.Provider provider;
@@ -60,15 +68,19 @@ public final class DirectReadServer implements AutoCloseable {
   private final Set<Client> clients = ConcurrentHashMap.newKeySet();
   private final ThreadFactory threads = new DefaultThreadFactory("direct-read", true);
   private final LongAdder bytesSent = new LongAdder();
+  private volatile @Nullable DataServer data;
+
+  /** Measures idleness for eviction. Tests replace it. */
+  volatile LongSupplier clock = System::nanoTime;
 
   /** Starts listening; port 0 means any free port. */
-  public DirectReadServer(ServerAddress at, int maxConnections, DirectReads.Provider provider)
+  public DirectPort(ServerAddress at, int maxConnections, DirectReads.Provider provider)
       throws IOException {
     this(at, maxConnections, provider, null);
   }
 
   /** Starts listening, in plaintext if {@code security} is null. */
-  public DirectReadServer(
+  public DirectPort(
       ServerAddress at,
       int maxConnections,
       DirectReads.Provider provider,
@@ -79,6 +91,8 @@ public final class DirectReadServer implements AutoCloseable {
     this.maxConnections =
         security == null ? maxConnections : Math.min(maxConnections, security.maxConnections());
     new SecureRandom().nextBytes(token);
+    token[0] &=
+        Byte.MAX_VALUE; // A read starts with the token, which must not look like the preface.
     listener = ServerSocketChannel.open();
     try {
       listener.socket().bind(new InetSocketAddress(at.host(), at.port()), maxConnections);
@@ -99,23 +113,23 @@ public final class DirectReadServer implements AutoCloseable {
     return bytesSent.sum();
   }
 
-  /** Returns the endpoint together with the gRPC method that offers this server. */
+  /** Accepts the data protocol too. Call it before {@link #offeredBy}. */
+  public DirectPort serving(DataServer server) {
+    data = server;
+    return this;
+  }
+
+  /** Returns the endpoint together with the gRPC methods that offer this port. */
   public RpcService offeredBy(RpcService endpoint) {
-    ServerCallHandler<DirectReadOfferRequest, DirectReadOffer> handler =
-        (call, headers) ->
-            ServerCalls.<DirectReadOfferRequest, DirectReadOffer>asyncUnaryCall(
-                    (request, reply) -> {
-                      reply.onNext(offer(call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR)));
-                      reply.onCompleted();
-                    })
-                .startCall(call, headers);
+
     return new RpcService() {
       @Override
       List<ServerServiceDefinition> services() {
         List<ServerServiceDefinition> all = new ArrayList<>(endpoint.services());
         all.add(
             ServerServiceDefinition.builder(DirectReadServiceGrpc.getServiceDescriptor())
-                .addMethod(DirectReadServiceGrpc.getOfferMethod(), handler)
+                .addMethod(DirectReadServiceGrpc.getOfferMethod(), offers(true))
+                .addMethod(DirectReadServiceGrpc.getOfferDataMethod(), offers(data != null))
                 .build());
         return all;
       }
@@ -125,6 +139,19 @@ public final class DirectReadServer implements AutoCloseable {
         return endpoint.maxMessageBytes();
       }
     };
+  }
+
+  private ServerCallHandler<DirectReadOfferRequest, DirectReadOffer> offers(boolean available) {
+    return (call, headers) ->
+        ServerCalls.<DirectReadOfferRequest, DirectReadOffer>asyncUnaryCall(
+                (request, reply) -> {
+                  reply.onNext(
+                      available
+                          ? offer(call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))
+                          : DirectReadOffer.getDefaultInstance());
+                  reply.onCompleted();
+                })
+            .startCall(call, headers);
   }
 
   private DirectReadOffer offer(@Nullable SocketAddress local) {
@@ -145,7 +172,7 @@ public final class DirectReadServer implements AutoCloseable {
     while (listener.isOpen()) {
       try {
         SocketChannel socket = listener.socket().accept().getChannel();
-        if (clients.size() < maxConnections) {
+        if (clients.size() < maxConnections || evictIdle(clock.getAsLong())) {
           Client client = new Client(socket);
           clients.add(client);
           threads.newThread(client::serveAll).start();
@@ -162,6 +189,22 @@ public final class DirectReadServer implements AutoCloseable {
       }
       disconnectOverdue(System.nanoTime());
     }
+  }
+
+  /** Disconnects the client that has been idle the longest, and returns whether there was one. */
+  private boolean evictIdle(long now) {
+    Client oldest = null;
+    for (Client client : clients) {
+      if (!client.serving && (oldest == null || client.idleSince - oldest.idleSince < 0)) {
+        oldest = client;
+      }
+    }
+    if (oldest == null || now - oldest.idleSince < EVICT_NANOS) {
+      return false;
+    }
+    clients.remove(oldest);
+    oldest.disconnect();
+    return true;
   }
 
   void disconnectOverdue(long now) {
@@ -181,36 +224,68 @@ public final class DirectReadServer implements AutoCloseable {
   private final class Client {
     private final SocketChannel socket;
     private volatile long deadline = System.nanoTime() + HANDSHAKE_NANOS;
+    private volatile long idleSince = clock.getAsLong();
+    private volatile boolean serving;
 
     Client(SocketChannel socket) {
       this.socket = socket;
     }
 
     void serveAll() {
-      try (socket;
-          DirectReadTransport transport =
-              security == null
-                  ? new PlainReadTransport(socket, token)
-                  : security.transport(socket, token, this::disconnect)) {
+      boolean handedOver = false;
+      try {
+        ByteBuffer first = ByteBuffer.allocate(1);
+        DataServer server = data;
+        if (socket.read(first) < 0) {
+          return;
+        }
+        if (first.get(0) == DataFormat.PREFACE && server != null) {
+          server.accept(socket, token);
+          handedOver = true;
+        } else {
+          serveReads(first.get(0));
+        }
+      } catch (IOException e) {
+        log.debug("direct connection ended reason=\"{}\"", e.toString());
+      } catch (RuntimeException e) {
+        log.error("direct connection failed", e);
+      } finally {
+        clients.remove(this);
+        if (!handedOver) {
+          closeSocket();
+        }
+      }
+    }
+
+    private void serveReads(byte first) throws IOException {
+      try (DirectReadTransport transport =
+          security == null
+              ? new PlainReadTransport(socket, token)
+              : security.transport(socket, token, this::disconnect)) {
         socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
-        transport.open();
+        transport.open(first);
         while (true) {
           deadline = System.nanoTime() + IDLE_NANOS;
+          idleSince = clock.getAsLong();
+          serving = false;
           DirectReadTransport.Request request = transport.next();
           if (request == null) {
             return;
           }
+          serving = true;
           Reply reply = new Reply(transport, request.range());
           if (!request.allowed() || !provider.serve(request.range(), reply)) {
             reply.refuse();
           }
         }
+      }
+    }
+
+    private void closeSocket() {
+      try {
+        socket.close();
       } catch (IOException e) {
-        log.debug("direct read ended reason=\"{}\"", e.toString());
-      } catch (RuntimeException e) {
-        log.error("direct read failed", e);
-      } finally {
-        clients.remove(this);
+        log.debug("cannot close a direct connection reason=\"{}\"", e.toString());
       }
     }
 

@@ -1,0 +1,381 @@
+package io.leasefs.common.rpc.data;
+
+import io.leasefs.common.concurrent.BufferPool;
+import io.leasefs.common.rpc.data.DataFormat.PacketType;
+import io.leasefs.common.rpc.tls.TlsChannel;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.net.SocketTimeoutException;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SelectionKey;
+import java.nio.channels.SocketChannel;
+import java.security.MessageDigest;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.net.ssl.SSLEngine;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One connection of the data protocol. After a blocking handshake it belongs to a {@link DataLoop},
+ * which reads it and calls the listener. Any thread sends, without blocking and without a hand-off.
+ *
+ * <p>Each side pings when it has nothing else to send, and closes a connection that stays silent.
+ * Silence is counted in ticks of the loop, so a pause of this process does not count.
+ */
+public final class DataConnection {
+  private static final Logger log = LoggerFactory.getLogger(DataConnection.class);
+
+  static final int PING_TICKS = 2 * DataLoop.TICKS_PER_SECOND;
+  static final int SILENT_TICKS = 12 * DataLoop.TICKS_PER_SECOND;
+
+  /** Packets are gathered up to the size of a TLS record. */
+  private static final int GATHER_BYTES = 16 << 10;
+
+  private static final int TLS_BYTES = 6 * TlsChannel.RECORD_BYTES;
+  private static final int PLAIN_MEMORY_BYTES = PacketReader.BUFFER_BYTES + GATHER_BYTES;
+  private static final int SECURE_MEMORY_BYTES = PLAIN_MEMORY_BYTES + 2 * TLS_BYTES;
+  private static final byte[] NO_HEADER = {};
+  private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
+
+  /** Called by the loop, one call at a time. Must not block. */
+  public interface Listener extends PacketReader.Receiver {
+    /** {@link #isWritable} has become true. */
+    void onWritable();
+
+    /** Called {@link DataLoop#TICKS_PER_SECOND} times a second. */
+    void onTick();
+
+    /** The last call. */
+    void onClosed(IOException cause);
+  }
+
+  private final SocketChannel socket;
+  private final DataLoop loop;
+  private final BufferPool memoryPool;
+  private final ByteBuffer memory;
+  private final @Nullable TlsChannel tls;
+  private final SocketOutput output;
+  private final PacketReader.Source input;
+  private final ByteBuffer received;
+  private final PacketReader reader;
+  private final AtomicBoolean paused = new AtomicBoolean();
+  private final Runnable flushJob = this::flushNow;
+
+  // Guarded by this.
+  private final ByteBuffer gathered;
+  private boolean flushQueued;
+  private boolean sendable = true;
+  private int ticksSinceSend;
+
+  // Confined to the loop after the handshake.
+  private @Nullable Listener listener;
+  private @Nullable SelectionKey key;
+  private long bytesAtTick;
+  private int silentTicks;
+  private boolean closed;
+
+  /**
+   * Takes ownership of a blocking socket and of the engine, which is null without TLS.
+   *
+   * @param memoryPool has buffers of {@link #memoryBytes}
+   */
+  public DataConnection(
+      SocketChannel socket,
+      @Nullable SSLEngine engine,
+      DataLoop loop,
+      BufferPool memoryPool,
+      Payloads payloads) {
+    this.socket = socket;
+    this.loop = loop;
+    this.memoryPool = memoryPool;
+    memory = memoryPool.take();
+    received = memory.slice(0, PacketReader.BUFFER_BYTES).limit(0);
+    gathered = memory.slice(PacketReader.BUFFER_BYTES, GATHER_BYTES);
+    output = new SocketOutput(socket, payloads, () -> loop.execute(this::updateInterest));
+    if (engine == null) {
+      tls = null;
+      input = socket::read;
+    } else {
+      tls =
+          new TlsChannel(
+              socket,
+              output::write,
+              engine,
+              memory.slice(PLAIN_MEMORY_BYTES, TLS_BYTES),
+              memory.slice(PLAIN_MEMORY_BYTES + TLS_BYTES, TLS_BYTES));
+      input = tls::read;
+    }
+    reader = new PacketReader(input, tls == null, payloads, received);
+  }
+
+  /** Returns the direct memory that one connection needs. */
+  public static int memoryBytes(boolean secure) {
+    return secure ? SECURE_MEMORY_BYTES : PLAIN_MEMORY_BYTES;
+  }
+
+  /** Performs the client's handshake. Blocks; closing the socket ends the wait. */
+  public void introduce(byte[] token) throws IOException {
+    socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+    socket.write(ByteBuffer.wrap(new byte[] {DataFormat.PREFACE}));
+    secure();
+    writeNow(token);
+    if (readFully(1)[0] != DataFormat.ADMITTED) {
+      throw new ProtocolException("the server does not speak the data protocol");
+    }
+  }
+
+  /** Performs the server's handshake, whose preface has been read. Blocks likewise. */
+  public void admit(byte[] token) throws IOException {
+    socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+    secure();
+    if (!MessageDigest.isEqual(readFully(token.length), token)) {
+      throw new ProtocolException("wrong token");
+    }
+    writeNow(new byte[] {DataFormat.ADMITTED});
+  }
+
+  private void secure() throws IOException {
+    if (tls != null) {
+      tls.beginHandshake();
+      tls.finishHandshake(received.clear());
+      received.flip();
+    }
+  }
+
+  private synchronized void writeNow(byte[] bytes) throws IOException {
+    gathered.put(bytes);
+    write(EMPTY);
+  }
+
+  private byte[] readFully(int count) throws IOException {
+    while (received.remaining() < count) {
+      if (input.read(received.compact()) < 0) {
+        throw new EOFException("the peer closed the connection during the handshake");
+      }
+      received.flip();
+    }
+    byte[] bytes = new byte[count];
+    received.get(bytes);
+    return bytes;
+  }
+
+  /** Hands the connection to its loop after the handshake. */
+  public void start(Listener started) throws IOException {
+    socket.configureBlocking(false);
+    loop.adopt(
+        () -> {
+          listener = started;
+          try {
+            key = loop.register(socket, this);
+          } catch (IOException e) {
+            closeNow(e);
+          }
+          resumeReading();
+        });
+  }
+
+  /** Runs a task on the loop, in order with the listener's calls. */
+  public void execute(Runnable task) {
+    loop.execute(task);
+  }
+
+  /** Adds a packet to those that {@link #flush} sends. The payload may be reused at once. */
+  public synchronized void send(PacketType type, byte[] header, ByteBuffer payload) {
+    if (!sendable) {
+      return;
+    }
+    ticksSinceSend = 0;
+    try {
+      if (payload.remaining() > DataFormat.MAX_PACKET_BYTES - header.length) {
+        throw new ProtocolException("a message exceeds " + DataFormat.MAX_PACKET_BYTES + " bytes");
+      }
+      if (gathered.remaining() < DataFormat.PREFIX_BYTES) {
+        write(EMPTY);
+      }
+      gathered.putInt(type.code << 24 | header.length).putInt(payload.remaining());
+      if (header.length <= gathered.remaining()) {
+        gathered.put(header);
+      } else {
+        write(ByteBuffer.wrap(header));
+      }
+      if (payload.remaining() <= gathered.remaining()) {
+        gathered.put(payload.duplicate());
+      } else {
+        write(payload.duplicate());
+      }
+    } catch (IOException e) {
+      close(e);
+    }
+  }
+
+  /** Adds a packet without a payload. */
+  public void send(PacketType type, byte[] header) {
+    send(type, header, EMPTY);
+  }
+
+  /** Sends the packets. A loop first runs its ready jobs, whose packets then share one write. */
+  public synchronized void flush() {
+    if (gathered.position() > 0 && !flushQueued) {
+      flushQueued = DataLoop.runLater(flushJob);
+      if (!flushQueued) {
+        flushNow();
+      }
+    }
+  }
+
+  private synchronized void flushNow() {
+    flushQueued = false;
+    try {
+      if (sendable && gathered.position() > 0) {
+        write(EMPTY);
+      }
+    } catch (IOException e) {
+      close(e);
+    }
+  }
+
+  /** Writes the gathered bytes and then these. */
+  private void write(ByteBuffer more) throws IOException {
+    gathered.flip();
+    if (tls != null) {
+      tls.write(gathered);
+      tls.write(more);
+      tls.flush();
+    } else if (more.hasRemaining()) {
+      output.write(gathered, more);
+    } else {
+      output.write(gathered);
+    }
+    gathered.clear();
+  }
+
+  /** Whether the socket has taken everything that was flushed. */
+  public boolean isWritable() {
+    return !output.isBlocked();
+  }
+
+  /** Must be called when {@link Listener#wantsMessage} becomes true. Any thread. */
+  public void resume() {
+    if (paused.get() && paused.compareAndSet(true, false)) {
+      loop.execute(this::resumeReading);
+    }
+  }
+
+  /** Closes the connection soon and reports this cause. Unsent packets are lost. Any thread. */
+  public synchronized void close(IOException cause) {
+    if (sendable) {
+      sendable = false;
+      loop.execute(() -> closeNow(cause));
+    }
+  }
+
+  void ready(int operations) {
+    if ((operations & SelectionKey.OP_WRITE) != 0) {
+      guarded(this::drain);
+    }
+    if ((operations & SelectionKey.OP_READ) != 0) {
+      guarded(this::read);
+    }
+  }
+
+  private interface Step {
+    void run(Listener listener) throws IOException;
+  }
+
+  private void guarded(Step step) {
+    try {
+      if (!closed && listener != null) {
+        step.run(listener);
+      }
+    } catch (IOException e) {
+      closeNow(e);
+    } catch (RuntimeException bug) {
+      log.error("event=data_connection_failed", bug);
+      closeNow(new IOException("internal error", bug));
+    }
+  }
+
+  private void drain(Listener to) throws IOException {
+    if (output.drain()) {
+      updateInterest();
+      to.onWritable();
+    }
+  }
+
+  private void resumeReading() {
+    updateInterest();
+    guarded(this::read);
+  }
+
+  private void read(Listener to) throws IOException {
+    switch (reader.read(to)) {
+      case DRAINED -> {}
+      case YIELDED -> loop.execute(this::resumeReading);
+      case PAUSED -> {
+        paused.set(true);
+        updateInterest();
+        if (to.wantsMessage()) {
+          resume(); // Another thread asked before the flag was set.
+        }
+      }
+    }
+  }
+
+  private void updateInterest() {
+    if (key != null && key.isValid()) {
+      key.interestOps(
+          (paused.get() ? 0 : SelectionKey.OP_READ)
+              | (output.isBlocked() ? SelectionKey.OP_WRITE : 0));
+    }
+  }
+
+  void tick() {
+    guarded(
+        to -> {
+          // A paused reader cannot hear its peer, but a peer that takes our bytes is alive.
+          boolean alive = reader.bytesRead() != bytesAtTick || (paused.get() && isWritable());
+          bytesAtTick = reader.bytesRead();
+          silentTicks = alive ? 0 : silentTicks + 1;
+          if (silentTicks > SILENT_TICKS) {
+            throw new SocketTimeoutException("keepalive failed: the peer is silent");
+          }
+          pingIfDue();
+          to.onTick();
+        });
+  }
+
+  private synchronized void pingIfDue() {
+    if (++ticksSinceSend >= PING_TICKS && isWritable()) {
+      send(PacketType.PING, NO_HEADER);
+      flushNow();
+    }
+  }
+
+  /** Closes the connection on its loop, or on the thread of a failed handshake. */
+  public void closeNow(IOException cause) {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    synchronized (this) {
+      sendable = false;
+    }
+    try {
+      socket.close();
+    } catch (IOException e) {
+      cause.addSuppressed(e);
+    }
+    output.close();
+    reader.close();
+    if (tls != null) {
+      tls.close();
+    }
+    memoryPool.give(memory);
+    if (listener != null) {
+      listener.onClosed(cause);
+    }
+  }
+}
