@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver;
 
+import io.leasefs.server.disk.HugePages;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
 import io.leasefs.chunkserver.fault.Harm;
@@ -217,7 +218,8 @@ public final class ChunkServerMain {
     process.onStop("event loops", loops);
     DataLoops dataLoops = new DataLoops("data", EVENT_LOOPS);
     process.onStop("data loops", dataLoops);
-    SecureChance chance = new SecureChance();
+    if (!Boolean.getBoolean("nohuge")) PayloadPool.allocateLargeFrom(new HugePages(PayloadPool.LARGE_BYTES));
+SecureChance chance = new SecureChance();
 
     String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
     ServerRecord record =

@@ -1,5 +1,6 @@
 package io.leasefs.common.concurrent;
 
+import java.util.function.Supplier;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
@@ -10,23 +11,28 @@ public final class BufferPool {
 
   private final int bufferBytes;
   private final int maxIdle;
-  private final boolean direct;
+  private final Supplier<ByteBuffer> allocator;
   private final ArrayDeque<ByteBuffer> idle = new ArrayDeque<>();
 
   /** Creates a pool of heap buffers that keeps at most {@code maxIdle} unused ones. */
   public BufferPool(int bufferBytes, int maxIdle) {
-    this(bufferBytes, maxIdle, false);
-  }
+    this(bufferBytes, maxIdle, () -> ByteBuffer.allocate(bufferBytes)); }
 
-  private BufferPool(int bufferBytes, int maxIdle, boolean direct) {
+/** Creates a pool of the buffers that {@code allocator} makes. */
+public BufferPool(int bufferBytes, int maxIdle, Supplier<ByteBuffer> allocator) {
     this.bufferBytes = bufferBytes;
     this.maxIdle = maxIdle;
-    this.direct = direct;
+    this.allocator = allocator;
   }
 
   /** Creates a pool of direct buffers that keeps at most {@code maxIdle} unused ones. */
   public static BufferPool direct(int bufferBytes, int maxIdle) {
-    return new BufferPool(bufferBytes, maxIdle, true);
+    return new BufferPool(bufferBytes, maxIdle, () -> allocateAligned(bufferBytes)); }
+
+  /** Allocates a direct buffer that starts at a page boundary. */
+  public static ByteBuffer allocateAligned(int bytes) {
+    ByteBuffer padded = ByteBuffer.allocateDirect(bytes + PAGE_BYTES);
+    return padded.slice(PAGE_BYTES - padded.alignmentOffset(0, PAGE_BYTES), bytes);
   }
 
   /** Returns a cleared buffer, allocating one if none is idle. */
@@ -37,11 +43,7 @@ public final class BufferPool {
         return buffer.clear();
       }
     }
-    if (!direct) {
-      return ByteBuffer.allocate(bufferBytes);
-    }
-    ByteBuffer padded = ByteBuffer.allocateDirect(bufferBytes + PAGE_BYTES);
-    return padded.slice(PAGE_BYTES - padded.alignmentOffset(0, PAGE_BYTES), bufferBytes);
+    return allocator.get();
   }
 
   /** Returns a buffer to the pool. Neither it nor any view of it may be used afterwards. */

@@ -1,5 +1,6 @@
 package io.leasefs.common.rpc;
 
+import java.util.function.Supplier;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.rpc.data.Payloads;
 import io.netty.util.internal.PlatformDependent;
@@ -37,7 +38,7 @@ public final class PayloadPool implements Payloads {
   static final int HEAP_BYTES = 4 << 10;
 
   private static final int SMALL_BYTES = 64 << 10;
-  private static final int LARGE_BYTES = 1 << 20;
+  public static final int LARGE_BYTES = 1 << 20;
   private static final long MAX_SHARED_BYTES = 128L << 20;
 
   // The rest of the direct memory is Netty's. To run into its limit would cost half a second of
@@ -45,7 +46,8 @@ public final class PayloadPool implements Payloads {
   static final PayloadPool SHARED =
       new PayloadPool(Math.min(MAX_SHARED_BYTES, PlatformDependent.maxDirectMemory() / 4));
 
-  private final SizeClass small;
+  private volatile Supplier<ByteBuffer> largeMemory = () -> BufferPool.allocateAligned(LARGE_BYTES);
+private final SizeClass small;
   private final SizeClass large;
 
   // Guarded by this.
@@ -56,8 +58,12 @@ public final class PayloadPool implements Payloads {
    * Creates a pool of at most {@code maxBytes} in large buffers and an eighth more in small ones.
    */
   PayloadPool(long maxBytes) {
-    this.small = new SizeClass(SMALL_BYTES, maxBytes / 8);
-    this.large = new SizeClass(LARGE_BYTES, maxBytes);
+    this.small = new SizeClass(SMALL_BYTES, maxBytes / 8, () -> BufferPool.allocateAligned(SMALL_BYTES));
+    this.large = new SizeClass(LARGE_BYTES, maxBytes, () -> largeMemory.get()); }
+
+  /** Sets the source of this process's page-aligned buffers of {@link #LARGE_BYTES}. */
+  public static void allocateLargeFrom(Supplier<ByteBuffer> memory) {
+    SHARED.largeMemory = memory;
   }
 
   /**
@@ -147,9 +153,9 @@ public final class PayloadPool implements Payloads {
     /** Guarded by the pool. */
     int lent;
 
-    SizeClass(int bufferBytes, long maxBytes) {
+    SizeClass(int bufferBytes, long maxBytes, Supplier<ByteBuffer> allocator) {
       this.limit = (int) Math.max(1, maxBytes / bufferBytes);
-      this.buffers = BufferPool.direct(bufferBytes, limit);
+      this.buffers = new BufferPool(bufferBytes, limit, allocator);
     }
   }
 
