@@ -84,6 +84,9 @@ public final class TortureCommand extends BaseCommand {
   @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")
   private boolean secure;
 
+@Option(names = "--grpc", description = "Disable the direct port, so that all data uses gRPC.")
+private boolean grpc;
+
   @Override
   protected int run() throws Exception {
     List<String> chosen =
@@ -128,7 +131,7 @@ public final class TortureCommand extends BaseCommand {
                 streams().err().println(line);
               }
             });
-    TortureVerdict verdict = torture.run(keep, secure);
+    TortureVerdict verdict = torture.run(keep, secure, !grpc);
     out().event(json(verdict), text(verdict));
     return verdict.passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }

@@ -125,8 +125,9 @@ public final class Torture {
    *
    * @param keep whether the cluster's directory is kept even if the run passes
    * @param secure whether it uses mutual TLS
+   * @param directPort whether data may bypass gRPC
    */
-  public TortureVerdict run(boolean keep, boolean secure) throws IOException, InterruptedException {
+  public TortureVerdict run(boolean keep, boolean secure, boolean directPort) throws IOException, InterruptedException {
     MiniConfig config =
         MiniConfig.inNewFolder(
                 "leasefs-torture-",
@@ -137,8 +138,7 @@ public final class Torture {
                         WorkloadMix.MASTER_FLAGS,
                         List.of("--allow-faults"))
                     .flatMap(List::stream)
-                    .toList(),
-                List.of("--allow-faults"))
+                    .toList(), directPort ? List.of("--allow-faults") : List.of("--allow-faults", "--direct-read-connections", "0"))
             .withJvmFlags("-XX:TieredStopAtLevel=1")
             .withMasters(masterCount)
             .withSecure(secure)
@@ -155,7 +155,7 @@ public final class Torture {
     }
     try (RaftLinks links = new RaftLinks();
         MiniCluster cluster = MiniCluster.start(links.connect(config))) {
-      return keepUnlessPassed(cluster, () -> runOn(cluster, links));
+      return keepUnlessPassed(cluster, () -> runOn(cluster, links, directPort));
     }
   }
 
@@ -186,7 +186,7 @@ public final class Torture {
     tell("the run did not pass; its logs and data are kept in " + cluster.folder());
   }
 
-  private TortureVerdict runOn(MiniCluster cluster, RaftLinks links)
+  private TortureVerdict runOn(MiniCluster cluster, RaftLinks links, boolean directPort)
       throws IOException, InterruptedException {
     List<Writers> writers = new ArrayList<>();
     List<Readers> readers = new ArrayList<>();
@@ -200,7 +200,7 @@ public final class Torture {
       FaultInjector injector = new FaultInjector(cluster, links, terms, kinds, seed, this::tell);
       boolean fastEnough = perSecond >= TortureVerdict.LEAST_PER_SECOND;
       if (fastEnough) {
-        mix.start(seed, stepPause());
+        mix.start(seed, stepPause(), directPort);
         injector.run(System.nanoTime() + durationNanos);
         tell(injector.unhealed().isEmpty() ? "all faults are reverted" : "fault injection stopped");
       } else {

@@ -1,5 +1,7 @@
 package io.leasefs.cluster.torture;
 
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.rpc.tls.Tls;
@@ -18,7 +20,9 @@ import java.util.Optional;
 final class MetricsClient implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-  private final HttpClient http;
+  private static final Pattern TRANSPORT = Pattern.compile("transport=\"(\\w+)\"");
+
+private final HttpClient http;
   private final String scheme;
 
   MetricsClient(Optional<Credentials> credentials) {
@@ -32,7 +36,7 @@ final class MetricsClient implements AutoCloseable {
     this.scheme = credentials.isPresent() ? "https" : "http";
   }
 
-  /** LeaseFS's metrics by name, summed over their labels; none if the server does not answer. */
+  /** Returns LeaseFS's metrics, summed over their labels, or none if the server does not answer. The key is the name, followed by {@code /TRANSPORT} if the metric has that label. */
   Map<String, Long> fetch(ServerChild server) {
     try {
       URI uri = URI.create(scheme + "://" + server.fact("admin") + "/metrics");
@@ -53,7 +57,9 @@ final class MetricsClient implements AutoCloseable {
     Map<String, Long> values = new HashMap<>();
     for (String line : page.lines().filter(each -> each.startsWith("leasefs_")).toList()) {
       double value = Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1));
-      values.merge(line.substring(0, line.indexOf('{')), (long) value, Long::sum);
+      String name = line.substring(0, line.indexOf('{'));
+Matcher transport = TRANSPORT.matcher(line);
+values.merge(transport.find() ? name + "/" + transport.group(1) : name, (long) value, Long::sum);
     }
     return values;
   }

@@ -1,5 +1,6 @@
 package io.leasefs.cluster.torture;
 
+import java.util.ArrayList;
 import io.leasefs.testkit.ServerChild;
 import java.util.HashMap;
 import java.util.List;
@@ -14,29 +15,33 @@ final class ServerCounters {
 
   private record Series(String server, Counter counter) {}
 
-  private static final List<Counter> COUNTERS =
-      List.of(
-          new Counter("direct-write-bytes", "leasefs_direct_write_bytes_total"),
-          new Counter("direct-read-bytes", "leasefs_direct_read_bytes_total"),
-          new Counter("pack-compaction", "leasefs_pack_compactions_total"));
+  private final List<Counter> counters = new ArrayList<>();
 
   private final List<ServerChild> servers;
   private final MetricsClient metrics;
   private final Tally tally;
   private final Map<Series, Long> lastValues = new HashMap<>();
 
-  ServerCounters(List<ServerChild> servers, MetricsClient metrics, Tally tally) {
+  ServerCounters(List<ServerChild> servers, boolean directPort, MetricsClient metrics, Tally tally) {
     this.servers = servers;
     this.metrics = metrics;
     this.tally = tally;
-    COUNTERS.forEach(counter -> tally.add(counter.operation(), 0));
+    counters.add(new Counter("direct-write-bytes", "leasefs_direct_write_bytes_total"));
+counters.add(new Counter("pack-compaction", "leasefs_pack_compactions_total"));
+if (directPort) {
+counters.add(new Counter("direct-read-bytes", "leasefs_direct_read_bytes_total"));
+counters.add(new Counter("data-protocol-bytes", "leasefs_write_received_bytes_total/direct"));
+} else {
+counters.add(new Counter("grpc-write-bytes", "leasefs_write_received_bytes_total/grpc"));
+}
+counters.forEach(counter -> tally.add(counter.operation(), 0));
   }
 
   /** Adds the increases since the last poll to the tally. */
   void poll() {
     for (ServerChild server : servers) {
       Map<String, Long> values = metrics.fetch(server);
-      for (Counter counter : COUNTERS) {
+      for (Counter counter : counters) {
         Long value = values.get(counter.metric());
         if (value != null) {
           Long last = lastValues.put(new Series(server.name(), counter), value);

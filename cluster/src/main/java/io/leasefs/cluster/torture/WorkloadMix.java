@@ -71,8 +71,9 @@ public final class WorkloadMix implements AutoCloseable {
    * Records the servers' resource levels and starts the workloads.
    *
    * @param pause how long each waits between its steps
+   * @param directPort whether the chunkservers offer their direct port
    */
-  public void start(long seed, Duration pause) {
+  public void start(long seed, Duration pause, boolean directPort) {
     if (ProcessSample.isSupported()) {
       probe = Optional.of(new ResourceProbe(cluster, metrics, root + "/probe"));
     }
@@ -88,7 +89,7 @@ public final class WorkloadMix implements AutoCloseable {
               workload, home, clients.user(user), random.split(), pause, stopping, tally);
       threads.add(Thread.ofPlatform().name("workload " + user).daemon().unstarted(loop));
     }
-    ServerCounters counters = new ServerCounters(cluster.chunkServers(), metrics, tally);
+    ServerCounters counters = new ServerCounters(cluster.chunkServers(), directPort, metrics, tally);
     threads.add(
         Thread.ofPlatform().name("server counters").daemon().unstarted(() -> poll(counters)));
     threads.forEach(Thread::start);

@@ -37,7 +37,7 @@ class TortureTest {
             List.of(),
             (seconds, line) ->
                 System.out.println(String.format(Locale.ROOT, "[%7.1fs] %s", seconds, line)));
-    TortureVerdict verdict = torture.run(false, false);
+    TortureVerdict verdict = torture.run(false, false, true);
     System.out.println(verdict);
     assertThat(verdict.failures()).isEmpty();
     assertThat(verdict.passed()).isTrue();
