@@ -1,6 +1,5 @@
 package io.leasefs.chunkserver;
 
-import io.leasefs.server.disk.HugePages;
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
 import io.leasefs.chunkserver.fault.Harm;
@@ -47,6 +46,7 @@ import io.leasefs.server.admin.Health;
 import io.leasefs.server.clock.SystemClock;
 import io.leasefs.server.disk.DescriptorBudget;
 import io.leasefs.server.disk.DirectWriter;
+import io.leasefs.server.disk.HugePages;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
@@ -218,8 +218,8 @@ public final class ChunkServerMain {
     process.onStop("event loops", loops);
     DataLoops dataLoops = new DataLoops("data", EVENT_LOOPS);
     process.onStop("data loops", dataLoops);
-    if (!Boolean.getBoolean("nohuge")) PayloadPool.allocateLargeFrom(new HugePages(PayloadPool.LARGE_BYTES));
-SecureChance chance = new SecureChance();
+    PayloadPool.allocateLargeFrom(new HugePages(PayloadPool.LARGE_BYTES));
+    SecureChance chance = new SecureChance();
 
     String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
     ServerRecord record =

@@ -70,9 +70,10 @@ final class ReplyRules implements Checks.LogObserver {
     OperationResult.Value value = applied.get(request);
     if (failure != null) {
       ErrorCode code = Futures.failureOf(failure).code();
-      if (code.reaction() == ErrorCode.Reaction.TELL) {
+      boolean lostOpening = value != null && reportsLostOpening(method, code);
+      if (code.reaction() == ErrorCode.Reaction.TELL && !lostOpening) {
         refused.put(request, code);
-        if (value != null && !reportsLostOpening(method, code)) {
+        if (value != null) {
           loop.violated(
               "I9", method + " " + id + " was applied and fails: " + Futures.failureOf(failure));
         }
@@ -90,7 +91,7 @@ final class ReplyRules implements Checks.LogObserver {
    * has taken it since, or if the file or chunk has been removed.
    */
   private static boolean reportsLostOpening(String method, ErrorCode code) {
-    return List.of("openForWrite", "openExclusive", "addChunk").contains(method)
+    return List.of("openForWrite", "reopenForWrite", "openExclusive", "addChunk").contains(method)
         && (code == ErrorCode.FENCED || code == ErrorCode.NOT_FOUND);
   }
 

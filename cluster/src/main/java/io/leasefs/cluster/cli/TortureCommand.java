@@ -84,8 +84,8 @@ public final class TortureCommand extends BaseCommand {
   @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")
   private boolean secure;
 
-@Option(names = "--grpc", description = "Disable the direct port, so that all data uses gRPC.")
-private boolean grpc;
+  @Option(names = "--grpc", description = "Disable the direct port, so that all data uses gRPC.")
+  private boolean grpc;
 
   @Override
   protected int run() throws Exception {

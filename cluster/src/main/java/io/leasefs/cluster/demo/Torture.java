@@ -127,7 +127,8 @@ public final class Torture {
    * @param secure whether it uses mutual TLS
    * @param directPort whether data may bypass gRPC
    */
-  public TortureVerdict run(boolean keep, boolean secure, boolean directPort) throws IOException, InterruptedException {
+  public TortureVerdict run(boolean keep, boolean secure, boolean directPort)
+      throws IOException, InterruptedException {
     MiniConfig config =
         MiniConfig.inNewFolder(
                 "leasefs-torture-",
@@ -138,7 +139,10 @@ public final class Torture {
                         WorkloadMix.MASTER_FLAGS,
                         List.of("--allow-faults"))
                     .flatMap(List::stream)
-                    .toList(), directPort ? List.of("--allow-faults") : List.of("--allow-faults", "--direct-read-connections", "0"))
+                    .toList(),
+                directPort
+                    ? List.of("--allow-faults")
+                    : List.of("--allow-faults", "--direct-read-connections", "0"))
             .withJvmFlags("-XX:TieredStopAtLevel=1")
             .withMasters(masterCount)
             .withSecure(secure)

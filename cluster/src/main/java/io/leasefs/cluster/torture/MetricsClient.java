@@ -1,7 +1,5 @@
 package io.leasefs.cluster.torture;
 
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.rpc.tls.Tls;
@@ -15,6 +13,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Fetches metrics from the admin ports of a mini-cluster. Thread-safe. */
 final class MetricsClient implements AutoCloseable {
@@ -22,7 +22,7 @@ final class MetricsClient implements AutoCloseable {
 
   private static final Pattern TRANSPORT = Pattern.compile("transport=\"(\\w+)\"");
 
-private final HttpClient http;
+  private final HttpClient http;
   private final String scheme;
 
   MetricsClient(Optional<Credentials> credentials) {
@@ -36,7 +36,10 @@ private final HttpClient http;
     this.scheme = credentials.isPresent() ? "https" : "http";
   }
 
-  /** Returns LeaseFS's metrics, summed over their labels, or none if the server does not answer. The key is the name, followed by {@code /TRANSPORT} if the metric has that label. */
+  /**
+   * Returns LeaseFS's metrics, summed over their labels, or none if the server does not answer. The
+   * key is the name, followed by {@code /TRANSPORT} if the metric has that label.
+   */
   Map<String, Long> fetch(ServerChild server) {
     try {
       URI uri = URI.create(scheme + "://" + server.fact("admin") + "/metrics");
@@ -58,8 +61,9 @@ private final HttpClient http;
     for (String line : page.lines().filter(each -> each.startsWith("leasefs_")).toList()) {
       double value = Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1));
       String name = line.substring(0, line.indexOf('{'));
-Matcher transport = TRANSPORT.matcher(line);
-values.merge(transport.find() ? name + "/" + transport.group(1) : name, (long) value, Long::sum);
+      Matcher transport = TRANSPORT.matcher(line);
+      values.merge(
+          transport.find() ? name + "/" + transport.group(1) : name, (long) value, Long::sum);
     }
     return values;
   }

@@ -1,7 +1,7 @@
 package io.leasefs.cluster.torture;
 
-import java.util.ArrayList;
 import io.leasefs.testkit.ServerChild;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,19 +22,20 @@ final class ServerCounters {
   private final Tally tally;
   private final Map<Series, Long> lastValues = new HashMap<>();
 
-  ServerCounters(List<ServerChild> servers, boolean directPort, MetricsClient metrics, Tally tally) {
+  ServerCounters(
+      List<ServerChild> servers, boolean directPort, MetricsClient metrics, Tally tally) {
     this.servers = servers;
     this.metrics = metrics;
     this.tally = tally;
     counters.add(new Counter("direct-write-bytes", "leasefs_direct_write_bytes_total"));
-counters.add(new Counter("pack-compaction", "leasefs_pack_compactions_total"));
-if (directPort) {
-counters.add(new Counter("direct-read-bytes", "leasefs_direct_read_bytes_total"));
-counters.add(new Counter("data-protocol-bytes", "leasefs_write_received_bytes_total/direct"));
-} else {
-counters.add(new Counter("grpc-write-bytes", "leasefs_write_received_bytes_total/grpc"));
-}
-counters.forEach(counter -> tally.add(counter.operation(), 0));
+    counters.add(new Counter("pack-compaction", "leasefs_pack_compactions_total"));
+    if (directPort) {
+      counters.add(new Counter("direct-read-bytes", "leasefs_direct_read_bytes_total"));
+      counters.add(new Counter("data-protocol-bytes", "leasefs_write_received_bytes_total/direct"));
+    } else {
+      counters.add(new Counter("grpc-write-bytes", "leasefs_write_received_bytes_total/grpc"));
+    }
+    counters.forEach(counter -> tally.add(counter.operation(), 0));
   }
 
   /** Adds the increases since the last poll to the tally. */

@@ -89,7 +89,8 @@ public final class WorkloadMix implements AutoCloseable {
               workload, home, clients.user(user), random.split(), pause, stopping, tally);
       threads.add(Thread.ofPlatform().name("workload " + user).daemon().unstarted(loop));
     }
-    ServerCounters counters = new ServerCounters(cluster.chunkServers(), directPort, metrics, tally);
+    ServerCounters counters =
+        new ServerCounters(cluster.chunkServers(), directPort, metrics, tally);
     threads.add(
         Thread.ofPlatform().name("server counters").daemon().unstarted(() -> poll(counters)));
     threads.forEach(Thread::start);

@@ -1,8 +1,8 @@
 package io.leasefs.common.concurrent;
 
-import java.util.function.Supplier;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.function.Supplier;
 
 /** Reuses buffers of one size, most recently returned first. Thread-safe. */
 public final class BufferPool {
@@ -16,10 +16,11 @@ public final class BufferPool {
 
   /** Creates a pool of heap buffers that keeps at most {@code maxIdle} unused ones. */
   public BufferPool(int bufferBytes, int maxIdle) {
-    this(bufferBytes, maxIdle, () -> ByteBuffer.allocate(bufferBytes)); }
+    this(bufferBytes, maxIdle, () -> ByteBuffer.allocate(bufferBytes));
+  }
 
-/** Creates a pool of the buffers that {@code allocator} makes. */
-public BufferPool(int bufferBytes, int maxIdle, Supplier<ByteBuffer> allocator) {
+  /** Creates a pool of the buffers that {@code allocator} makes. */
+  public BufferPool(int bufferBytes, int maxIdle, Supplier<ByteBuffer> allocator) {
     this.bufferBytes = bufferBytes;
     this.maxIdle = maxIdle;
     this.allocator = allocator;
@@ -27,7 +28,8 @@ public BufferPool(int bufferBytes, int maxIdle, Supplier<ByteBuffer> allocator) 
 
   /** Creates a pool of direct buffers that keeps at most {@code maxIdle} unused ones. */
   public static BufferPool direct(int bufferBytes, int maxIdle) {
-    return new BufferPool(bufferBytes, maxIdle, () -> allocateAligned(bufferBytes)); }
+    return new BufferPool(bufferBytes, maxIdle, () -> allocateAligned(bufferBytes));
+  }
 
   /** Allocates a direct buffer that starts at a page boundary. */
   public static ByteBuffer allocateAligned(int bytes) {

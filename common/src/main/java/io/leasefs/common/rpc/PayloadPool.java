@@ -1,6 +1,5 @@
 package io.leasefs.common.rpc;
 
-import java.util.function.Supplier;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.rpc.data.Payloads;
 import io.netty.util.internal.PlatformDependent;
@@ -10,6 +9,7 @@ import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +47,7 @@ public final class PayloadPool implements Payloads {
       new PayloadPool(Math.min(MAX_SHARED_BYTES, PlatformDependent.maxDirectMemory() / 4));
 
   private volatile Supplier<ByteBuffer> largeMemory = () -> BufferPool.allocateAligned(LARGE_BYTES);
-private final SizeClass small;
+  private final SizeClass small;
   private final SizeClass large;
 
   // Guarded by this.
@@ -58,8 +58,10 @@ private final SizeClass small;
    * Creates a pool of at most {@code maxBytes} in large buffers and an eighth more in small ones.
    */
   PayloadPool(long maxBytes) {
-    this.small = new SizeClass(SMALL_BYTES, maxBytes / 8, () -> BufferPool.allocateAligned(SMALL_BYTES));
-    this.large = new SizeClass(LARGE_BYTES, maxBytes, () -> largeMemory.get()); }
+    this.small =
+        new SizeClass(SMALL_BYTES, maxBytes / 8, () -> BufferPool.allocateAligned(SMALL_BYTES));
+    this.large = new SizeClass(LARGE_BYTES, maxBytes, () -> largeMemory.get());
+  }
 
   /** Sets the source of this process's page-aligned buffers of {@link #LARGE_BYTES}. */
   public static void allocateLargeFrom(Supplier<ByteBuffer> memory) {

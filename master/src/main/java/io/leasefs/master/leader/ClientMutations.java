@@ -1,9 +1,12 @@
 package io.leasefs.master.leader;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.gc.ClientCollector;
@@ -30,7 +33,11 @@ import java.util.function.Function;
 
 /** Logs client requests exactly once and passes their effects on to the rest of the leader. */
 final class ClientMutations {
-  private int pending;
+  private record Request(ClientId client, long sequence) {}
+
+  /** The attempts that are waiting for the log. */
+  private final Multiset<Request> pending = HashMultiset.create();
+
   private final LeaderContext context;
   private final Reconfigurator changes;
   private final ChunkCloser closer;
@@ -68,14 +75,15 @@ final class ClientMutations {
       LeaderCheck.answer(context, result, () -> result.complete(known.get()));
       return;
     }
-    if (pending >= context.settings.maxPending()) {
+    if (pending.size() >= context.settings.maxPending()) {
       result.completeExceptionally(
           new LeaseFsException(
               ErrorCode.BUSY,
-              "the master is overloaded: " + pending + " changes are waiting for its log",
+              "the master is overloaded: " + pending.size() + " changes are waiting for its log",
               "try again"));
       return;
     }
+    Request request = new Request(id.client(), id.sequence());
     Operation made;
     try {
       if (context.read(view -> view.client(id.client())).isEmpty()) {
@@ -86,15 +94,16 @@ final class ClientMutations {
               new ClientCall(id, context.settings.clientTtlNanos(), context.role().term(), caller));
       checkRestoredFiles(made);
     } catch (LeaseFsException e) {
-      LeaderCheck.refuse(context, result, e);
+      // An earlier attempt that is still being logged may be applied, so no refusal is final yet.
+      LeaderCheck.refuse(context, result, pending.contains(request) ? stillLogging() : e);
       return;
     }
-    pending++;
+    pending.add(request);
     context.propose(
         made,
         result,
         (committed, failure) -> {
-          pending--;
+          pending.remove(request);
           if (committed == null) {
             result.completeExceptionally(failure);
             return;
@@ -105,6 +114,11 @@ final class ClientMutations {
           }
           result.complete(committed.result());
         });
+  }
+
+  private static LeaseFsException stillLogging() {
+    return new LeaseFsException(
+        ErrorCode.BUSY, "an earlier attempt of this change is being logged", "try again");
   }
 
   private void checkRestoredFiles(Operation operation) {

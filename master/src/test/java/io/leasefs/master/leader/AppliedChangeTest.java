@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,6 +91,32 @@ class AppliedChangeTest {
             world.refusal(
                 client.addChunk(world.request(), first.status().id(), -1, Optional.empty())))
         .isEqualTo(ErrorCode.FENCED);
+  }
+
+  @Test
+  void retryIsNotRefusedForGoodWhileTheFirstAttemptIsBeingLogged() {
+    OpenFile open = world.get(client.create(world.request(), newFile(true)));
+    RequestId id = world.request();
+    Supplier<CompletableFuture<FileStatus>> close =
+        () ->
+            client.close(
+                id,
+                open.status().id(),
+                open.openNumber(),
+                Optional.empty(),
+                Optional.empty(),
+                false);
+    world.log.loseQuorum();
+    CompletableFuture<FileStatus> first = close.get();
+    world.settle();
+    world.log.follow(new Operation.Delete(otherClient(), NEXT, true, true, 0));
+    CompletableFuture<FileStatus> retry = close.get();
+    world.settle();
+    world.log.regainQuorum();
+
+    FileStatus closed = world.get(first);
+    assertThat(world.refusal(retry)).isEqualTo(ErrorCode.BUSY);
+    assertThat(world.get(close.get())).isEqualTo(closed);
   }
 
   /** Returns a change whose result is at {@link #NEXT}. */
