@@ -1236,6 +1236,52 @@ class ChunkServerTest {
   }
 
   @Test
+  void unansweredBytesAreBoundedPerStreamAndPerServer() {
+    master.grant(CS1, grant(1, 0, CS1, CS2, CS3));
+    time.pass(20);
+    String mebibyte = "x".repeat(1 << 20);
+    List<ChunkApi.FrameStream> clients = List.of(stream(CS1), stream(CS1), stream(CS1));
+    List<ChunkApi.FrameStream> told = new ArrayList<>();
+    List<Integer> taken = new ArrayList<>();
+    for (ChunkApi.FrameStream client : clients) {
+      client.onReady(() -> told.add(client));
+      int sent = 0;
+      for (; client.isReady(); sent++) {
+        client.send(append(1, mebibyte));
+      }
+      taken.add(sent);
+    }
+    // 16 MiB for each stream, until the server has more than 40.
+    assertThat(taken).containsExactly(16, 16, 9);
+    assertThat(stream(CS1).isReady()).isFalse();
+    assertThat(told).isEmpty();
+
+    time.pass(1_000);
+    assertThat(answers).hasSize(41);
+    assertThat(told).containsAll(clients);
+    assertThat(clients).allMatch(ChunkApi.FrameStream::isReady);
+    assertThat(server(CS1).flightBytes()).isZero();
+  }
+
+  @Test
+  void unansweredFramesAreBoundedAndAClientThatDoesNotWaitIsRefused() {
+    master.grant(CS1, grant(1, 0, CS1, CS2, CS3));
+    time.pass(20);
+    ChunkApi.FrameStream client = stream(CS1);
+    for (int i = 0; i < ClientStream.MOST_FRAMES; i++) {
+      assertThat(client.isReady()).isEqualTo(i < ClientStream.MAX_FRAMES);
+      client.send(append(1, "x"));
+    }
+    assertThat(answers).isEmpty();
+    client.send(append(1, "x"));
+    assertThat(answers)
+        .extracting(NamedAnswer::answer)
+        .containsExactly(new FrameAnswer.Refused(ErrorCode.BUSY, "too many frames are under way"));
+    time.pass(1_000);
+    assertThat(client.isReady()).isTrue();
+  }
+
+  @Test
   void leaseRunsOutWhereTheWayToTheMasterTakesLongerThanItLasts() {
     master.grant(CS1, grant(1, 0, CS1, CS2, CS3));
     time.pass(20);

@@ -71,7 +71,7 @@ class OwnershipTest {
   private static final String NAME_NO_OWNED_OBJECT =
       """
       Greet Stat List Usage Trash ListTrash IsFileClosed CheckAccess GetQuota OpenLockSession
-      GetLock ListLocks Status Nodes ListMasters WhoAmI Offer Calls
+      GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Calls
       """;
 
   /** {@link RpcAccessTest} refuses these to users, and to servers that give another's name. */

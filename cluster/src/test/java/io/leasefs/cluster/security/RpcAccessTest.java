@@ -78,6 +78,7 @@ class RpcAccessTest {
       --c- ChunkService Peer Copy
       -a-m ChunkService ServerEvents Fault
       ua-m DirectReadService Offer
+      uacm DirectReadService OfferData
       ua-m BatchService Calls
       uacm Health Check Watch
       ua-m ServerReflection ServerReflectionInfo

@@ -117,6 +117,8 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R>
       if (mayContinue()) {
         audit.received(message);
         Caller.runAs(caller, () -> handler.onMessage(message));
+      } else if (message instanceof Envelope<?> envelope) {
+        PayloadPool.release(envelope.payload());
       }
     }
 

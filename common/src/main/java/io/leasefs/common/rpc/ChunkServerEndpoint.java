@@ -182,6 +182,7 @@ public final class ChunkServerEndpoint extends RpcService {
     @Override
     public void accept(Envelope<PeerHeaderProto> message) {
       if (message.header().hasIntroduction()) {
+        PayloadPool.release(message.payload());
         IntroductionProto introduction = message.header().getIntroduction();
         AccessPolicy.checkSender(introduction.getFrom());
         messages.introduce(

@@ -19,11 +19,12 @@ import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.SocketTimeoutException;
 import java.nio.channels.SocketChannel;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.Set;
+import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -59,6 +60,10 @@ final class DataClient {
   /** How long gRPC is used if there is no usable offer, or a firewall drops connections. */
   private static final long UNAVAILABLE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
+  /** After these, a call over gRPC would only wait for the same failure again. */
+  private static final Set<Status.Code> UNREACHABLE =
+      EnumSet.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED);
+
   /** A connection is shared only by callers with the same expectations and certificate. */
   private record Target(RemoteCalls.Callee callee, long tlsVersion) {}
 
@@ -72,7 +77,7 @@ final class DataClient {
 
   // Guarded by this.
   private final ListMultimap<Target, DataClientConnection> idle = ArrayListMultimap.create();
-  private final Multiset<Target> open = HashMultiset.create();
+  private final Multiset<Target> open = HashMultiset.create(); // Includes those connecting.
   private final Multiset<Target> connecting = HashMultiset.create();
 
   DataClient(Channels channels, DataLoops loops, @Nullable Tls tls) {
@@ -138,12 +143,18 @@ final class DataClient {
     Long due = retryAt.getIfPresent(target);
     return (due == null || System.nanoTime() - due >= 0)
         && connecting.count(target) < maxConnecting
-        && connecting.count(target) + open.count(target) < MAX_CONNECTIONS
+        && open.count(target) < MAX_CONNECTIONS
+        && open.add(target)
         && connecting.add(target);
   }
 
-  private synchronized void endAttempt(Target target, long pauseNanos) {
+  private synchronized void connected(Target target) {
     connecting.remove(target);
+  }
+
+  private synchronized void abandon(Target target, long pauseNanos) {
+    connecting.remove(target);
+    open.remove(target);
     retryAt.put(target, System.nanoTime() + pauseNanos);
   }
 
@@ -164,56 +175,67 @@ final class DataClient {
         (offer, status, trailers) -> {
           if (offer != null) {
             connectors.newThread(() -> done.accept(dial(target, offer))).start();
-          } else if (status.isOk() || status.getCode() == Status.Code.UNIMPLEMENTED) {
-            endAttempt(target, UNAVAILABLE_NANOS);
-            done.accept(null);
-          } else {
-            endAttempt(target, 0);
+          } else if (UNREACHABLE.contains(status.getCode())) {
+            abandon(target, 0);
             failed.accept(status, trailers);
+          } else {
+            boolean lasting = status.isOk() || status.getCode() == Status.Code.UNIMPLEMENTED;
+            abandon(target, lasting ? UNAVAILABLE_NANOS : RETRY_NANOS);
+            done.accept(null);
           }
         });
   }
 
   private @Nullable DataClientConnection dial(Target target, DirectOffer offer) {
-    long pauseNanos = 0;
     try {
-      return handshake(target, offer);
-    } catch (IOException | UncheckedIOException e) {
+      DataClientConnection connection = handshake(target, offer);
+      connected(target);
+      return connection;
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      // The caller is waiting, and gRPC may work without the direct memory that is missing here.
       log.debug(
           "cannot use the direct port address={} reason=\"{}\"", offer.address(), e.toString());
-      pauseNanos = e instanceof SocketTimeoutException ? UNAVAILABLE_NANOS : RETRY_NANOS;
+      abandon(target, e instanceof SocketTimeoutException ? UNAVAILABLE_NANOS : RETRY_NANOS);
       return null;
-    } finally {
-      endAttempt(target, pauseNanos);
     }
   }
 
   private DataClientConnection handshake(Target target, DirectOffer offer) throws IOException {
     DataLoop loop = loops.next();
     SocketChannel socket = SocketChannel.open();
-    DataConnection connection =
-        new DataConnection(socket, offer.newEngine(tls), loop, memory, PayloadPool.SHARED);
-    synchronized (this) {
-      open.add(target);
-    }
+    DataConnection connection = null;
     try {
       socket.socket().connect(offer.address(), CONNECT_MILLIS);
-      var timeout =
-          channels
-              .timers()
-              .schedule(socket::shutdownInput, DirectPort.HANDSHAKE_NANOS, TimeUnit.NANOSECONDS);
-      connection.introduce(offer.token().toByteArray());
-      timeout.cancel(false);
+      connection =
+          new DataConnection(socket, offer.newEngine(tls), loop, memory, PayloadPool.SHARED);
+      introduce(connection, socket, offer);
       DataClientConnection client = new DataClientConnection(connection, new TargetPool(target));
       connection.start(client);
       return client;
-    } catch (IOException | RejectedExecutionException e) {
-      IOException cause = e instanceof IOException io ? io : new IOException(e);
-      connection.closeNow(cause);
-      synchronized (this) {
-        open.remove(target);
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
+      if (connection != null) {
+        connection.closeNow(new IOException(e));
       }
-      throw cause;
+      socket.close();
+      throw e;
+    }
+  }
+
+  private void introduce(DataConnection connection, SocketChannel socket, DirectOffer offer)
+      throws IOException {
+    long start = System.nanoTime();
+    Future<?> timeout =
+        channels
+            .timers()
+            .schedule(socket::shutdownInput, DirectPort.HANDSHAKE_NANOS, TimeUnit.NANOSECONDS);
+    try {
+      connection.introduce(offer.token().toByteArray());
+    } catch (IOException e) {
+      throw System.nanoTime() - start < DirectPort.HANDSHAKE_NANOS
+          ? e
+          : new SocketTimeoutException("the handshake timed out");
+    } finally {
+      timeout.cancel(false);
     }
   }
 

@@ -81,6 +81,18 @@ public final class DataServer {
     if (!slots.tryAcquire()) {
       throw new IOException("the limit of " + maxConnections + " data connections is reached");
     }
+    boolean started = false;
+    try {
+      start(socket, token, loop);
+      started = true;
+    } finally {
+      if (!started) {
+        slots.release();
+      }
+    }
+  }
+
+  private void start(SocketChannel socket, byte[] token, DataLoop loop) throws IOException {
     SSLEngine engine = newEngine();
     DataConnection connection =
         new DataConnection(socket, engine, loop, memory, PayloadPool.SHARED);
@@ -98,7 +110,6 @@ public final class DataServer {
               connection, methods, tracers, servers.identified(transport.build()), slots::release));
     } catch (IOException | RuntimeException e) {
       connection.closeNow(new IOException(e));
-      slots.release();
       throw e;
     }
   }

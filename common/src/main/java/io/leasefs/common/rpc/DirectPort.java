@@ -91,8 +91,8 @@ public final class DirectPort implements AutoCloseable {
     this.maxConnections =
         security == null ? maxConnections : Math.min(maxConnections, security.maxConnections());
     new SecureRandom().nextBytes(token);
-    token[0] &=
-        Byte.MAX_VALUE; // A read starts with the token, which must not look like the preface.
+    // A read starts with the token, which must not look like the preface.
+    token[0] &= Byte.MAX_VALUE;
     listener = ServerSocketChannel.open();
     try {
       listener.socket().bind(new InetSocketAddress(at.host(), at.port()), maxConnections);
@@ -121,7 +121,6 @@ public final class DirectPort implements AutoCloseable {
 
   /** Returns the endpoint together with the gRPC methods that offer this port. */
   public RpcService offeredBy(RpcService endpoint) {
-
     return new RpcService() {
       @Override
       List<ServerServiceDefinition> services() {
@@ -180,7 +179,7 @@ public final class DirectPort implements AutoCloseable {
           socket.close();
         }
       } catch (SocketTimeoutException quiet) {
-        // Time to look for idle connections.
+        // The timeout only triggers the sweep below.
       } catch (IOException e) {
         if (listener.isOpen()) {
           log.warn("cannot accept a direct read reason=\"{}\"", e.toString());

@@ -7,8 +7,6 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.FrameAnswer;
 import io.leasefs.common.checksum.Checksums;
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ServerAddress;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -19,7 +17,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** At most 0.1 byte of heap is allocated for each byte of payload, at either end. */
+/** The data protocol allocates at most 0.1 byte of heap per byte of payload, at either end. */
 class AllocationTest {
   private static final int MIB = 1 << 20;
   private static final int WARM_UP = 40;
@@ -27,22 +25,18 @@ class AllocationTest {
   private static final double LIMIT = 0.1;
 
   private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-  private final Servers servers = new Servers("alloc-server", 1);
-  private final Channels channels = new Channels("alloc-client", 1);
+  private final ChunkFixture fixture = new ChunkFixture("alloc", true, null, null);
 
   @AfterEach
   void stop() {
-    channels.close();
-    servers.close();
+    fixture.close();
   }
 
   private RemoteChunkServer remote(ChunkApi chunks) {
-    ServerAddress at =
-        servers.listen(new ServerAddress("127.0.0.1", 0), new ChunkServerEndpoint(chunks));
-    return new RemoteChunkServer(channels, at, TimeUnit.SECONDS.toNanos(20));
+    return fixture.remote(fixture.start(chunks));
   }
 
-  /** Bytes allocated so far by this end's loop, and the thread that calls. */
+  /** Returns the bytes allocated by this end's threads and the calling thread. */
   private long allocated(String end) {
     long sum = 0;
     for (Thread thread : Thread.getAllStackTraces().keySet()) {
@@ -105,27 +99,28 @@ class AllocationTest {
 
   private static void sendAndAwait(
       ChunkApi.FrameStream stream, int number, ByteBuffer payload, AtomicInteger answers) {
-    stream.send(StreamsTest.frame(number, payload));
+    stream.send(ChunkFixture.frame(number, payload));
     Await.until("answer " + number, () -> answers.get() == number);
   }
 
   /** Serves one direct buffer again and again. */
-  private static final class Reads extends FakeChunks {
+  private static final class Copies extends FakeChunks {
+    volatile long length;
     private final ByteBuffer payload = ByteBuffer.allocateDirect(MIB);
     private final Checksums checksums = Checksums.of(payload, Frame.PIECE);
 
     @Override
-    public CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
-      CompletableFuture<ReadEnd> end = new CompletableFuture<>();
+    public CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts) {
+      CompletableFuture<CopyEnd> end = new CompletableFuture<>();
       long[] done = {0};
       Runnable step =
           () -> {
-            while (done[0] < request.lengthBytes() && parts.isReady()) {
-              parts.accept(new ReadPart(done[0], checksums, payload));
+            while (done[0] < length && parts.isReady()) {
+              parts.accept(new CopyPart(false, done[0], checksums, payload));
               done[0] += MIB;
             }
-            if (done[0] >= request.lengthBytes()) {
-              end.complete(new ReadEnd(done[0], 1, true));
+            if (done[0] >= length) {
+              end.complete(new CopyEnd(1, 1, Optional.empty()));
             }
           };
       parts.onReady(step);
@@ -135,29 +130,23 @@ class AllocationTest {
   }
 
   @Test
-  void readParts() throws Exception {
-    RemoteChunkServer remote = remote(new Reads());
-    read(remote, WARM_UP);
+  void copyParts() throws Exception {
+    Copies source = new Copies();
+    RemoteChunkServer remote = remote(source);
+    copy(source, remote, WARM_UP);
     long server = allocated("alloc-server");
     long client = allocated("alloc-client");
-    read(remote, MESSAGES);
+    copy(source, remote, MESSAGES);
     assertFewBytes("alloc-server", server, allocated("alloc-server"));
     assertFewBytes("alloc-client", client, allocated("alloc-client"));
   }
 
-  private static void read(RemoteChunkServer remote, int parts) throws Exception {
+  private static void copy(Copies source, RemoteChunkServer remote, int parts) throws Exception {
     AtomicInteger seen = new AtomicInteger();
-    ChunkApi.ReadRequest request =
-        new ChunkApi.ReadRequest(
-            new ChunkHandle(1),
-            1,
-            Optional.empty(),
-            0,
-            (long) parts * MIB,
-            ChunkApi.ReadMode.DEFAULT);
+    source.length = (long) parts * MIB;
     remote
-        .read(
-            request,
+        .copy(
+            ChunkFixture.COPY,
             part -> {
               assertThat(part.payload().isDirect()).isTrue();
               seen.incrementAndGet();

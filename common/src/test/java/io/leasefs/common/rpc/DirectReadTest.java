@@ -21,6 +21,7 @@ import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -28,8 +29,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -169,6 +173,50 @@ class DirectReadTest {
   }
 
   @Test
+  void atTheLimitOnlyAnIdleConnectionIsEvicted() throws Exception {
+    AtomicLong now = new AtomicLong();
+    CountDownLatch serving = new CountDownLatch(1);
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    DirectReads.Provider blocking =
+        (range, reply) -> {
+          serving.countDown();
+          disk.join();
+          return false;
+        };
+    try (DirectPort small = new DirectPort(ANY, 2, blocking)) {
+      small.clock = now::get;
+      DirectReadOffer offer =
+          ChunkFixture.offer(
+              channels,
+              servers.listen(ANY, small.offeredBy(new ChunkServerEndpoint(new FakeChunks()))),
+              DirectReadServiceGrpc.getOfferMethod());
+      ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.REQUEST_BYTES);
+      DirectReadFormat.putRequest(request, offer.getToken().toByteArray(), range(0, 1));
+      try (Socket busy = new Socket(ANY.host(), offer.getPort())) {
+        busy.getOutputStream().write(request.array());
+        serving.await();
+        now.incrementAndGet();
+        try (Socket idle = new Socket(ANY.host(), offer.getPort());
+            Socket early = new Socket(ANY.host(), offer.getPort())) {
+          assertThat(early.getInputStream().read()).isEqualTo(-1);
+          now.addAndGet(TimeUnit.SECONDS.toNanos(1));
+          try (Socket late = new Socket(ANY.host(), offer.getPort())) {
+            assertThat(idle.getInputStream().read()).isEqualTo(-1);
+            late.getOutputStream().write(request.array());
+            disk.complete(null);
+            for (Socket served : List.of(busy, late)) {
+              assertThat(served.getInputStream().readNBytes(DirectReadFormat.HEADER_BYTES))
+                  .hasSize(DirectReadFormat.HEADER_BYTES);
+            }
+          }
+        }
+      }
+    } finally {
+      disk.complete(null);
+    }
+  }
+
+  @Test
   void serverWithoutDirectReadsIsNotTakenForTheWrongServer() {
     ServerAddress plain = servers.listen(ANY, new ChunkServerEndpoint(new FakeChunks()));
     var call =
@@ -206,12 +254,12 @@ class DirectReadTest {
             .setCalledIp(ByteString.copyFrom(ip))
             .setCalledPort(9810)
             .build();
-    assertThat(DirectReadClient.isUsable(offer, dialed)).isTrue();
-    assertThat(DirectReadClient.isUsable(offer.toBuilder().setCalledPort(9811).build(), dialed))
+    assertThat(DirectOffer.isUsable(offer, dialed)).isTrue();
+    assertThat(DirectOffer.isUsable(offer.toBuilder().setCalledPort(9811).build(), dialed))
         .isFalse();
     ip[3] = 2;
     assertThat(
-            DirectReadClient.isUsable(
+            DirectOffer.isUsable(
                 offer.toBuilder().setCalledIp(ByteString.copyFrom(ip)).build(), dialed))
         .isFalse();
   }

@@ -7,14 +7,12 @@ import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.rpc.data.PacketChecker;
 import io.leasefs.proto.v1.CopyHeaderProto;
 import io.leasefs.proto.v1.FrameHeaderProto;
 import io.leasefs.proto.v1.HeartbeatRequest;
 import io.leasefs.proto.v1.PeerHeaderProto;
 import io.leasefs.proto.v1.ReadHeaderProto;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -40,7 +38,7 @@ public final class FrameFuzzTarget implements Supplier<List<byte[]>>, Consumer<b
     COPY,
     HEARTBEAT,
     DIRECT_READ,
-    HTTP2
+    PACKETS
   }
 
   private static final List<Kind> KINDS = List.of(Kind.values());
@@ -65,7 +63,7 @@ public final class FrameFuzzTarget implements Supplier<List<byte[]>>, Consumer<b
         new DirectReads.ChunkRange(new ChunkHandle(1), new ChunkSeal(1, 100, 0), 10, 20));
     request.put((byte) 1).put((byte) 't'); // the access token
     seeds.add(input(Kind.DIRECT_READ, request.array()));
-    seeds.add(input(Kind.HTTP2, new byte[64]));
+    PacketChecker.samples().forEach(packets -> seeds.add(input(Kind.PACKETS, packets)));
     return seeds;
   }
 
@@ -107,7 +105,7 @@ public final class FrameFuzzTarget implements Supplier<List<byte[]>>, Consumer<b
         case HEARTBEAT -> ClusterCodec.toModel(HeartbeatRequest.parseFrom(in));
         case DIRECT_READ ->
             directRead(Arrays.copyOf(in.readAllBytes(), DirectReadFormat.SECURE_REQUEST_BYTES));
-        case HTTP2 -> split(in.readAllBytes());
+        case PACKETS -> PacketChecker.check(in.readAllBytes());
       }
     } catch (IOException
         | StatusRuntimeException
@@ -138,23 +136,6 @@ public final class FrameFuzzTarget implements Supplier<List<byte[]>>, Consumer<b
     String accessToken = DirectReadFormat.getAccessToken(in);
     if (accessToken.length() > DirectReadFormat.MAX_ACCESS_TOKEN_BYTES || in.hasRemaining()) {
       throw new AssertionError("misread the access token " + accessToken);
-    }
-  }
-
-  private static void split(byte[] bytes) {
-    EmbeddedChannel channel = new EmbeddedChannel(new FrameSplitter());
-    for (int at = 0; at < bytes.length; ) {
-      int length = Math.min(bytes.length - at, 7 + Byte.toUnsignedInt(bytes[at]));
-      channel.writeInbound(Unpooled.wrappedBuffer(bytes, at, length));
-      at += length;
-    }
-    ByteBuf joined = Unpooled.buffer();
-    for (ByteBuf part = channel.readInbound(); part != null; part = channel.readInbound()) {
-      joined.writeBytes(part);
-      part.release();
-    }
-    if (!joined.equals(Unpooled.wrappedBuffer(bytes))) {
-      throw new AssertionError("the splitter changed the stream");
     }
   }
 }

@@ -263,13 +263,13 @@ class ProtoCodecTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     var in = marshaller(none).stream(envelope);
     int announced = in.available();
-    ((io.grpc.Drainable) in).drainTo(out);
+    in.transferTo(out);
     assertThat(out.size()).isEqualTo(announced);
     return out.toByteArray();
   }
 
   @SuppressWarnings("unchecked")
-  private static <H extends MessageLite> ZeroCopy<H> marshaller(H none) {
-    return new ZeroCopy<>((Parser<H>) none.getParserForType(), none, POOL);
+  private static <H extends MessageLite> EnvelopeMarshaller<H> marshaller(H none) {
+    return new EnvelopeMarshaller<>((Parser<H>) none.getParserForType(), POOL);
   }
 }

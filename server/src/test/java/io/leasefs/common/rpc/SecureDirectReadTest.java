@@ -333,6 +333,7 @@ class SecureDirectReadTest {
 
   @Test
   void unfinishedHandshakesAreBoundedInNumberAndTime() throws IOException {
+    server.clock = () -> 0; // No connection becomes old enough to be evicted.
     SSLSocket established = admitted(tls(ETL));
     assertThat(read(established, token(ETL))).isEqualTo("data");
     List<Socket> silent = new ArrayList<>();

@@ -75,6 +75,7 @@ public final class DataConnection {
   private @Nullable SelectionKey key;
   private long bytesAtTick;
   private int silentTicks;
+  private boolean readQueued;
   private boolean closed;
 
   /**
@@ -196,18 +197,24 @@ public final class DataConnection {
         write(EMPTY);
       }
       gathered.putInt(type.code << 24 | header.length).putInt(payload.remaining());
-      if (header.length <= gathered.remaining()) {
-        gathered.put(header);
-      } else {
-        write(ByteBuffer.wrap(header));
-      }
-      if (payload.remaining() <= gathered.remaining()) {
-        gathered.put(payload.duplicate());
-      } else {
-        write(payload.duplicate());
-      }
+      append(ByteBuffer.wrap(header));
+      append(payload.duplicate());
     } catch (IOException e) {
       close(e);
+    } catch (RuntimeException | Error e) {
+      close(new IOException("cannot send a packet", e)); // A part of it may have been sent.
+      throw e;
+    }
+  }
+
+  private void append(ByteBuffer bytes) throws IOException {
+    if (bytes.remaining() <= gathered.remaining()) {
+      gathered.put(bytes);
+    } else if (!bytes.isDirect() && bytes.remaining() <= GATHER_BYTES) {
+      write(EMPTY);
+      gathered.put(bytes);
+    } else {
+      write(bytes);
     }
   }
 
@@ -295,6 +302,9 @@ public final class DataConnection {
     } catch (RuntimeException bug) {
       log.error("event=data_connection_failed", bug);
       closeNow(new IOException("internal error", bug));
+    } catch (Error fatal) {
+      closeNow(new IOException("internal error", fatal));
+      throw fatal;
     }
   }
 
@@ -306,6 +316,7 @@ public final class DataConnection {
   }
 
   private void resumeReading() {
+    readQueued = false;
     updateInterest();
     guarded(this::read);
   }
@@ -313,7 +324,12 @@ public final class DataConnection {
   private void read(Listener to) throws IOException {
     switch (reader.read(to)) {
       case DRAINED -> {}
-      case YIELDED -> loop.execute(this::resumeReading);
+      case YIELDED -> {
+        if (!readQueued) {
+          readQueued = true;
+          loop.execute(this::resumeReading);
+        }
+      }
       case PAUSED -> {
         paused.set(true);
         updateInterest();

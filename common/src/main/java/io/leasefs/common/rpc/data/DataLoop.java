@@ -153,7 +153,7 @@ public final class DataLoop implements AutoCloseable {
       shutDown();
       return false;
     }
-    poll(busy);
+    runLogged(() -> poll(busy));
     return runJobs();
   }
 
@@ -169,7 +169,7 @@ public final class DataLoop implements AutoCloseable {
       } else {
         selector.select(DataLoop::ready, selector.keys().isEmpty() ? 0 : untilTick / 1_000_000 + 1);
       }
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException e) {
       log.error("event=poll_failed", e);
     }
   }
@@ -192,7 +192,7 @@ public final class DataLoop implements AutoCloseable {
   private boolean runJobs() {
     Job job;
     synchronized (lock) {
-      job = jobs.poll();
+      job = stopped ? null : jobs.poll(); // After close(), no standby would replace this thread.
       if (job == null) {
         return true;
       }

@@ -74,7 +74,7 @@ public final class PacketReader {
     this.buffer = buffer;
   }
 
-  /** Delivers the packets that have arrived. */
+  /** Delivers the packets that have arrived. A long turn ends between packets if possible. */
   public Stop read(Receiver receiver) throws IOException {
     drained = false;
     long turnEnd = bytesRead + Frame.MAX_PAYLOAD;
@@ -86,7 +86,7 @@ public final class PacketReader {
         deliver(type, receiver);
       } else if (drained) {
         return Stop.DRAINED;
-      } else if (bytesRead >= turnEnd && type == null) {
+      } else if (bytesRead >= turnEnd + (type == null ? 0 : DataFormat.MAX_PACKET_BYTES)) {
         return Stop.YIELDED;
       } else if (!receive()) {
         return Stop.DRAINED;

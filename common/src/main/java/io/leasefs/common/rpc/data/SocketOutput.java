@@ -12,6 +12,9 @@ import java.util.ArrayDeque;
  * not take. Callers bound that backlog by waiting while {@link #isBlocked}. Thread-safe.
  */
 final class SocketOutput {
+  /** A short remainder is kept in pieces of this size, so that it occupies no large buffer. */
+  private static final int PIECE_BYTES = 64 << 10;
+
   private final SocketChannel socket;
   private final Payloads payloads;
   private final Runnable onBlocked;
@@ -73,7 +76,8 @@ final class SocketOutput {
 
   private void keep(ByteBuffer rest) {
     while (rest.hasRemaining()) {
-      int count = Math.min(rest.remaining(), Frame.MAX_PAYLOAD);
+      int limit = rest.remaining() < Frame.MAX_PAYLOAD / 4 ? PIECE_BYTES : Frame.MAX_PAYLOAD;
+      int count = Math.min(rest.remaining(), limit);
       backlog.add(payloads.take(count).put(rest.slice(rest.position(), count)).flip());
       rest.position(rest.position() + count);
     }

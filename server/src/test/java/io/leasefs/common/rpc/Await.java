@@ -1,0 +1,1 @@
+../../../../../../../../common/src/test/java/io/leasefs/common/rpc/Await.java
