@@ -21,6 +21,7 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;

@@ -20,11 +20,11 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections to other processes: one per address, made when first used, and the threads that carry
- * them. A client needs one instance with one thread. A chunkserver gives its heartbeat an instance
- * of its own, so that no data ever stands before a heartbeat. Any thread; nothing blocks.
+ * The connections to other processes, one per address, and their threads. A connection opens on
+ * first use. A chunkserver has a separate instance for heartbeats, so that data never delays them.
+ * Thread-safe; never blocks.
  *
- * <p>Callbacks and completions run on these threads: whoever is called must hand on at once.
+ * <p>Callbacks and completions run on these threads and must not block.
  */
 public final class Channels implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
@@ -36,8 +36,8 @@ public final class Channels implements AutoCloseable {
   /** Above this many addresses, those without a connection are forgotten. */
   private static final int MAX_ADDRESSES = 4_096;
 
-  // Warns of unknown hosts, and of threads that end before a look-up does: our callers are told,
-  // and say it once. The field keeps the logger, and so its level, alive.
+  // Warns of unknown hosts and of interrupted look-ups, which our callers report themselves.
+  // The field keeps the logger, and so its level, alive.
   private static final Logger GRPC_LOG = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
   static {
@@ -155,12 +155,12 @@ public final class Channels implements AutoCloseable {
         .build();
   }
 
-  /** What has gone over them. */
+  /** Returns the counters of gRPC traffic. */
   public Traffic traffic() {
     return traffic;
   }
 
-  /** For timers of calls. */
+  /** Returns the scheduler for call timeouts. */
   ScheduledExecutorService timers() {
     return loops.group();
   }
@@ -172,7 +172,7 @@ public final class Channels implements AutoCloseable {
       return;
     }
     closed = true;
-    // Of a copy: a call that is broken off may ask elsewhere at once, on this thread.
+    // Iterates over a copy, because a failed call may open another connection on this thread.
     List.copyOf(channels.values()).forEach(Connection::close);
     if (ownsLoops) {
       loops.close();

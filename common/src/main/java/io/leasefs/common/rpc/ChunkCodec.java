@@ -58,8 +58,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Translates what clients and peers exchange with a chunkserver. Payloads pass through untouched.
- * Any thread; no state.
+ * Converts the messages that clients and peers exchange with a chunkserver. Payloads are not
+ * copied.
  */
 final class ChunkCodec {
   private static final EnumTable<MutationKind, MutationKindProto> MUTATION_KIND =
@@ -499,7 +499,7 @@ final class ChunkCodec {
         .build();
   }
 
-  /** Of any message but an introduction. */
+  /** Converts any message except an introduction. */
   static PeerMessage toModelMessage(Envelope<PeerHeaderProto> envelope) {
     PeerHeaderProto value = envelope.header();
     return switch (value.getMessageCase()) {

@@ -30,7 +30,7 @@ interface ChunkRpcs extends ChunkApi {
 
   RemoteCalls calls();
 
-  /** Empty if calls carry none. */
+  /** Returns the token sent with each call, or an empty string. */
   String accessToken();
 
   long VERIFY_NANOS = TimeUnit.SECONDS.toNanos(60);

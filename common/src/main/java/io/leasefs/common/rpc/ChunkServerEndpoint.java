@@ -24,11 +24,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A chunkserver's service. The Api is called on the listener's threads and must return at once;
- * answers, parts and futures may come on any thread.
+ * A chunkserver's service. The API is called on network threads and must not block. It may reply on
+ * any thread.
  *
- * <p>The Api bounds the frames and messages in flight, by its streams' readiness. It owns their
- * payloads; see {@link PayloadPool}.
+ * <p>The API limits the frames and messages in flight through the readiness of its streams, and
+ * owns their payloads; see {@link PayloadPool}.
  */
 public final class ChunkServerEndpoint extends RpcService {
 
@@ -114,7 +114,7 @@ public final class ChunkServerEndpoint extends RpcService {
     }
   }
 
-  /** A client's frames on their way in. */
+  /** Receives a client's frames. */
   private final class FrameIntake implements ServerStream.Inbound<Envelope<FrameHeaderProto>> {
     private final ServerStream<Envelope<FrameHeaderProto>, NamedAnswerProto> stream;
     private final ChunkApi.FrameStream frames;
@@ -168,7 +168,7 @@ public final class ChunkServerEndpoint extends RpcService {
     }
   }
 
-  /** A peer's messages on their way in; how many bytes of them wait is the Api's to bound. */
+  /** Receives a peer's messages. */
   private final class PeerIntake implements ServerStream.Inbound<Envelope<PeerHeaderProto>> {
     private final ChunkApi.PeerStream messages;
     private final LongAdder received;

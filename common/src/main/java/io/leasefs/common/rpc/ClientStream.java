@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The client's end of a stream. Sending is safe on any thread and never blocks; messages and the
- * one word that it is broken come on the channel's threads.
+ * The client's end of a stream. Sending is thread-safe and never blocks. Messages, and one notice
+ * that the stream has ended, arrive on network threads.
  */
 final class ClientStream<Q, R> extends ClientCall.Listener<R> {
   private static final Logger log = LoggerFactory.getLogger(ClientStream.class);
@@ -59,7 +59,7 @@ final class ClientStream<Q, R> extends ClientCall.Listener<R> {
     readyTask = task;
   }
 
-  /** What was sent before still arrives. */
+  /** Ends the stream after the messages already sent. */
   void close() {
     synchronized (lock) {
       if (!ended && !closing) {

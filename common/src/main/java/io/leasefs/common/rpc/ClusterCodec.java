@@ -38,7 +38,7 @@ import io.leasefs.proto.v1.TargetProto;
 import io.leasefs.proto.v1.VersionStartedProto;
 import java.util.Optional;
 
-/** Translates registration and heartbeats to protobuf and back. Any thread; no state. */
+/** Converts registration and heartbeat messages. */
 final class ClusterCodec {
   private static final EnumTable<Heartbeat.Certainty, CertaintyProto> CERTAINTY =
       new EnumTable<>(Heartbeat.Certainty.class, CertaintyProto.class, "CERTAINTY_");
@@ -270,7 +270,7 @@ final class ClusterCodec {
         .build();
   }
 
-  /** A server of an older version names no failure, a newer one perhaps one that is not known. */
+  /** An older server names no failure, and a newer one may name an unknown one. */
   static Heartbeat.FailedMember toModel(FailedMemberProto value) {
     return new Heartbeat.FailedMember(
         new ChunkHandle(value.getChunk()),
@@ -526,7 +526,7 @@ final class ClusterCodec {
         value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty());
   }
 
-  /** A message of a newer version, or a broken one. */
+  /** Returns the error for a malformed message, or one from a newer version. */
   static LeaseFsException unknown(String what) {
     return new LeaseFsException(
         ErrorCode.INVALID_ARGUMENT,

@@ -8,8 +8,8 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * Pairs the constants of a Java enum with those of its protobuf twin by name (the twin's carry a
- * prefix); built once, and fails there if the two lists differ. Immutable.
+ * Maps the constants of a Java enum to those of a protobuf enum by name, ignoring the protobuf
+ * prefix. Construction fails if the two differ. Immutable.
  */
 final class EnumTable<J extends Enum<J>, P extends Enum<P> & ProtocolMessageEnum> {
   private final Map<J, P> toProto;
@@ -23,7 +23,7 @@ final class EnumTable<J extends Enum<J>, P extends Enum<P> & ProtocolMessageEnum
       forward.put(value, twin);
       back.put(twin, value);
     }
-    // UNSPECIFIED and UNRECOGNIZED have no twin
+    // UNSPECIFIED and UNRECOGNIZED have no Java constant.
     if (proto.getEnumConstants().length != forward.size() + 2) {
       throw new IllegalStateException(proto + " and " + model + " differ");
     }

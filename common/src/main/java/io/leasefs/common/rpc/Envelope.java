@@ -5,12 +5,11 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * A message of the form {@code {header = 1, bytes payload = 2}}: the header as protobuf knows it,
- * the payload as a buffer.
+ * A message of the form {@code {header = 1, bytes payload = 2}}, with a parsed header and the
+ * payload in a buffer.
  *
- * <p>An outgoing message is read while it is sent, unless the call is still connecting. {@link
- * #settle} then copies the payload, so that the sender's buffer is not read after {@code send} has
- * returned.
+ * <p>An outgoing payload is read during {@code send}, unless the call is still connecting. In that
+ * case {@link #settle} copies it, so that the sender can reuse its buffer.
  */
 final class Envelope<H extends MessageLite> {
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
@@ -32,24 +31,24 @@ final class Envelope<H extends MessageLite> {
     return header;
   }
 
-  /** Of a received message: its own buffer, see {@link PayloadPool}. */
+  /** Returns the buffer of a received message; see {@link PayloadPool}. */
   synchronized ByteBuffer payload() {
     return payload;
   }
 
-  /** Bytes of the payload that is to be sent. */
+  /** Returns the size of the payload. */
   synchronized int payloadBytes() {
     return payload.remaining();
   }
 
-  /** Hands a view of the payload out to be written, once. */
+  /** Passes a view of the payload to the writer. Call it at most once. */
   synchronized void write(Consumer<ByteBuffer> writer) {
     writer.accept(payload.duplicate());
     written = true;
     payload = EMPTY;
   }
 
-  /** After this the caller's buffer is not read any more. */
+  /** Copies the payload unless it has been written. */
   synchronized void settle() {
     if (!written) {
       ByteBuffer copy = ByteBuffer.allocate(payload.remaining());

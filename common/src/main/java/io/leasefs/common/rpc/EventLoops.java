@@ -16,8 +16,8 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Threads that carry connections; epoll where its native library is on the class path. Daemon
- * threads: a process need not wait for them.
+ * The daemon threads of gRPC connections. They use epoll if its native library is on the class
+ * path.
  */
 public final class EventLoops implements AutoCloseable {
   private static final long CLOSE_MILLIS = 500;
@@ -44,7 +44,7 @@ public final class EventLoops implements AutoCloseable {
     return epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
   }
 
-  /** Starts to stop and does not wait. */
+  /** Stops the threads; does not wait. */
   @Override
   public void close() {
     var unused = group.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS);

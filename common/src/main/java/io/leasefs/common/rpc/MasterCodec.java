@@ -33,7 +33,7 @@ import io.leasefs.proto.v1.UsageProto;
 import io.leasefs.proto.v1.WaitProto;
 import java.util.Optional;
 
-/** Translates what clients and operators exchange with the master. Any thread; no state. */
+/** Converts the messages that clients and operators exchange with the master. */
 final class MasterCodec {
   private static final EnumTable<AdminApi.NodeState, NodeStateProto> NODE_STATE =
       new EnumTable<>(AdminApi.NodeState.class, NodeStateProto.class, "NODE_STATE_");
@@ -74,7 +74,7 @@ final class MasterCodec {
         value.getSmallFiles());
   }
 
-  /** Without the request id, which travels beside it. */
+  /** The caller adds the request id. */
   static CreateRequest.Builder toProto(MasterApi.CreateFile value) {
     return CreateRequest.newBuilder()
         .setPath(value.path().text())
@@ -130,7 +130,7 @@ final class MasterCodec {
         value.hasBirth() ? Optional.of(ProtoCodec.toModel(value.getBirth())) : Optional.empty());
   }
 
-  /** Without the request id and the path, which travel beside it. */
+  /** The caller adds the request id and the path. */
   static SetAttributesRequest.Builder toProto(MasterApi.Attributes value) {
     SetAttributesRequest.Builder builder = SetAttributesRequest.newBuilder();
     value.replication().ifPresent(builder::setReplication);

@@ -10,11 +10,10 @@ import io.leasefs.proto.v1.HeartbeatResponse;
 import java.util.List;
 
 /**
- * A master's three services on one listener. Each listener gets an instance of its own, so that the
- * {@link MasterApi} behind it knows which of the two advertised addresses its clients can reach.
+ * A master's three services on one listener. Each listener has its own instance, so that its {@link
+ * MasterApi} knows which of the two advertised addresses its clients can reach.
  *
- * <p>The Apis are called on the listener's threads and must return at once; their futures and
- * callbacks may complete on any thread.
+ * <p>The APIs are called on network threads and must not block. They may reply on any thread.
  */
 public final class MasterServer extends RpcService {
   private static final int MAX_MESSAGE_BYTES = 16 << 20;

@@ -76,12 +76,12 @@ final class MethodTable<A> {
     return (calls, request, waitNanos) -> calls.unary(method, request, waitNanos, decode);
   }
 
-  /** The server's end of all methods; the caller adds the streaming ones. */
+  /** Binds the server's end of all methods. The caller adds the streaming ones. */
   ServerServiceDefinition.Builder bind(A api) {
     return bind(api, request -> {});
   }
 
-  /** With a check that sees each request first and throws to refuse it. */
+  /** Binds the methods behind a check, which refuses a request by throwing. */
   ServerServiceDefinition.Builder bind(A api, Consumer<Object> check) {
     ServerServiceDefinition.Builder builder = ServerServiceDefinition.builder(service);
     bindings.forEach(binding -> binding.addTo(builder, api, check));

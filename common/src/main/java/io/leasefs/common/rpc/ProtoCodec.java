@@ -58,9 +58,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Translates the values of {@code common.model} to protobuf and back. {@code toModel} fails with
- * {@link IllegalArgumentException} or a {@code LeaseFsException} of INVALID_ARGUMENT or
- * INVALID_PATH where a message holds what the model forbids. Any thread; no state.
+ * Converts the values of {@code common.model}. For an invalid value, {@code toModel} throws {@link
+ * IllegalArgumentException}, or a {@code LeaseFsException} with INVALID_ARGUMENT or INVALID_PATH.
  */
 public final class ProtoCodec {
   private static final EnumTable<Durability, DurabilityProto> DURABILITY =

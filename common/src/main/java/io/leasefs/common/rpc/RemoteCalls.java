@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Makes calls to one address. Any thread; never blocks; answers come on the channel's threads. */
+/** Makes calls to one address. Thread-safe; never blocks. Replies arrive on network threads. */
 final class RemoteCalls {
   private final Channels channels;
   private final ServerAddress address;
@@ -35,7 +35,7 @@ final class RemoteCalls {
     this(channels, address, timeoutNanos, maxMessageBytes, headers, ExpectedPeer.ANY);
   }
 
-  /** With headers that name the intended server; see {@link ServerIdentity}. */
+  /** Sends headers that name the intended server; see {@link ServerIdentity}. */
   RemoteCalls(
       Channels channels,
       ServerAddress address,
@@ -79,9 +79,9 @@ final class RemoteCalls {
   }
 
   /**
-   * One request, one answer.
+   * Makes a unary call.
    *
-   * @param extraNanos how long the server may wait by itself, on top of the timeout
+   * @param extraNanos how long the server may wait, in addition to the timeout
    */
   <Q, R, T> CompletableFuture<T> unary(
       MethodDescriptor<Q, R> method,
@@ -143,7 +143,7 @@ final class RemoteCalls {
     return String.valueOf(method.getBareMethodName());
   }
 
-  /** Waits for the one answer. */
+  /** Completes a future with the reply. */
   private static final class UnaryAnswer<R, T> extends ClientCall.Listener<R> {
     private final CompletableFuture<T> result;
     private final Function<? super R, ? extends T> toModel;

@@ -20,13 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * A chunkserver at an address, over gRPC. Any thread; never blocks; futures and callbacks come on
- * the channel's threads.
+ * A client of one chunkserver. Thread-safe; never blocks. Futures and callbacks complete on network
+ * threads.
  *
- * <p>Payloads: what is sent may be reused as soon as {@code send} has returned; of parts that
- * arrive see {@link PayloadPool}. Why a stream is broken is told as {@code reset: ...} (the process
- * or its port is gone), {@code timeout: ...} (silence), {@code refused: CODE: ...} or {@code
- * closed: ...}.
+ * <p>A payload may be reused as soon as {@code send} returns; for received payloads, see {@link
+ * PayloadPool}. The reason for a broken stream starts with {@code reset:} (the process or its port
+ * is gone), {@code timeout:}, {@code refused: CODE:} or {@code closed:}.
  */
 public final class RemoteChunkServer implements ChunkRpcs {
   private static final int MAX_MESSAGE_BYTES = 4 << 20;
@@ -36,7 +35,9 @@ public final class RemoteChunkServer implements ChunkRpcs {
   private final String accessToken;
 
   /**
-   * @param timeoutNanos for each call, and for the silence before the next part of a read
+   * Creates a client of the chunkserver that advertises this address.
+   *
+   * @param timeoutNanos for each call, and for each part of a read
    */
   public RemoteChunkServer(Channels channels, ServerAddress address, long timeoutNanos) {
     Metadata callee = null;
@@ -51,9 +52,9 @@ public final class RemoteChunkServer implements ChunkRpcs {
   }
 
   /**
-   * A particular chunkserver: calls fail with UNREACHABLE if another server has its address.
+   * Creates a client whose calls fail with UNREACHABLE if another server has the address.
    *
-   * @param cluster its cluster's id; empty if unknown
+   * @param cluster the cluster id; empty if unknown
    */
   public RemoteChunkServer(
       Channels channels,
@@ -82,7 +83,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
     this.calls = calls;
   }
 
-  /** Whichever chunkserver listens at this address. */
+  /** Creates a client of whichever chunkserver listens at this address. */
   public static RemoteChunkServer any(Channels channels, ServerAddress address, long timeoutNanos) {
     return new RemoteChunkServer(
         new RemoteCalls(

@@ -10,9 +10,9 @@ import io.leasefs.proto.v1.HeartbeatResponse;
 import java.util.function.Consumer;
 
 /**
- * A master at an address, over gRPC. Every call has a deadline: the timeout given here, plus what
- * the caller lets the master wait. Any thread; never blocks; futures and callbacks complete on the
- * channel's threads.
+ * A gRPC client of one master. Each call's deadline is the timeout plus the time that the caller
+ * lets the master wait. Thread-safe; never blocks. Futures and callbacks complete on network
+ * threads.
  */
 public final class RemoteMaster implements MasterRpcs, LockRpcs, AdminRpcs, ClusterRpcs {
   private static final int MAX_MESSAGE_BYTES = 16 << 20;
@@ -21,7 +21,8 @@ public final class RemoteMaster implements MasterRpcs, LockRpcs, AdminRpcs, Clus
   private final RemoteCalls calls;
 
   /**
-   * @param channels what carries the calls; a chunkserver's heartbeat has an instance of its own
+   * Creates a client.
+   *
    * @param timeoutNanos for each call
    */
   public RemoteMaster(Channels channels, ServerAddress address, long timeoutNanos) {

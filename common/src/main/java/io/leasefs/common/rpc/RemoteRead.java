@@ -19,8 +19,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read or copy under way: hands parts on while the sink takes them, and gives up when the server
- * is silent for the timeout while a part is due (a whole chunk may take as long as it likes).
+ * The client's end of a read or copy. It requests parts while the sink is ready. The timeout
+ * applies to each requested part, not to the whole call.
  */
 final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<Envelope<H>> {
   private final RemoteCalls calls;
@@ -34,7 +34,7 @@ final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<
   private volatile long lastNanos;
   private volatile @Nullable ScheduledFuture<?> timer;
   private volatile @Nullable RuntimeException ownFailure;
-  private @Nullable E ended; // channel's thread only
+  private @Nullable E ended; // Confined to the call's callbacks.
 
   private RemoteRead(
       RemoteCalls calls,
@@ -52,10 +52,10 @@ final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<
   }
 
   /**
-   * Starts.
+   * Starts the call.
    *
-   * @param part of a message, unless it is the end
-   * @param end of a message that is no part
+   * @param part decodes a part, and returns empty for the last message
+   * @param end decodes the last message
    */
   static <Q, P, E, H extends MessageLite> CompletableFuture<E> start(
       RemoteCalls calls,
@@ -95,7 +95,7 @@ final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<
     }
     long left = calls.timeoutNanos() - (System.nanoTime() - lastNanos);
     if (!due.get()) {
-      watch(calls.timeoutNanos()); // the sink lets the server wait
+      watch(calls.timeoutNanos()); // No part is requested while the sink is full.
     } else if (left > 0) {
       watch(left);
     } else {

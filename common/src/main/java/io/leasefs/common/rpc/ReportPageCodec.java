@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** Translates report pages to protobuf and back. A sealed replica takes about 15 bytes. */
+/** Converts report pages. A sealed replica takes about 15 bytes. */
 final class ReportPageCodec {
   private record Group(DiskId disk, long capacityBytes, Durability durability) {}
 

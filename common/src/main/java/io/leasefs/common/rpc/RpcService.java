@@ -3,12 +3,12 @@ package io.leasefs.common.rpc;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 
-/** What a listener of {@link Servers} offers. */
+/** The services of one listener of {@link Servers}. */
 public abstract class RpcService {
   RpcService() {}
 
   abstract List<ServerServiceDefinition> services();
 
-  /** The largest message that is taken, in bytes. */
+  /** Returns the size of the largest accepted message. */
   abstract int maxMessageBytes();
 }

@@ -14,16 +14,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read or copy while it is served: parts, then the end. The sink that the Api fills is ready
- * while less than {@value #READY_BYTES} bytes wait for the reader; a producer that runs on all the
- * same is cut off at {@value #MAX_WAITING_BYTES}.
+ * The server's end of a read or copy. The sink is ready while the transport has room, which for
+ * gRPC is {@value #READY_BYTES} bytes. The call fails if the producer sends another {@value
+ * #MAX_WAITING_BYTES} bytes without waiting.
  */
 final class ServedRead<Q, P, E, H extends MessageLite> extends ServerCall.Listener<Q>
     implements ChunkApi.Sink<P> {
   static final int READY_BYTES = 512 << 10;
   static final long MAX_WAITING_BYTES = 8L << 20;
 
-  /** How one kind of read is served. */
+  /** The handler of one streaming method. */
   record Kind<Q, P, E, H extends MessageLite>(
       String name,
       BiFunction<Q, ChunkApi.Sink<P>, CompletableFuture<E>> method,
@@ -34,7 +34,7 @@ final class ServedRead<Q, P, E, H extends MessageLite> extends ServerCall.Listen
     public ServerCall.Listener<Q> startCall(ServerCall<Q, Envelope<H>> call, Metadata headers) {
       call.setOnReadyThreshold(READY_BYTES);
       call.sendHeaders(new Metadata());
-      call.request(2); // the request, and the knowledge that no other follows
+      call.request(2); // The request and the half-close.
       return new ServedRead<>(call, this);
     }
   }
@@ -65,7 +65,7 @@ final class ServedRead<Q, P, E, H extends MessageLite> extends ServerCall.Listen
           call.sendMessage(message);
           return;
         } catch (OutOfMemoryError e) {
-          // Netty's direct memory is used up; that must not cost more than this read
+          // Direct memory is exhausted. Only this read fails.
           waitingBytes = -1;
         }
       }
@@ -126,7 +126,7 @@ final class ServedRead<Q, P, E, H extends MessageLite> extends ServerCall.Listen
   private void fail(Throwable failure) {
     synchronized (lock) {
       if (closed) {
-        return; // the reader has gone; the producer's failure says just that
+        return; // The reader is gone, which caused this failure.
       }
       closed = true;
       StatusMapper.Closing closing = StatusMapper.toStatus(failure, kind.name());

@@ -19,9 +19,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a chunkserver is. Callers say in request headers whom they mean, and a call meant for another
- * server is refused before it is read. This detects reused IP addresses; it is not authentication.
- * Calls without these headers are accepted.
+ * A chunkserver's identity. Callers name the intended server in request headers, and a call meant
+ * for another server is refused before it is read. This detects reused IP addresses; it is not
+ * authentication. Calls without these headers are accepted.
  *
  * @param cluster supplies the cluster id; empty until the server has joined a cluster
  * @param hosts the hosts that this server advertises

@@ -8,20 +8,20 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server's end of a stream. Asks for one message at a time, and only while whoever takes them
- * is ready and the peer takes ours: so a stream holds one message and a connection one window.
+ * The server's end of a stream. It requests one message at a time, and only while the receiver is
+ * ready and the peer reads the replies, so it buffers at most one message.
  *
- * <p>{@link #send} and {@link #end} may be called on any thread; messages come on the listener's.
+ * <p>{@link #send} and {@link #end} are thread-safe. Messages arrive on a network thread.
  */
 final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
-  /** Whoever takes the messages; called on the listener's thread, without a lock. */
+  /** Receives the messages on a network thread, with no lock held. */
   interface Inbound<Q> {
     void accept(Q message);
 
-    /** False: no message is asked for until {@link ServerStream#pull}. */
+    /** After false, no message is requested until {@link ServerStream#pull}. */
     boolean isReady();
 
-    /** The stream has ended; told once. */
+    /** Called once, when the stream has ended. */
     void close();
   }
 
@@ -76,7 +76,7 @@ final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
     }
   }
 
-  /** Sends; dropped where the stream has ended. */
+  /** Sends a message, or drops it if the stream has ended. */
   void send(R message) {
     synchronized (lock) {
       if (!ended) {
@@ -95,7 +95,7 @@ final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
     return call.isReady();
   }
 
-  /** Asks for the next message, if it is time. */
+  /** Requests the next message if both ends are ready. */
   void pull() {
     Inbound<Q> taker = inbound;
     if (taker == null || !taker.isReady() || !call.isReady()) {
@@ -110,7 +110,7 @@ final class ServerStream<Q, R> extends ServerCall.Listener<Q> {
     call.request(1);
   }
 
-  /** Our side ends the stream and says why. */
+  /** Ends the stream with this reason. */
   void end(String why) {
     finish(Status.ABORTED.withDescription(why), new Metadata());
     closeInbound();

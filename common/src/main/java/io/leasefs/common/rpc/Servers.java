@@ -28,13 +28,12 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The listeners of one process, and the threads that carry their connections.
+ * The gRPC listeners of one process, and their threads.
  *
- * <p>All calls run on these threads (gRPC's direct executor): every Api is asynchronous and hands
- * on at once, and a call so costs no change of thread. An implementation that has to block must
- * start a thread of its own.
+ * <p>Calls run directly on these threads, which saves a hand-off. A handler that blocks must use
+ * another thread.
  *
- * <p>What a peer can make us hold is bounded: {@value #WINDOW_BYTES} unrequested bytes per call,
+ * <p>A peer's use of memory is limited to {@value #WINDOW_BYTES} unrequested bytes per call,
  * {@value #MAX_CALLS} calls per connection, and the limits of each service.
  */
 public final class Servers implements AutoCloseable {
@@ -65,7 +64,7 @@ public final class Servers implements AutoCloseable {
     this(name, threads, null);
   }
 
-  /** Listeners that refuse calls meant for a server other than {@code identity}. */
+  /** Creates listeners that refuse calls meant for a server other than {@code identity}. */
   public Servers(String name, int threads, @Nullable ServerIdentity identity) {
     this(new EventLoops(name, threads), true, identity);
   }
@@ -98,8 +97,8 @@ public final class Servers implements AutoCloseable {
   }
 
   /**
-   * Starts to listen; port 0 means any free one. Answers where it listens. Fails with
-   * INVALID_ARGUMENT for a host that is unknown or a port that is in use.
+   * Starts listening and returns the address; port 0 means any free port. Fails with
+   * INVALID_ARGUMENT if the host is unknown or the port is in use.
    */
   public synchronized ServerAddress listen(ServerAddress at, RpcService service) {
     InetAddress host;
@@ -186,7 +185,7 @@ public final class Servers implements AutoCloseable {
     return String.valueOf(root.getMessage());
   }
 
-  /** Takes no new calls; lets those under way end for so long, then breaks them. Blocks. */
+  /** Refuses new calls, waits up to the timeout for running ones, and then cancels them. */
   public synchronized void closeGracefully(long timeoutNanos) throws InterruptedException {
     servers.forEach(Server::shutdown);
     long end = System.nanoTime() + timeoutNanos;

@@ -28,7 +28,7 @@ import io.leasefs.proto.v1.StoreChunksRequest;
 import io.leasefs.proto.v1.WriteFilesResponse;
 import java.util.Optional;
 
-/** Translates the messages of {@code small_files.proto}. */
+/** Converts the messages of {@code small_files.proto}. */
 public final class SmallFilesCodec {
   private SmallFilesCodec() {}
 

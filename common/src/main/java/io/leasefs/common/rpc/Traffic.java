@@ -9,7 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What has gone over some channels, since they were made. Any thread. */
+/** Counts the gRPC messages and bytes of one {@link Channels}. Thread-safe. */
 public final class Traffic {
   private final LongAdder messagesSent = new LongAdder();
   private final LongAdder messagesReceived = new LongAdder();
@@ -26,12 +26,12 @@ public final class Traffic {
     return messagesReceived.sum();
   }
 
-  /** Bytes of messages with gRPC's framing; without headers of HTTP/2 and below. */
+  /** Includes gRPC's framing, but not that of HTTP/2 and below. */
   public long bytesSent() {
     return bytesSent.sum();
   }
 
-  /** The same, the other way. */
+  /** Counted like {@link #bytesSent}. */
   public long bytesReceived() {
     return bytesReceived.sum();
   }

@@ -6,11 +6,11 @@ import io.leasefs.common.error.LeaseFsException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Carries the answer of an asynchronous Api method to a unary call. */
+/** Sends the result of an asynchronous API method as the reply to a unary call. */
 final class UnaryReply {
   private UnaryReply() {}
 
-  /** An Api method; what it throws counts as its answer. */
+  /** An API method. An exception counts as a failed result. */
   interface Work<T> {
     CompletableFuture<T> start();
   }
@@ -18,7 +18,7 @@ final class UnaryReply {
   /**
    * Replies once, on the thread that completes the result.
    *
-   * @param call its name, for the log
+   * @param call the method's name, for the log
    */
   static <T, R> void send(
       ServerCallStreamObserver<R> reply,
@@ -57,7 +57,7 @@ final class UnaryReply {
     }
   }
 
-  /** Runs what may meet values that the model forbids: they are the sender's mistake, not ours. */
+  /** Runs a task, and reports an invalid value as the sender's error. */
   static void checked(Runnable task) {
     try {
       task.run();

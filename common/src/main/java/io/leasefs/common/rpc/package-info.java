@@ -1,6 +1,6 @@
 /**
- * The APIs of {@code common.api} over gRPC, both sides: the only package that sees {@code io.grpc}.
- * Callbacks run on gRPC's event loops and hand on at once; nothing here blocks.
+ * Clients and servers for the APIs of {@code common.api}, over gRPC and the chunkservers' direct
+ * ports. Callbacks run on network threads and must not block.
  */
 @NullMarked
 package io.leasefs.common.rpc;

@@ -61,18 +61,18 @@ class DataLoopTest {
 
   @Test
   void aJobDoesNotRunOnItsCallersStack() {
-    assertThat(onLoop(() -> submit().isDone()))
-        .isFalse();
+    assertThat(onLoop(() -> submit().isDone())).isFalse();
   }
 
   @Test
   void aBlockedJobStopsNeitherConnectionsNorOtherJobs() throws Exception {
     try (TestConnection test = new TestConnection(loop)) {
       CompletableFuture<Thread> queuedBehind =
-          onLoop(                  () -> {
-                    jobs.execute(disk::join);
-                    return submit();
-                  });
+          onLoop(
+              () -> {
+                jobs.execute(disk::join);
+                return submit();
+              });
       assertThat(queuedBehind.get().getName()).isEqualTo("pool");
       test.peerSends(PacketType.MESSAGE);
       assertThat(test.received.take()).isEqualTo(PacketType.MESSAGE);
@@ -103,13 +103,14 @@ class DataLoopTest {
   @Test
   void aFailedJobDoesNotStopTheNextOne() {
     CompletableFuture<Thread> next =
-        onLoop(                () -> {
-                  jobs.execute(
-                      () -> {
-                        throw new IllegalStateException("expected by the test");
-                      });
-                  return submit();
-                });
+        onLoop(
+            () -> {
+              jobs.execute(
+                  () -> {
+                    throw new IllegalStateException("expected by the test");
+                  });
+              return submit();
+            });
     assertThat(next.join()).isNotNull();
     assertThat(runJob()).isNotNull();
   }
@@ -137,8 +138,7 @@ class DataLoopTest {
   @Test
   void closingEndsConnectionsAndThreadsEvenDuringABlockedJob() throws Exception {
     try (TestConnection test = new TestConnection(loop)) {
-      Thread blocked =
-          onLoop(this::submitBlocking).join();
+      Thread blocked = onLoop(this::submitBlocking).join();
       loop.close();
       assertThat(test.closed.get()).isInstanceOf(ClosedChannelException.class);
       disk.complete(null);
@@ -150,11 +150,12 @@ class DataLoopTest {
   @Test
   void jobsThatAreQueuedAtShutdownRunOnTheirPool() {
     CompletableFuture<Thread> last =
-        onLoop(                () -> {
-                  CompletableFuture<Thread> job = submit();
-                  loop.close();
-                  return job;
-                });
+        onLoop(
+            () -> {
+              CompletableFuture<Thread> job = submit();
+              loop.close();
+              return job;
+            });
     assertThat(last.join().getName()).isEqualTo("pool");
   }
 }

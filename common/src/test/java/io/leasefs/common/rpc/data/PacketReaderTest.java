@@ -58,7 +58,8 @@ class PacketReaderTest {
     for (int round = 0; round < 100; round++) {
       byte[][] packets = new byte[10][];
       for (int i = 0; i < packets.length; i++) {
-        PacketType type = random.nextBoolean() ? PacketType.MESSAGE : types.get(random.nextInt(types.size()));
+        PacketType type =
+            random.nextBoolean() ? PacketType.MESSAGE : types.get(random.nextInt(types.size()));
         int payload = type == PacketType.MESSAGE ? random.nextInt(1 << random.nextInt(18)) : 0;
         packets[i] = packet(type, bytes(random.nextInt(1 << random.nextInt(16))), bytes(payload));
       }
