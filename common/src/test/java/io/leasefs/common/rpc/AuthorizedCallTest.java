@@ -96,6 +96,19 @@ class AuthorizedCallTest {
   }
 
   @Test
+  @SuppressWarnings("unchecked") // The dropped message never reaches the typed handler.
+  void thePayloadOfADroppedMessageIsReleased() {
+    access.setRevoked(List.of());
+    var listener = (ServerCall.Listener<Object>) (ServerCall.Listener<?>) start(Long.MAX_VALUE);
+    access.setRevoked(List.of("etl"));
+    var message =
+        new Envelope<>(MkdirRequest.getDefaultInstance(), PayloadPool.SHARED.take(10_000));
+    int lent = PayloadPool.buffersInUse();
+    listener.onMessage(message);
+    assertThat(PayloadPool.buffersInUse()).isEqualTo(lent - (message.payload().isDirect() ? 1 : 0));
+  }
+
+  @Test
   void abandonedChangeIsAuditedAndNoLongerCounts() {
     access.setRevoked(List.of());
     var listener = start(Long.MAX_VALUE);

@@ -130,7 +130,7 @@ abstract class ChunkStreamsContract {
     server.onReceived = frame -> server.ready = frame.sequence() != 2;
     stream.send(frame(2, bytes(10, 2)));
     stream.send(frame(3, bytes(10, 3)));
-    Await.until("second frame", () -> server.received.size() == 2);
+    Await.until("second frame", () -> !server.ready);
     remote.events(0, 1).join();
     assertThat(server.received).hasSize(2);
     server.ready = true;

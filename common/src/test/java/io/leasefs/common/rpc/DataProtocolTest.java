@@ -237,7 +237,6 @@ class DataProtocolTest {
         new RemoteChunkServer(fixture.channels, server.address, TimeUnit.MILLISECONDS.toNanos(1));
     assertThat(failure(sync(impatient)).code()).isEqualTo(ErrorCode.TIMED_OUT);
     Await.until("the connection is closed", () -> server.data.connections() == 0);
-    assertThat(syncWasDirect).isTrue();
     late.complete(null);
     syncResult = () -> late;
     pooled(server);

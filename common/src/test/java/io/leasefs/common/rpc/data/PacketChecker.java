@@ -92,7 +92,9 @@ public final class PacketChecker implements PacketReader.Source, PacketReader.Re
     PacketReader reader = new PacketReader(this, random.nextBoolean(), payloads, buffer);
     try {
       while (true) {
-        wanted |= reader.read(this) == PacketReader.Stop.PAUSED;
+        if (reader.read(this) == PacketReader.Stop.PAUSED) {
+          wanted = true;
+        }
       }
     } catch (EOFException end) {
       return false;
