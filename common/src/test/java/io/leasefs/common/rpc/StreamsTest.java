@@ -219,6 +219,8 @@ class StreamsTest {
           }
         };
     ServerAddress at = servers.listen(ANY, new ChunkServerEndpoint(silent));
+    // Connects first, so that the short timeout covers only the read.
+    new RemoteChunkServer(channels, at, 60 * SECOND).events(0, 1).join();
     List<ChunkApi.ReadPart> parts = new CopyOnWriteArrayList<>();
     CompletableFuture<ChunkApi.ReadEnd> end =
         new RemoteChunkServer(channels, at, SECOND / 5).read(request(9), parts::add);
