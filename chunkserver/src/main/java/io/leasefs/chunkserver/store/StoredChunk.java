@@ -118,6 +118,10 @@ public final class StoredChunk implements ReplicaContent {
 
   /** Encodes this sealed replica for the pack store, with its verified content if that is small. */
   PackRecord toRecord(ReplicaImage current) throws IOException {
+    // Packing deletes the journal, which is the only place where such overwrites are stored.
+    if (file.content().hasOverlays()) {
+      throw new IOException(file.data() + ": overwrites have not been applied yet");
+    }
     long length = current.snapshot().lengthBytes();
     ByteBuffer content =
         length <= ChunkStore.MAX_PACKED_BYTES
