@@ -310,6 +310,16 @@ class ActionQueueTest {
   }
 
   @Test
+  void replicaIsNotPackedWhileOverwritesAreOnlyInTheJournal() throws IOException {
+    StoredChunk chunk = batching(2000);
+    overwrite(chunk, 0, 1);
+
+    assertThatThrownBy(() -> chunk.toRecord(chunk.image()))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("overwrites have not been applied");
+  }
+
+  @Test
   void batchOfOverwritesIsBoundedInCount() throws IOException {
     StoredChunk chunk = batching(2000);
     for (int i = 1; i < ActionQueue.OVERWRITE_BATCH_COUNT; i++) {
