@@ -61,40 +61,40 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * A chunkserver put together: what clients and peers ask ({@link ChunkApi}), and the session with
- * the masters. Starts no thread and reads no clock but through its edges, so that the simulator
- * runs this very class.
+ * A chunkserver: serves clients and peers ({@link ChunkApi}) and maintains the session with the
+ * masters. It uses threads and clocks only through {@link Edges}, so the simulator can run this
+ * same class.
  *
  * <h2>Threads</h2>
  *
- * Each chunk's core is stepped on the chunk's serial executor; its disk actions are carried out by
- * the chunk's queue; reads are pumped by a bounded number of pool threads; the session has a serial
- * executor for itself. Callbacks of the edges hand on at once.
+ * Each replica's state machine ({@link ReplicaCore}) runs on the chunk's serial executor, and its
+ * disk actions run on the chunk's queue. Reads use a bounded number of pool threads. The session
+ * has its own serial executor. Network and timer callbacks only hand their work to these executors.
  *
  * <h2>Memory</h2>
  *
- * Payload of frames without an answer, and payload on its way to the disk, are counted by a {@link
- * FlightBudget} each: past the first one clients' streams push back, and past twice of it frames
- * are refused; past the second one peers' streams push back. They are two because frames wait for
- * peers: what comes from a peer must depend on this server's disk alone, or two servers could wait
- * for each other for ever. Each client's stream has a share of its own, each peer's queue a bound,
- * and reads hold a buffer only while they use it. {@link PayloadReferences} recycles every received
- * payload as soon as it is no longer referenced.
+ * One {@link FlightBudget} counts the payload of unanswered client frames. Above its limit client
+ * streams apply backpressure, and above twice the limit frames are refused. A second one counts
+ * payload that is waiting for the disk; above its limit peer streams apply backpressure. They are
+ * separate because frames wait for peers: accepting a peer's data must depend only on this server's
+ * disk, or two servers could deadlock. Each client stream and each peer queue also has its own
+ * limit, and reads hold a buffer only while they use it. {@link PayloadReferences} recycles every
+ * received payload as soon as it is no longer referenced.
  */
 public final class ChunkServer implements ChunkApi {
 
   /**
-   * What a server stands on.
+   * The server's interfaces to time, threads and the network.
    *
-   * @param clock the holder's
-   * @param scheduler wakes chunks and session
-   * @param pool runs the chunks' cores; never on the caller's stack
-   * @param disk runs what waits for the disk for long: reads, checks, flushes
-   * @param heartbeats runs the session and nothing else
-   * @param random draws the nonces of registrations
-   * @param peers reaches other chunkservers
-   * @param masters reaches the masters
-   * @param payloads is told of every payload that nobody reads any more, to use it again
+   * @param clock the clock on which this server measures its leases
+   * @param scheduler runs the timers of replicas and of the session
+   * @param pool runs the replicas' state machines, never on the caller's stack
+   * @param disk runs long disk operations: reads, verification and flushes
+   * @param heartbeats runs only the session
+   * @param random generates registration nonces
+   * @param peers connects to other chunkservers
+   * @param masters connects to the masters
+   * @param payloads receives each payload buffer that is no longer referenced, for reuse
    */
   public record Edges(
       Clock clock,
@@ -107,12 +107,10 @@ public final class ChunkServer implements ChunkApi {
       ClusterConnector masters,
       Consumer<ByteBuffer> payloads) {}
 
-  /**
-   * How long a stopping server waits for its last disk action before it lets its leases run out.
-   */
+  /** How long {@link #stop} may take. After that, the leases are left to expire. */
   private static final long STOP_NANOS = 5_000_000_000L;
 
-  /** How often the store flushes and looks at its disk. */
+  /** The interval between rounds of flushing, disk checks and other maintenance. */
   private static final long MAINTAIN_NANOS = 1_000_000_000L;
 
   private final ChunkServerConfig config;
@@ -139,10 +137,10 @@ public final class ChunkServer implements ChunkApi {
   private volatile boolean stopping;
 
   /**
-   * Builds a server; {@link #start} lets it live.
+   * Creates a server, which does nothing until {@link #start}.
    *
-   * @param record what it remembers of itself
-   * @param faults present where faults may be injected
+   * @param record the server's persistent state
+   * @param faults present if fault injection is enabled
    */
   public ChunkServer(
       ChunkServerConfig config,
@@ -255,9 +253,9 @@ public final class ChunkServer implements ChunkApi {
   }
 
   /**
-   * Registers, and serves from then on. Returns at once.
+   * Starts registering with the master, and serves once that succeeds. Does not block.
    *
-   * @param endpoints where it is reached
+   * @param endpoints the addresses to advertise
    */
   public void start(Endpoints endpoints) {
     session.post(new SessionEvent.Start(endpoints, diskReports()));
@@ -278,7 +276,7 @@ public final class ChunkServer implements ChunkApi {
     return monitors.stream().map(VolumeMonitor::report).toList();
   }
 
-  /** On the session's executor, after each registration. */
+  /** Called on the session's executor after each registration. */
   private void joined(SessionId id, LeaseTerms terms) {
     boolean first = !table.isServing();
     table.registered(id, terms);
@@ -298,10 +296,10 @@ public final class ChunkServer implements ChunkApi {
   }
 
   /**
-   * Takes no more mutations, waits for the last disk action, and gives all leases back in a last
-   * heartbeat. Where the disk does not come to an end, the leases run out by themselves.
+   * Stops accepting mutations, waits for pending disk actions, and releases all leases in a final
+   * heartbeat. If the disk actions do not finish in time, the leases are left to expire.
    *
-   * @return true where the master has answered the last heartbeat
+   * @return completes with true if the master answered the final heartbeat
    */
   public CompletableFuture<Boolean> stop() {
     stopping = true;
@@ -323,7 +321,7 @@ public final class ChunkServer implements ChunkApi {
     }
   }
 
-  // ---- what clients and peers ask ------------------------------------------------------------
+  // ---------------------------------------------------------------- client and peer requests
 
   @Override
   public FrameStream mutate(Consumer<NamedAnswer> answers, Consumer<String> broken) {
@@ -363,7 +361,8 @@ public final class ChunkServer implements ChunkApi {
   }
 
   /**
-   * See {@link DirectReads.Provider}. Refuses during injected network faults, which gRPC applies.
+   * See {@link DirectReads.Provider}. Refuses while a network fault is injected, so that the client
+   * falls back to gRPC, where the fault takes effect.
    */
   public boolean readDirect(DirectReads.ChunkRange range, DirectReads.RangeReply reply)
       throws IOException {
@@ -416,12 +415,12 @@ public final class ChunkServer implements ChunkApi {
     }
   }
 
-  /** Completed, with what to tell the operator, where the masters will never take this server. */
+  /** Completes with an error for the operator if the masters permanently reject this server. */
   public CompletableFuture<LeaseFsException> refused() {
     return refused;
   }
 
-  /** Whether it does its work now, for a health page. */
+  /** The server's current status, for the health page and metrics. */
   public record Standing(boolean registered, boolean stopping, long chunks, long leases) {}
 
   public Standing standing() {
@@ -430,26 +429,26 @@ public final class ChunkServer implements ChunkApi {
   }
 
   /**
-   * A replica as tests see it.
+   * A replica's state, for tests.
    *
-   * @param core restored for the occasion if the replica is not in memory
+   * @param core restored from the store if the replica is not in memory
    * @param stored a {@link StoredChunk} if the replica has a journal
    */
   public record Copy(ReplicaCore core, ReplicaContent stored) {}
 
-  /** All readable replicas. For tests, while no task of this server runs. */
+  /** Returns all readable replicas. For tests; no task of this server may be running. */
   public List<Copy> copies() {
     return table.reports(0, Integer.MAX_VALUE).stream()
         .flatMap(report -> copy(report.spec().handle()).stream())
         .toList();
   }
 
-  /** Visits the cores that are in memory. Likewise. */
+  /** Visits the state machines in memory. For tests; see {@link #copies}. */
   public void eachCore(Consumer<ReplicaCore> visitor) {
     table.all().forEach(loop -> visitor.accept(loop.core()));
   }
 
-  /** The replica of one chunk. Likewise. */
+  /** Returns the replica of one chunk. For tests; see {@link #copies}. */
   public Optional<Copy> copy(ChunkHandle chunk) {
     ReplicaLoop loop = table.loaded(chunk);
     if (loop == null) {
@@ -460,22 +459,25 @@ public final class ChunkServer implements ChunkApi {
     return Optional.of(new Copy(loop.core(), stored == null ? loop.content() : stored));
   }
 
-  /** The chunk leases that are held and valid now. Likewise. */
+  /** Returns the held chunk leases that are valid now. For tests; see {@link #copies}. */
   public List<Heartbeat.HeldLease> validLeases() {
     return session.validLeases();
   }
 
-  /** The chunk leases held that were valid so long ago, on its own clock. Likewise. */
+  /**
+   * Returns the held chunk leases that were valid this long ago on the server's clock. For tests;
+   * see {@link #copies}.
+   */
   public List<Heartbeat.HeldLease> leasesValidAgo(long nanos) {
     return session.leasesValidAgo(nanos);
   }
 
-  /** Until when its leases are valid, on its own clock; whatever is held. */
+  /** Returns when the server's leases expire on its own clock, even if it holds none. */
   public long leaseEndNanos() {
     return session.leaseEndNanos();
   }
 
-  /** Bytes of payload under way, for metrics and tests. */
+  /** Returns the payload bytes in flight, for metrics and tests. */
   public long flightBytes() {
     return frames.usedBytes() + forwards.usedBytes();
   }

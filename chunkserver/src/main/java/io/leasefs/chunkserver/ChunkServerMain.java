@@ -79,7 +79,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A chunkserver as a process: builds everything, top to bottom, and stops it bottom to top. */
+/** The chunkserver process. Creates its components in order, and stops them in reverse order. */
 public final class ChunkServerMain {
   private static final Logger logger = LoggerFactory.getLogger(ChunkServerMain.class);
 
@@ -152,9 +152,9 @@ public final class ChunkServerMain {
   }
 
   /**
-   * A chunkserver inside this JVM, with these settings.
+   * Starts a chunkserver inside this JVM with these arguments.
    *
-   * @throws io.leasefs.common.error.LeaseFsException where it cannot start, in its words
+   * @throws io.leasefs.common.error.LeaseFsException with the reason, if it cannot start
    */
   public static ServerProcess within(List<String> arguments) throws Exception {
     return ServerProcess.within("chunkserver", arguments, keys(), ChunkServerMain::start);
@@ -343,7 +343,7 @@ public final class ChunkServerMain {
     meterWrites(process, "direct", endpoint, ChunkServerEndpoint::directBytes);
     meterWrites(process, "grpc", endpoint, ChunkServerEndpoint::grpcBytes);
     Config config = process.config();
-    // Each connection takes two descriptors; half of those meant for connections stay with gRPC.
+    // A connection takes two descriptors, and half of the descriptor budget is left for gRPC.
     int connections =
         Math.min(config.get(DIRECT_READ_CONNECTIONS).intValue(), DescriptorBudget.openFiles() / 4);
     if (connections == 0) {
@@ -483,7 +483,7 @@ public final class ChunkServerMain {
     return store;
   }
 
-  /** Room for the next start on a full disk; where there is none for it, nothing is wrong yet. */
+  /** Reserves the space that a start on a full disk needs. A failure is only logged. */
   private static void keepSpare(Disk disk) {
     try {
       WholeFile.keepSpare(disk);
@@ -492,7 +492,7 @@ public final class ChunkServerMain {
     }
   }
 
-  /** What this server remembers; a fresh one is told the cluster that its operator named. */
+  /** Loads the server's persistent record. A new one gets the configured cluster id, if any. */
   private static ServerRecord serverRecord(Collection<Directory> directories) throws IOException {
     ServerRecord record = ServerRecord.open(directories.stream().map(Directory::disk).toList());
     for (Directory directory : directories) {
@@ -559,7 +559,7 @@ public final class ChunkServerMain {
             .register(process.metrics());
   }
 
-  /** Runs all of the tasks on the pool; returns when they are done. */
+  /** Returns a function that runs tasks on the pool and waits for all of them. */
   private static Consumer<List<Runnable>> inParallel(ThreadPool pool) {
     return tasks -> {
       CountDownLatch left = new CountDownLatch(tasks.size());
@@ -581,7 +581,7 @@ public final class ChunkServerMain {
     };
   }
 
-  /** All other threads are daemons: this one keeps the process until a signal ends it. */
+  /** Keeps the process alive until a signal ends it, because all other threads are daemons. */
   private static void stayAlive() {
     Thread.ofPlatform()
         .daemon(false)
@@ -596,7 +596,7 @@ public final class ChunkServerMain {
             });
   }
 
-  /** Harms this process, on demand. */
+  /** Applies injected kill and freeze faults to this process. */
   private record ToProcess(OwnProcess process) implements Harm {
     @Override
     public void kill() {
@@ -609,7 +609,7 @@ public final class ChunkServerMain {
     }
   }
 
-  /** Makes a disk slow, on demand. */
+  /** Sleeps for the delay of an injected slow-disk fault. */
   private static final class Pause implements LongConsumer {
     @Override
     public void accept(long nanos) {

@@ -19,20 +19,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's stream of frames. It is bounded: past its share of frames or bytes it says that it
- * is not ready, and who sends on all the same is refused, frame by frame. Any thread.
+ * One client's stream of frames. Above its limit of unanswered frames or bytes it reports that it
+ * is not ready. If the client keeps sending, further frames are eventually refused. Thread-safe.
  */
 final class ClientStream implements FrameStream {
-  /** Frames without an answer, above which the stream is not ready. */
+  /** At this many unanswered frames, the stream is not ready. */
   static final int MAX_FRAMES = 128;
 
-  /** Bytes of payload without an answer, above which the stream is not ready. */
+  /** At this many unanswered payload bytes, the stream is not ready. */
   static final long MAX_BYTES = 16L << 20;
 
-  /** Frames without an answer, above which frames are refused. */
+  /** At this many unanswered frames, new ones are refused. */
   static final int MOST_FRAMES = 4 * MAX_FRAMES;
 
-  /** A frame without an answer; by identity, for the same frame may be under way twice. */
+  /**
+   * An unanswered frame. Compared by identity, because a retry may be in flight with the original.
+   */
   private static final class Pending {
     final Frame frame;
     @Nullable ReplicaLoop loop;
@@ -49,10 +51,10 @@ final class ClientStream implements FrameStream {
   private final BooleanSupplier takesMutations;
   private final Consumer<NamedAnswer> answers;
 
-  /** Keeps the answers apart: the consumer takes one at a time. */
+  /** Delivers answers one at a time, as the consumer requires. */
   private final Executor oneAtATime = new SerialExecutor(Runnable::run);
 
-  /** Guarded by this: frames that a core decides about. */
+  /** Frames that are waiting for a replica's decision. Guarded by this. */
   private final Set<Pending> atCores = new LinkedHashSet<>();
 
   /** Guarded by this. */
@@ -99,7 +101,7 @@ final class ClientStream implements FrameStream {
     table.stripe(frame.chunk()).execute(() -> arrived(new Pending(frame)));
   }
 
-  /** On the chunk's executor. */
+  /** Runs on the chunk's executor. */
   private void arrived(Pending pending) {
     Frame frame = pending.frame;
     if (!takesMutations.getAsBoolean()) {
@@ -118,7 +120,7 @@ final class ClientStream implements FrameStream {
     loop.whenRoom(() -> takeIn(pending, loop));
   }
 
-  /** On the chunk's executor. */
+  /** Passes the frame to its replica. Runs on the chunk's executor. */
   private void takeIn(Pending pending, ReplicaLoop loop) {
     if (loop.isClosed()) {
       settle(pending, refusal(ErrorCode.NOT_PRIMARY, "the chunk is not here any more"));
@@ -142,7 +144,7 @@ final class ClientStream implements FrameStream {
     }
   }
 
-  /** On the chunk's executor. */
+  /** Runs on the chunk's executor. */
   private void decided(Pending pending, ReplicaAction decision) {
     boolean mine;
     synchronized (this) {
@@ -167,7 +169,10 @@ final class ClientStream implements FrameStream {
     payloads.release(pending.frame.payload());
   }
 
-  /** On the chunk's executor. Until then the core may hold the frame, waiting for a grant. */
+  /**
+   * Withdraws the frame from its replica, and only then releases the payload: the replica may hold
+   * the frame while it waits for a lease grant. Runs on the chunk's executor.
+   */
   private void drop(Pending pending, ReplicaLoop loop) {
     loop.drop(pending.ticket);
     payloads.release(pending.frame.payload());
@@ -204,7 +209,7 @@ final class ClientStream implements FrameStream {
     }
   }
 
-  /** Under the lock. */
+  /** The caller holds the lock. */
   private boolean hasRoom() {
     return frames < MAX_FRAMES && bytes < MAX_BYTES;
   }

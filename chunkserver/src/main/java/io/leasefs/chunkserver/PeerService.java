@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes in what peers say, checks its payload, and hands it to the chunk concerned; says so where
- * there is no such chunk. Any thread; the work is done on the chunk's executor.
+ * Verifies the payloads of peer messages and passes each message to its replica. If there is no
+ * such replica, it sends a negative reply. Thread-safe; the work runs on the chunk's executor.
  */
 final class PeerService implements PeerInbox {
   private static final Logger logger = LoggerFactory.getLogger(PeerService.class);
@@ -38,7 +38,7 @@ final class PeerService implements PeerInbox {
     this.payloads = payloads;
   }
 
-  /** The way back to the peers; set once, before the first message. */
+  /** Sets the streams on which replies are sent. Call it once, before the first message. */
   void answersGoTo(Peers streams) {
     this.peers = streams;
   }
@@ -65,7 +65,7 @@ final class PeerService implements PeerInbox {
 
   private void arrived(ServerId from, PeerMessage message, @Nullable Mutation mutation) {
     if (mutation != null && !mutation.checksums().match(mutation.payload(), Frame.PIECE)) {
-      // As if the message had been lost with its stream: the chain finds the gap.
+      // Drop the message like one lost with its stream; the chain detects the gap.
       logger.warn(
           "payload of a peer does not match peer={} chunk={} serial={}",
           from,
@@ -84,7 +84,7 @@ final class PeerService implements PeerInbox {
     }
   }
 
-  /** What a server says about a chunk that it does not have; answers to nobody are dropped. */
+  /** Replies negatively to a request about a chunk that is not here. Other messages are dropped. */
   private void answerForNobody(ServerId from, PeerMessage message) {
     Peers streams = peers;
     if (streams == null) {

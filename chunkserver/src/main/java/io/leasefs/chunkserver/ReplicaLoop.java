@@ -40,21 +40,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One copy of a chunk at work: steps its core on the chunk's serial executor, and carries out what
- * the core wants: disk actions through the chunk's queue, messages through the server's streams,
- * answers to whoever waits. Everything here runs on that executor, but for {@link #post}.
+ * Drives one replica's state machine ({@link ReplicaCore}, the "core") and executes its actions.
+ * Disk actions go to the chunk's queue, messages to the peer streams, and answers to the waiting
+ * requests. Methods run on the chunk's serial executor, except {@link #post} and others that say
+ * so.
  */
 final class ReplicaLoop {
   private static final Logger logger = LoggerFactory.getLogger(ReplicaLoop.class);
 
-  /** A frame or a read that waits for the core. */
+  /** A frame or read that is waiting for the core's decision. */
   @FunctionalInterface
   interface Waiting {
-    /** The core has decided; on the loop's executor. */
+    /** Receives the decision, on the loop's executor. */
     void decided(ReplicaAction decision);
   }
 
-  /** What all replicas of a server share. */
+  /** The services that all replicas of a server share. */
   record Context(
       ServerId self,
       BiConsumer<ServerId, PeerMessage> peers,
@@ -65,7 +66,7 @@ final class ReplicaLoop {
       FlightBudget budget,
       PayloadReferences payloads) {}
 
-  /** Most findings of damage that are recorded of one copy. */
+  /** The maximum number of corruption events recorded for one replica. */
   private static final int MOST_DAMAGES = 64;
 
   private record AppendInFlight(long id, long bytes) {}
@@ -82,17 +83,17 @@ final class ReplicaLoop {
   private final Map<Long, Waiting> waiting = new HashMap<>();
 
   /**
-   * Frames that wait until the core holds less that is not committed. Bounded by the budget: what
-   * waits here is counted there.
+   * Frames that wait until the core's uncommitted data and the disk queue are below their limits.
+   * They count against the flight budget, which bounds this queue.
    */
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
 
   private final ArrayDeque<AppendInFlight> appends = new ArrayDeque<>();
 
-  /** Servers that this chunk has talked to: a broken stream to others is nothing to it. */
+  /** The peers that have exchanged messages about this chunk. Other broken streams are ignored. */
   private final Set<ServerId> talkedTo = new HashSet<>();
 
-  /** Findings that were recorded. */
+  /** The corruption already recorded as events, by description. */
   private final Set<String> damages = new HashSet<>();
 
   private long lastTicket;
@@ -109,7 +110,8 @@ final class ReplicaLoop {
   private volatile ReplicaContent storage;
 
   /**
-   * When it last wrote, or took part in the protocol in a way that a restored core would not know.
+   * The time of the last write, or of the last protocol step whose effect would be lost if the core
+   * were restored from disk.
    */
   private volatile long activeAt = Long.MIN_VALUE;
 
@@ -133,12 +135,12 @@ final class ReplicaLoop {
     }
   }
 
-  /** Something happened to this copy. Any thread; returns at once. */
+  /** Queues an event for this replica. Any thread; does not block. */
   void post(ReplicaEvent event) {
     executor.execute(() -> step(event));
   }
 
-  /** Runs the task between two steps. */
+  /** Runs the task on the chunk's executor, between steps of the core. Any thread. */
   void between(Runnable task) {
     executor.execute(task);
   }
@@ -152,7 +154,7 @@ final class ReplicaLoop {
     return storage instanceof StoredChunk stored ? stored : null;
   }
 
-  /** The committed bytes, for one reader. */
+  /** Returns the committed content, for use by one reader. */
   ReplicaContent content() {
     return volume.follow(storage);
   }
@@ -180,9 +182,7 @@ final class ReplicaLoop {
     activeAt = context.clock().nanos();
   }
 
-  /**
-   * Whether everything is committed and sealed, and nothing has happened for so long. Any thread.
-   */
+  /** Whether the replica is sealed, fully committed and has been idle for this long. Any thread. */
   boolean isSealedAndIdle(long idleNanos) {
     ReplicaReport now = report;
     return now.state() == Heartbeat.ReplicaState.SEALED
@@ -191,7 +191,7 @@ final class ReplicaLoop {
         && activeAt <= context.clock().nanos() - idleNanos;
   }
 
-  /** Whether a core restored from {@link #committedImage} could take this one's place. */
+  /** Whether the core can be discarded and later restored from {@link #committedImage}. */
   boolean isAtRest(long idleNanos) {
     return !closed
         && isSealedAndIdle(idleNanos)
@@ -213,17 +213,17 @@ final class ReplicaLoop {
         List.of());
   }
 
-  /** The replica as of its last step. Any thread. */
+  /** Returns the replica's state after its last step. Any thread. */
   ReplicaReport report() {
     return report;
   }
 
-  /** The core; between two steps only. */
+  /** Returns the core, which may be used only between steps. */
   ReplicaCore core() {
     return core;
   }
 
-  /** Takes a frame in once the core has room for its payload; keeps the order of frames. */
+  /** Runs a frame's task once there is room for its payload. Preserves the order of frames. */
   void whenRoom(Runnable takeIn) {
     if (held.isEmpty() && hasRoom()) {
       takeIn.run();
@@ -239,7 +239,8 @@ final class ReplicaLoop {
   }
 
   private void takeInHeld() {
-    // What is taken in steps this loop again: the outermost call does it all.
+    // Each task calls step(), which re-enters this method. Only the outermost call drains the
+    // queue.
     if (takingIn) {
       return;
     }
@@ -250,21 +251,21 @@ final class ReplicaLoop {
     takingIn = false;
   }
 
-  /** A frame or read comes in; the event is made with its ticket. On this loop's executor. */
+  /** Registers a frame or read, and returns the ticket that its event must carry. */
   long admit(Waiting waiter) {
     lastTicket++;
     waiting.put(lastTicket, waiter);
     return lastTicket;
   }
 
-  /** Whoever waits under this ticket is gone. On this loop's executor. */
+  /** Cancels the frame or read with this ticket, because its client is gone. */
   void drop(long ticket) {
     if (waiting.remove(ticket) != null) {
       step(new ReplicaEvent.TicketDropped(ticket));
     }
   }
 
-  /** On this loop's executor. */
+  /** Passes one event to the core and executes the resulting actions. */
   void step(ReplicaEvent event) {
     if (closed) {
       return;
@@ -317,10 +318,7 @@ final class ReplicaLoop {
     }
   }
 
-  /**
-   * Runs the task once all disk actions that the core has given out are done, or will never be. On
-   * this loop's executor.
-   */
+  /** Runs the task once all disk actions issued so far have completed or been abandoned. */
   void afterDisk(Runnable task) {
     if (closed || lastDiskActionDone >= lastDiskAction) {
       task.run();
@@ -386,7 +384,10 @@ final class ReplicaLoop {
     context.news().accept(news);
   }
 
-  /** For people, each finding once: which block it is, above all. */
+  /**
+   * Records each distinct corruption once in the event log, so that operators can see which block
+   * is affected.
+   */
   private void noteDamage(ReplicaEvent.DamageFound found) {
     if (damages.size() < MOST_DAMAGES && damages.add(found.why())) {
       context
@@ -411,7 +412,7 @@ final class ReplicaLoop {
             Map.of("agoNanos", String.valueOf(now - note.atNanos())));
   }
 
-  /** Keeps a timer that fires too early: moving it on every write would wake the timer thread. */
+  /** Only moves the timer earlier. Postponing it on every write would wake the timer thread. */
   private void rearm(long now) {
     long wanted = core.wakeAt();
     if (wanted >= wakeAt) {
@@ -433,7 +434,7 @@ final class ReplicaLoop {
         });
   }
 
-  /** The copy is deleted, or the server ends: nothing is done any more. On this loop's executor. */
+  /** Stops the loop permanently, because the replica was deleted or the server is stopping. */
   void close() {
     closed = true;
     Scheduler.Cancellable pending = timer;

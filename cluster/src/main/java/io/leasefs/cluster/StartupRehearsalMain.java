@@ -26,14 +26,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Does once what servers and commands do, while the JVM records which classes and how much compiled
- * code that takes: {@code bin/leasefs} runs it with {@code -XX:AOTCacheOutput}, and later runs
- * start from the cache.
+ * The training run for the AOT caches. {@code bin/leasefs} runs it with {@code -XX:AOTCacheOutput},
+ * so that the JVM records the classes that typical servers and commands load, and later runs start
+ * from the cache.
  *
- * <p>{@code servers} is a whole cluster in this JVM, in a temporary folder: it prints its address,
- * works a while, among other things on hand-overs of leases, and ends when its standard input does.
- * {@code short ADDRESS} and {@code data ADDRESS} are the commands of a kind, against that cluster.
- * What a command prints is not kept, and one that fails harms nothing: it is only less prepared.
+ * <p>{@code servers} runs a whole cluster in this JVM, in a temporary directory. It prints the
+ * master's address, runs a workload that includes lease hand-overs, and exits when its standard
+ * input is closed. {@code short ADDRESS} and {@code data ADDRESS} run the metadata and data
+ * commands against that cluster. Their output is discarded, and a failed command only makes the
+ * cache less complete.
  */
 public final class StartupRehearsalMain {
   private static final String HOST = "127.0.0.1:0";
@@ -75,7 +76,7 @@ public final class StartupRehearsalMain {
       System.out.println(address);
       System.out.flush();
       while (System.in.read() >= 0) {
-        // it says nothing; its end is the sign
+        // Only the end of the input matters.
       }
     } finally {
       running.reversed().forEach(ServerProcess::close);
@@ -83,9 +84,9 @@ public final class StartupRehearsalMain {
     }
   }
 
-  /** Commands in this JVM, their output thrown away. */
+  /** Runs CLI commands in this JVM and discards their output. */
   private record Commands(String master, Path context) {
-    /** Finds the master as people do: by a context in use. */
+    /** Selects the master through a context file, as users do. */
     static Commands at(String master) throws IOException {
       Path file = Files.createTempFile("leasefs-rehearsal", ".yaml");
       file.toFile().deleteOnExit();
@@ -95,7 +96,7 @@ public final class StartupRehearsalMain {
       return new Commands(master, file);
     }
 
-    /** Those that ask and print. */
+    /** Runs the metadata and status commands. */
     void look() {
       run("version");
       run("--help");
@@ -126,7 +127,7 @@ public final class StartupRehearsalMain {
       run("ls", "--no-such-option");
     }
 
-    /** Those that move bytes. */
+    /** Runs the commands that transfer data. */
     void move() throws Exception {
       Path folder = Files.createTempDirectory("leasefs-rehearsal");
       try {
@@ -153,7 +154,7 @@ public final class StartupRehearsalMain {
       }
     }
 
-    /** Leases that move from server to server under load, as when one is emptied or lost. */
+    /** Moves leases between servers during appends, as a drain or a failure would. */
     void handOver() {
       try (LeaseFs files = LeaseFs.connect(LeaseFsConfig.of(List.of(ServerAddress.parse(master))));
           RecordAppender records = files.recordAppender("/rehearsal/records")) {

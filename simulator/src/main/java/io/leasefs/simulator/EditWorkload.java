@@ -42,7 +42,7 @@ final class EditWorkload {
   static final class Shared {
     final EditHistory history = new EditHistory();
 
-    /** Divides the checksum block, so that a cell is read atomically. */
+    /** A divisor of the checksum block size, so that a cell is read atomically. */
     private final int cellBytes;
 
     private final boolean fences;

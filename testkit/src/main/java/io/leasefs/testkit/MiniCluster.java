@@ -31,15 +31,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Masters and chunkservers as child processes of this JVM, on free ports of loopback. They end with
- * it, whichever way it ends in order; {@link #close} stops them all.
+ * Runs masters and chunkservers as child processes of this JVM, on free loopback ports. They are
+ * stopped by {@link #close} or when this JVM exits.
  */
 public final class MiniCluster implements AutoCloseable {
   private static final long START_LIMIT_NANOS = 60_000_000_000L;
   private static final long STOP_SECONDS = 10;
   private static final long LOOK_NANOS = 20_000_000;
 
-  /** Property that names the start-up cache of servers, set by {@code bin/leasefs}. */
+  /** The system property with the path of the servers' AOT cache, set by {@code bin/leasefs}. */
   private static final String SERVICE_CACHE = "leasefs.service.cache";
 
   private static final String MASTER = "master";
@@ -70,10 +70,10 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   /**
-   * Starts all servers and returns when all serve.
+   * Starts all servers and waits until they are serving.
    *
-   * @throws io.leasefs.common.error.LeaseFsException where one of them cannot start, in its words;
-   *     those that run are stopped
+   * @throws io.leasefs.common.error.LeaseFsException with the server's own error, if one cannot
+   *     start; the others are then stopped
    */
   public static MiniCluster start(MiniConfig config) throws IOException {
     return startWith(config, config.chunkServers());
@@ -158,7 +158,7 @@ public final class MiniCluster implements AutoCloseable {
     }
   }
 
-  /** The masters as their leader sees them. */
+  /** Returns the status of the masters, as reported by their leader. */
   private static List<MasterStatus> group(LeaseFs client) {
     var _ = LeaseFs.join(client.admin().status());
     return LeaseFs.join(client.admin().masters().list());
@@ -198,18 +198,18 @@ public final class MiniCluster implements AutoCloseable {
     command.add("-cp");
     command.add(System.getProperty("java.class.path"));
     command.add(mainClass);
-    command.add("--end-with-input"); // its standard input is ours: it ends when we do, however
+    command.add("--end-with-input"); // The child exits when this JVM does, even on kill -9.
     command.addAll(flags);
     return new ServerChild(name, command, config.folder().resolve("log").resolve(name + ".log"));
   }
 
-  /** Also those that are being emptied, or are empty. */
+  /** Counts the registered chunkservers, including draining and drained ones. */
   private static int registered(LeaseFs client) {
     ClusterStatus status = LeaseFs.join(client.admin().status());
     return status.nodesLive() + status.nodesDraining();
   }
 
-  /** A server that listens is of no use before the master has heard of it. */
+  /** Waits for registrations, because a listening chunkserver is unusable until it registers. */
   private void awaitNodes(int wanted) {
     await(
         "not all of " + wanted + " chunkservers have registered",
@@ -239,7 +239,7 @@ public final class MiniCluster implements AutoCloseable {
       if (e.code() != ErrorCode.LOG_SHORT) {
         throw e;
       }
-      shortage = e; // it runs, so that an operator can decide
+      shortage = e; // The master keeps running, so that an operator can decide what to do.
     }
   }
 
@@ -352,9 +352,10 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until the master has registered a chunkserver that listens; not where no master runs.
+   * Waits until a listening chunkserver has registered. Returns at once if no majority of the
+   * masters is running.
    *
-   * @throws LeaseFsException it was refused, in its own words; TIMED_OUT
+   * @throws LeaseFsException with the chunkserver's own error if it was rejected, or TIMED_OUT
    */
   public void awaitRegistered(ServerChild chunkServer) {
     if (runningMasters() > masters.size() / 2) {
@@ -365,13 +366,13 @@ public final class MiniCluster implements AutoCloseable {
     }
   }
 
-  /** Each start listens on a port of its own. */
+  /** Compares addresses, because a chunkserver gets a new port each time it starts. */
   private static boolean isRegistered(LeaseFs client, ServerChild chunkServer) {
     return LeaseFs.join(client.admin().nodes()).stream()
         .anyMatch(node -> node.endpoints().internal().equals(chunkServer.address()));
   }
 
-  /** The cluster's id, as its master tells it. */
+  /** Asks the master for the cluster id. */
   public String id() {
     try (LeaseFs client = connect()) {
       return client.greeting().clusterId();
@@ -389,7 +390,7 @@ public final class MiniCluster implements AutoCloseable {
         .toList();
   }
 
-  /** The first master. */
+  /** Returns the first master, which need not be the leader. */
   public ServerChild master() {
     return masters.getFirst();
   }
@@ -410,7 +411,6 @@ public final class MiniCluster implements AutoCloseable {
     return chunkServers;
   }
 
-  /** The chunkserver of this name. */
   public Optional<ServerChild> chunkServer(String name) {
     return chunkServers.stream().filter(c -> c.name().equals(name)).findFirst();
   }
@@ -419,12 +419,16 @@ public final class MiniCluster implements AutoCloseable {
     return config.folder();
   }
 
-  /** Servers that do not run, the master first; none where the cluster itself is being stopped. */
+  /**
+   * Returns the servers that are not running, masters first; empty once the cluster is stopping.
+   */
   public List<ServerChild> ended() {
     return over ? List.of() : servers().stream().filter(server -> !server.isAlive()).toList();
   }
 
-  /** Whether it is being stopped, or has been: by {@link #close}, or because this JVM ends. */
+  /**
+   * Whether the cluster is stopping or stopped, by {@link #close} or because this JVM is exiting.
+   */
   public boolean isOver() {
     return over;
   }
@@ -435,8 +439,8 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   /**
-   * Stops all: the chunkservers first, so that they can give their leases back. Then a temporary
-   * folder is removed.
+   * Stops the chunkservers, so that they can release their leases, and then the masters. Removes
+   * the directory if it is temporary.
    */
   @Override
   public void close() {
@@ -448,11 +452,11 @@ public final class MiniCluster implements AutoCloseable {
     try {
       boolean _ = Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
-      // the JVM is ending: the hook runs or has run
+      // The JVM is shutting down, so the hook is running or has run.
     }
   }
 
-  /** Once; whoever comes second waits for the first. */
+  /** Stops the servers once. A concurrent caller waits until that is done. */
   private synchronized void end(boolean remove) {
     over = true;
     if (stopped) {

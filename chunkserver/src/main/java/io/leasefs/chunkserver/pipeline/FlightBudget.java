@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bytes of payload that are under way in this server: taken in from clients and peers, and not yet
- * let go of. While the budget is used up, the server's streams say that they are not ready, so that
- * the network pushes back on the senders. Any thread.
+ * Counts the payload bytes that this server has received from clients or peers and not yet
+ * released. While the count is above the limit, the server's streams report that they are not
+ * ready, which applies backpressure to the senders. Thread-safe.
  */
 public final class FlightBudget {
   private final long limitBytes;
@@ -20,12 +20,12 @@ public final class FlightBudget {
     this.limitBytes = limitBytes;
   }
 
-  /** Counts payload that has arrived: it is here already, so this never refuses. */
+  /** Counts received payload. This never fails, because the payload is already in memory. */
   public void take(long bytes) {
     used.addAndGet(bytes);
   }
 
-  /** Counts payload that nobody refers to any more. */
+  /** Subtracts payload that is no longer in use. */
   public void release(long bytes) {
     long after = used.addAndGet(-bytes);
     if (after <= limitBytes && after + bytes > limitBytes) {
@@ -37,12 +37,12 @@ public final class FlightBudget {
     }
   }
 
-  /** True while more may be taken in. */
+  /** Whether usage is within the limit. */
   public boolean isOpen() {
     return used.get() <= limitBytes;
   }
 
-  /** True where so much more than the limit is here that new mutations must be refused. */
+  /** Whether usage exceeds twice the limit, in which case new mutations must be refused. */
   public boolean isOverrun() {
     return used.get() > 2 * limitBytes;
   }
@@ -51,12 +51,12 @@ public final class FlightBudget {
     return used.get();
   }
 
-  /** Runs the task whenever the budget opens again. */
+  /** Registers a task to run whenever usage falls back within the limit. */
   public synchronized void onOpen(Runnable task) {
     listeners.add(task);
   }
 
-  /** Forgets the task. */
+  /** Removes a task registered with {@link #onOpen}. */
   public synchronized void forget(Runnable task) {
     listeners.remove(task);
   }

@@ -6,8 +6,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Messages on their way into one stream: keeps their order whoever puts them, without holding a
- * lock while it sends, and holds them back while the stream is not ready.
+ * The send queue of one stream. It keeps messages in order across threads, holds no lock while it
+ * sends, and buffers them while the stream is not ready.
  */
 final class Outlet {
   private final Consumer<PeerMessage> stream;
@@ -21,7 +21,7 @@ final class Outlet {
   /** Guarded by this. */
   private long queuedBytes;
 
-  /** Guarded by this: some thread is sending; nobody else may. */
+  /** Whether a thread is sending; only one may at a time. Guarded by this. */
   private boolean sending;
 
   /** Guarded by this. */
@@ -38,7 +38,7 @@ final class Outlet {
     this.payloads = payloads;
   }
 
-  /** False where it was dropped: closed, or more is queued than the bound allows. */
+  /** Queues a message. Returns false, and drops it, if the queue is closed or over its limit. */
   boolean put(PeerMessage message) {
     synchronized (this) {
       if (closed || queuedBytes > maxQueuedBytes) {
@@ -52,7 +52,7 @@ final class Outlet {
     return true;
   }
 
-  /** Sends what the stream takes now. */
+  /** Sends queued messages while the stream is ready. */
   void drain() {
     while (true) {
       PeerMessage next;
@@ -75,7 +75,7 @@ final class Outlet {
     }
   }
 
-  /** Drops what is queued and everything to come. */
+  /** Drops all queued and future messages. */
   synchronized void close() {
     closed = true;
     queue.forEach(message -> payloads.release(PeerPayloads.of(message)));
@@ -83,7 +83,7 @@ final class Outlet {
     queuedBytes = 0;
   }
 
-  /** What a message weighs in memory, roughly. */
+  /** Estimates the memory that a message occupies. */
   private static long bytes(PeerMessage message) {
     return 256L + PeerPayloads.of(message).remaining();
   }

@@ -46,7 +46,7 @@ public final class PayloadReferences {
     recycle.accept(payload);
   }
 
-  /** Takes another reference. The caller must be covered by an existing one. */
+  /** Takes another reference. An existing one must be held throughout the call. */
   public void retain(ByteBuffer payload) {
     if (payload.capacity() > 0) {
       Map<ByteBuffer, Integer> counts = stripe(payload);
@@ -75,7 +75,7 @@ public final class PayloadReferences {
   }
 
   private Map<ByteBuffer, Integer> stripe(ByteBuffer payload) {
-    // IdentityHashMap uses the low bits.
+    // Use the high bits of the hash, because IdentityHashMap uses the low ones.
     return stripes.get((System.identityHashCode(payload) >>> 16) % STRIPES);
   }
 }

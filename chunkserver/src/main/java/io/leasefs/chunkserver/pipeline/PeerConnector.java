@@ -4,8 +4,11 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 
-/** Reaches other chunkservers. Any thread; never blocks: what cannot be reached breaks later. */
+/**
+ * Connects to other chunkservers. Thread-safe; never blocks. An unreachable peer is reported later,
+ * as a broken stream or a failed call.
+ */
 public interface PeerConnector {
-  /** The peer that listens there; the name is what it is expected to be. */
+  /** Returns a client of the chunkserver at this address, which must have this name. */
   ChunkApi connect(ServerId peer, ServerAddress address);
 }

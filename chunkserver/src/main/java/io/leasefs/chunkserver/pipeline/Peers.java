@@ -18,15 +18,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The peers of this server, and one stream to each that something was sent to. What goes down a
- * chain takes the stream that this server opened; answers go back on the stream that the other one
- * opened. Messages from one server to another keep their order within each of the two. A stream
- * that breaks loses what was under way, and everyone concerned is told.
+ * The streams to other chunkservers, one per peer, opened on first use. Requests use the stream
+ * that this server opened, and replies use the stream that the peer opened. Messages keep their
+ * order within each stream. A broken stream loses the messages in flight and is reported to the
+ * {@link PeerInbox}.
  */
 public final class Peers {
   private static final Logger logger = LoggerFactory.getLogger(Peers.class);
 
-  /** How long a peer that could not be reached is not tried again. */
+  /** How long to wait before reconnecting to an unreachable peer. */
   static final long RETRY_NANOS = 100_000_000;
 
   private final ServerId self;
@@ -39,32 +39,34 @@ public final class Peers {
   private final long maxQueuedBytes;
 
   /**
-   * Guarded by this. Where servers listen: the master's word, or else a peer's, which may be older
-   * and so takes the place of the master's only once that has failed.
+   * The addresses of servers, learned from the master or from peers. A peer's information may be
+   * older, so it replaces the master's only after that address has failed. Guarded by this.
    */
   private final Map<ServerId, Whereabouts> directory = new TreeMap<>();
 
-  /** Guarded by this: how often the directory has changed. */
+  /** Incremented whenever an address changes. Guarded by this. */
   private long directoryEdition;
 
-  /** Guarded by this: streams that this server opened. */
+  /** The streams that this server opened. Guarded by this. */
   private final Map<ServerId, Outbound> outbound = new HashMap<>();
 
-  /** Guarded by this: the newest stream that each peer opened. */
+  /** The newest stream that each peer opened. Guarded by this. */
   private final Map<ServerId, Inbound> inbound = new HashMap<>();
 
-  /** Guarded by this: peers that could not be reached, and until when they are not tried. */
+  /** When each unreachable peer may be tried again. Guarded by this. */
   private final Map<ServerId, Long> unreachableUntil = new HashMap<>();
 
-  /** Whose broken stream has been told in the log. */
+  /** The peers for which a broken stream has been logged. */
   private final Set<ServerId> silent = new HashSet<>();
 
   /** Guarded by this. */
   private boolean closed;
 
   /**
-   * @param executor tells of breaks: never the thread that sends, which may hold a replica's lock
-   * @param maxQueuedBytes most bytes queued for one peer; past it the stream counts as broken
+   * @param executor reports broken streams; never runs on the sending thread, which may hold a
+   *     replica's lock
+   * @param maxQueuedBytes the limit of one peer's queue, above which its stream is treated as
+   *     broken
    */
   public Peers(
       ServerId self,
@@ -87,7 +89,7 @@ public final class Peers {
 
   private record Whereabouts(ServerAddress address, boolean fromMaster) {}
 
-  /** Where these servers listen now, by the master's word. */
+  /** Records server addresses received from the master. */
   public void learn(Map<ServerId, ServerAddress> listening) {
     learn(listening, true);
   }
@@ -106,7 +108,7 @@ public final class Peers {
     }
   }
 
-  /** Where a server listens, if anybody ever told. */
+  /** Returns a server's address, or null if it is unknown. */
   public synchronized @Nullable ServerAddress addressOf(ServerId server) {
     Whereabouts found = directory.get(server);
     return found == null ? null : found.address;
@@ -118,14 +120,14 @@ public final class Peers {
     return all;
   }
 
-  /** Sends, or tells soon that the peer is out of reach. */
+  /** Sends a message. An unreachable peer is reported asynchronously to the inbox. */
   public void send(ServerId to, PeerMessage message) {
     if (isAnswer(message)) {
       Inbound stream;
       synchronized (this) {
         stream = inbound.get(to);
       }
-      // With no stream to answer on, the answer is lost, as what asked for it is for the asker.
+      // Without a stream the reply is dropped. The peer already treats its request as lost.
       if (stream != null) {
         stream.answers.put(message);
       }
@@ -156,7 +158,7 @@ public final class Peers {
     };
   }
 
-  /** The open stream, or a new one; null where the peer is out of reach for now. */
+  /** Returns the stream to a peer, opening it if necessary; null if the peer is unreachable. */
   private @Nullable Outbound streamTo(ServerId to) {
     Outbound stream;
     Outbound replaced = null;
@@ -181,12 +183,12 @@ public final class Peers {
     return stream;
   }
 
-  /** A peer opens a stream to this server; answers go back one at a time. */
+  /** Accepts a stream that a peer opened. Replies are passed to {@code answers} one at a time. */
   public ChunkApi.PeerStream accept(Consumer<PeerMessage> answers, Consumer<String> broken) {
     return new Inbound(answers, broken);
   }
 
-  /** Closes all streams; nothing is sent any more. */
+  /** Closes the outbound streams and prevents new ones. */
   public void close() {
     Map<ServerId, Outbound> streams;
     synchronized (this) {
@@ -208,7 +210,7 @@ public final class Peers {
       directory.computeIfPresent(
           stream.to, (server, found) -> new Whereabouts(found.address, false));
     }
-    // A dead peer is tried several times a second: told once, until it has answered in between.
+    // A dead peer is retried several times a second, so log at INFO only once per outage.
     logger
         .atLevel(again ? Level.DEBUG : Level.INFO)
         .log("stream to peer broken peer={} address={} why=\"{}\"", stream.to, stream.address, why);
@@ -227,7 +229,7 @@ public final class Peers {
     /** The peer has answered at least once. */
     private volatile boolean heard;
 
-    /** The edition of the directory that the peer has been told; by the thread that sends. */
+    /** The version of the address table last sent to the peer. Used only by the sending thread. */
     private long toldEdition = -1;
 
     private final Outlet outlet;
@@ -287,12 +289,12 @@ public final class Peers {
     }
   }
 
-  /** A stream that a peer opened: what it sends arrives here. */
+  /** The receiving end of a stream that a peer opened. */
   private final class Inbound implements ChunkApi.PeerStream {
     private final Outlet answers;
     private final Consumer<String> brokenAnswers;
 
-    /** Who sends, once it has said so. */
+    /** The sender; null until its introduction arrives. */
     private volatile @Nullable ServerId from;
 
     private volatile @Nullable Runnable listener;

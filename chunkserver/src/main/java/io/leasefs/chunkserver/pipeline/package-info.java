@@ -1,7 +1,7 @@
 /**
- * The streams between this server and its peers: one per peer for what goes down a chain, whose
- * other direction carries the answers. Any thread; whoever puts a message also sends what is queued
- * before it, outside of every lock.
+ * The streams between this chunkserver and its peers. One stream per peer carries requests down the
+ * replication chain and replies back up. Thread-safe: a thread that queues a message may also send
+ * those queued before it, without holding a lock.
  */
 @NullMarked
 package io.leasefs.chunkserver.pipeline;

@@ -33,7 +33,9 @@ final class DiskQueue {
     this.durableSerial = durableSerial;
   }
 
-  /** The last serial that is journaled as the chunk's durability level requires. */
+  /**
+   * The last serial written to the journal, and also fsynced if the chunk's durability needs that.
+   */
   long durableSerial() {
     return durableSerial;
   }

@@ -172,7 +172,9 @@ final class ReadQueue {
     }
   }
 
-  /** Handles an upstream member's query whether any member has promised a higher version. */
+  /**
+   * Answers or forwards a query from upstream that asks if any member promised a higher version.
+   */
   void promiseQuery(ServerId from, PeerMessage.PromiseQuery query) {
     int position = positionIn(query);
     if (position < 0 || !replica.actsIn(query.version())) {

@@ -107,7 +107,7 @@ public final class MasterSession {
     return core.validLeases(clock.nanos());
   }
 
-  /** Like {@link #validLeases}, but checks the held leases against a time this long ago. */
+  /** Like {@link #validLeases}, but as if the clock showed a time {@code nanos} earlier. */
   public List<Heartbeat.HeldLease> leasesValidAgo(long nanos) {
     return core.validLeases(clock.nanos() - nanos);
   }

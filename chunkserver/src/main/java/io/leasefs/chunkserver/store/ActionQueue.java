@@ -121,7 +121,7 @@ public final class ActionQueue {
   private long oldestSince;
   private long lastUsed;
 
-  // Owned by the run.
+  // Confined to run().
   private Consumer<ReplicaEvent> events = event -> {};
   private final ArrayDeque<Group> groups = new ArrayDeque<>();
   private final List<DiskFile> retired = new ArrayList<>();
@@ -134,7 +134,9 @@ public final class ActionQueue {
   private long journalForced;
   private long dataForced;
 
-  /** Counts cuts. An fsync that began before a cut does not cover the reused serials. */
+  /**
+   * Counts journal truncations. An fsync that began before one does not cover the reused serials.
+   */
   private long cuts;
 
   private boolean watermarkDue;
@@ -144,12 +146,12 @@ public final class ActionQueue {
   /** Whether the last record was an unsealed write, which more overwrites may follow. */
   private boolean beingWritten;
 
-  /** Whether overwrites were applied recently; a timer clears it. */
+  /** Whether overwrites were applied recently, so that new ones are batched. A timer clears it. */
   private boolean batching;
 
   private long compactionAskedAt;
 
-  /** Changed by the run only. */
+  /** Changed only by run(). */
   private final AtomicInteger forcesInFlight = new AtomicInteger();
 
   private volatile boolean failed;
@@ -251,7 +253,7 @@ public final class ActionQueue {
     outOfSpace = true;
   }
 
-  /** The chunk's bytes, for readers. */
+  /** Returns the chunk's committed content, for readers. */
   ChunkContent content() {
     return file.content();
   }
@@ -274,7 +276,7 @@ public final class ActionQueue {
         });
   }
 
-  /** The state before an fsync, which that fsync makes durable. */
+  /** The state of the files when an fsync starts, which is what that fsync makes durable. */
   record Extent(Journal journal, long journalBytes, long dataSerial, long cuts) {}
 
   /** Whether anything was written since the last {@link #beginFlush}. */
@@ -347,8 +349,9 @@ public final class ActionQueue {
   }
 
   /**
-   * Compacts the journal, which makes everything durable, and then stops the queue as a full disk
-   * would. The chunk must be reopened. Reports on the queue's executor whether that succeeded.
+   * Compacts the journal, which makes everything durable, and then stops the queue in the same
+   * recoverable state as after a full disk. The chunk must then be reopened. Reports on the queue's
+   * executor whether this succeeded.
    */
   void renew(Snapshot snapshot, Consumer<Boolean> told) {
     mail(
@@ -422,7 +425,7 @@ public final class ActionQueue {
     return action instanceof Append append ? append.mutation().payloadBytes() : 0;
   }
 
-  // ---------------------------------------------------------------- the run
+  // ---------------------------------------------------------------- execution
 
   private void run() {
     List<Runnable> letters;
@@ -504,7 +507,7 @@ public final class ActionQueue {
     events.accept(new ReplicaEvent.CompactionWanted());
   }
 
-  /** One batch. */
+  /** Executes one batch of actions. */
   private final class Writing {
     private final ByteBuffer scratch;
     private ChunkFile.@Nullable Appender appender;
@@ -616,7 +619,7 @@ public final class ActionQueue {
     }
   }
 
-  // ---------------------------------------------------------------- forces
+  // ---------------------------------------------------------------- fsync
 
   /** Forces everything written so far to disk, whatever the chunk's durability. Any thread. */
   public void sync(CompletableFuture<Void> done) {
@@ -765,7 +768,7 @@ public final class ActionQueue {
     Applied overwritten = file.overwritten();
     long newest = file.newestOverlay();
     if (dataUnforced) {
-      // The flag stays set, so a synced write still waits for an fsync of its own.
+      // dataUnforced stays set, so a synced write still waits for an fsync of its own.
       force(file.data(), () -> orFail(() -> name(journal, overwritten, newest)));
     } else {
       name(journal, overwritten, newest);
@@ -773,7 +776,9 @@ public final class ActionQueue {
   }
 
   private void name(Journal journal, Applied overwritten, long newest) throws IOException {
-    if (file.journal() == journal) { // Otherwise a compaction has applied them.
+    if (file.journal()
+        == journal) { // If the journal was replaced, its compaction has already applied the
+      // overwrites.
       file.name(overwritten);
     }
     force(file.journal().file(), () -> orFail(() -> apply(newest)));
@@ -857,7 +862,8 @@ public final class ActionQueue {
       return;
     }
     failed = true;
-    Exception trace = cause instanceof IOException ? null : cause; // Log the stack of a bug.
+    Exception trace =
+        cause instanceof IOException ? null : cause; // Only a bug needs a stack trace.
     LOG.error(
         "chunk failed chunk={} error={}",
         file.header().spec().handle(),

@@ -55,7 +55,7 @@ final class BlockTable {
     return crcs[block];
   }
 
-  /** Adds a payload at the end, given its fragments. */
+  /** Extends the table by an appended payload, given the checksum of its part in each block. */
   void append(int payloadLength, int[] fragments) {
     long start = length;
     int at = 0;

@@ -86,12 +86,12 @@ final class ChunkContent {
     return table.length();
   }
 
-  /** The serial up to which the content is published. */
+  /** Returns the serial of the last record that is visible to readers. */
   synchronized long serial() {
     return serial;
   }
 
-  /** Changes with each overwrite and truncation; appends leave it. */
+  /** Returns a counter that changes with each overwrite and truncation, but not with appends. */
   synchronized long epoch() {
     return epoch;
   }
@@ -117,7 +117,7 @@ final class ChunkContent {
   // ---------------------------------------------------------------- writer
 
   /**
-   * Publishes one record.
+   * Makes one committed record visible to readers.
    *
    * @param touched receives the blocks that an overwrite or truncation changes
    * @param scratch holds at least one block

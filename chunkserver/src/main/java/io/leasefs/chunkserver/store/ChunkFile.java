@@ -29,13 +29,13 @@ import java.util.TreeSet;
  * files must not be written again.
  */
 final class ChunkFile {
-  /** Above this the journal is compacted when the chunk is idle or sealed. */
+  /** A larger journal is compacted when the chunk is idle or sealed. */
   static final long SMALL_JOURNAL = 64 << 10;
 
-  /** Up to this size, a second copy in the journal is cheaper than a second fsync. */
+  /** Up to this size, also writing a payload to the journal is cheaper than a second fsync. */
   static final int SMALL_PAYLOAD = 16 << 10;
 
-  /** Payloads of this size belong to streams, and are written past the page cache. */
+  /** Payloads of at least this size come from streaming writes, and bypass the page cache. */
   static final int UNCACHED_PAYLOAD = 512 << 10;
 
   private final Disk disk;
@@ -46,7 +46,7 @@ final class ChunkFile {
   private Journal journal;
   private final ChunkContent content;
 
-  /** Records above the content's serial, in order. */
+  /** The uncommitted records, in serial order. */
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
   /** The serial of the checkpoint. */
@@ -64,13 +64,13 @@ final class ChunkFile {
   /** The greatest committed length since the checkpoint. */
   private long committedReach;
 
-  /** Redoing a truncation would remove later payload that was written in place. */
+  /** Disables in-place writes, because replaying the truncation would remove their payload. */
   private boolean cutSinceCheckpoint;
 
   /** Blocks that committed overwrites have changed since the last {@link #overwritten}. */
   private final TreeSet<Integer> touched = new TreeSet<>();
 
-  /** Blocks that were changed before that call and are not in an {@link Applied} record yet. */
+  /** Blocks returned by {@link #overwritten} whose {@link Applied} record is not written yet. */
   private final TreeSet<Integer> toName = new TreeSet<>();
 
   /** The serial of the journal's last {@link Applied} record. */
@@ -152,7 +152,7 @@ final class ChunkFile {
         && !cutSinceCheckpoint;
   }
 
-  /** Small payload that will be fsynced goes into both files: then one fsync is enough. */
+  /** A small payload that will be fsynced goes into both files, so one fsync is enough. */
   private Place place(Mutation mutation, boolean inPlace, boolean syncExpected) {
     if (!inPlace) {
       return mutation.payloadBytes() > 0 ? Place.JOURNAL : Place.DATA_FILE;
@@ -163,7 +163,7 @@ final class ChunkFile {
   }
 
   private long reach() {
-    // tailLength shrinks only through a cut or a TRUNCATE, which disables in-place writes.
+    // tailLength shrinks only through cut() or a TRUNCATE; the latter disables in-place writes.
     return Math.max(committedReach, tailLength);
   }
 
@@ -303,10 +303,10 @@ final class ChunkFile {
   }
 
   /**
-   * Publishes everything up to the serial.
+   * Makes all records up to the serial visible to readers.
    *
    * @param scratch holds at least one block
-   * @return whether that includes overwrites, which must be applied; see {@link #overwritten}
+   * @return whether they include overwrites, which must be applied; see {@link #overwritten}
    */
   boolean commit(long serial, ByteBuffer scratch) throws IOException {
     boolean overwrites = publishTo(content, serial, touched, scratch);
@@ -402,7 +402,7 @@ final class ChunkFile {
     return then.tableCopy().contentChecksum();
   }
 
-  // ---------------------------------------------------------------- cut
+  // ---------------------------------------------------------------- journal truncation
 
   /** Drops all records above the serial; durable when it returns. */
   void cut(long serial, long length) throws IOException {
@@ -413,7 +413,7 @@ final class ChunkFile {
     var _ = journal.append(new JournalRecord.Cut(serial, length));
     Watermark mark = journal.watermark();
     if (mark.dataSerial() > serial) {
-      // Serials above the cut will be reused for payload that is not durable yet.
+      // The dropped serials will be reused for payload that is not durable yet.
       journal.writeWatermark(mark.journalBytes(), serial);
     }
     journal.file().force();
@@ -425,7 +425,7 @@ final class ChunkFile {
     }
   }
 
-  /** Applies a cut to the state in memory. */
+  /** Drops the records above the serial from the state in memory. */
   private void forget(long serial, long length) {
     while (!pending.isEmpty() && pending.getLast().serial() > serial) {
       pending.removeLast();
@@ -571,7 +571,7 @@ final class ChunkFile {
     List<Pending> moved = new ArrayList<>();
     LongList movedTo = moveAbove(snapshot.serial(), batch, moved);
     batch.flush();
-    // The data file was forced just now, so all pending payload in place is durable, too.
+    // The data file was just fsynced, so all pending in-place payload is durable too.
     next.writeWatermark(next.end(), lastSerial);
     file.force();
     disk.rename(fresh, names.journal());
@@ -581,7 +581,8 @@ final class ChunkFile {
     journal = next;
     base = snapshot.serial();
     positions = movedTo;
-    pending.clear(); // Not earlier: after a failure above, the old journal stays in use.
+    pending
+        .clear(); // Changed only now, because the old journal stays in use if a step above fails.
     pending.addAll(moved);
     committedReach = snapshot.lengthBytes();
     cutSinceCheckpoint = pending.stream().anyMatch(p -> p.kind() == MutationKind.TRUNCATE);
@@ -628,7 +629,7 @@ final class ChunkFile {
     namesDurable = true;
   }
 
-  /** Makes sure that the files' names survive a power cut. */
+  /** Fsyncs the directory if necessary, so that the files' names survive a power failure. */
   void forceNames() throws IOException {
     if (!namesDurable) {
       disk.forceFolder(names.folder());

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Breaks the silence while no master answers: one line after a second; and an end at once where no
- * master's name is that of a host. Any thread.
+ * Prints one notice after a second without an answer from a leading master, and fails at once if
+ * none of the masters' host names can be resolved. Thread-safe.
  */
 final class MasterWait implements Patience {
   private static final long SILENCE_NANOS = 1_000_000_000L;
@@ -29,9 +29,7 @@ final class MasterWait implements Patience {
   private boolean answered;
 
   /**
-   * A wait for these.
-   *
-   * @param hint what to do where none of them is a host; null for the usual
+   * @param hint the advice to give if no host name can be resolved; null for the default
    */
   MasterWait(List<ServerAddress> masters, @Nullable String hint, Consumer<String> note) {
     this.masters = List.copyOf(masters);

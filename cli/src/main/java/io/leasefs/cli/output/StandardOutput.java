@@ -40,7 +40,8 @@ public final class StandardOutput extends OutputStream {
   }
 
   /**
-   * A closed pipe is not an error, but a full disk is. The message is localized, so it is not used.
+   * A closed pipe is not an error, but a full disk is. They are told apart by the kind of output,
+   * because the exception's message is localized.
    */
   private RuntimeException failed(IOException e) {
     failed = true;

@@ -26,13 +26,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The workloads: w1, w2 (sequential writes, 1 and 4 writers), r1, r2 (the same back), r3 (64 KiB
- * positional reads), a1, a4 (1 KiB append and flush, 1 and 4 files), a16 (1 KiB records from 16
- * clients to one file), s1 (small files), m1 (metadata). Everything lies in a new directory, which
- * is removed at the end. One thread; the work itself runs on threads of its own.
+ * Runs the workloads: w1, w2 (sequential writes, 1 and 4 writers), r1, r2 (sequential reads, 1 and
+ * 4 readers), r3 (64 KiB positional reads), a1, a4 (1 KiB append and flush, 1 and 4 files), a16 (1
+ * KiB records from 16 clients to one file), s1 (small files), m1 (metadata). All files are in a new
+ * directory, which is removed at the end. Not thread-safe; workloads start their own threads.
  */
 public final class Bench {
-  /** Names of all, in a good order. */
+  /** The names of all workloads, with writes before the reads that use their files. */
   public static final List<String> ALL =
       List.of("w1", "w2", "r1", "r2", "r3", "a1", "a4", "a16", "s1", "m1");
 
@@ -55,11 +55,13 @@ public final class Bench {
   private final byte[] pattern = new byte[8 * PIECE];
   private final ServerHeap serverHeap;
 
-  /** What the chunkservers have allocated since they started, all together; -1: nobody tells. */
+  /**
+   * Reports the total heap bytes allocated by all chunkservers since they started; -1 if unknown.
+   */
   public interface ServerHeap {
     long bytes() throws InterruptedException;
 
-    /** Of a cluster that was started by this process. */
+    /** Reads the total from the metrics of a mini-cluster. */
     static ServerHeap of(MiniCluster cluster) {
       ServerMeters meters = ServerMeters.of(cluster);
       return () -> {
@@ -73,14 +75,14 @@ public final class Bench {
   }
 
   /**
-   * A bench on this cluster.
+   * Creates a benchmark of the client's cluster.
    *
    * @param newClient connects further clients, which the benchmark closes
-   * @param mebibytes total size of sequential writes and reads
-   * @param operations positional reads and appends
-   * @param files small and empty files
-   * @param replication copies; 0 = the cluster's default
-   * @param serverHeap asked before and after each part
+   * @param mebibytes the total size of sequential writes and reads
+   * @param operations the number of positional reads and appends
+   * @param files the number of small and empty files
+   * @param replication the replication factor; 0 for the cluster's default
+   * @param serverHeap sampled before and after each measurement
    */
   public Bench(
       LeaseFs client,
@@ -100,7 +102,7 @@ public final class Bench {
     new Random(42).nextBytes(pattern);
   }
 
-  /** Runs one workload; each result is told as it comes. */
+  /** Runs one workload and reports each result as soon as it is measured. */
   void run(String workload, Consumer<BenchResult> results) throws InterruptedException {
     var _ = client.mkdir(base, true, 0755);
     switch (workload) {
@@ -413,7 +415,7 @@ public final class Bench {
     removeIfThere(base + "/meta");
   }
 
-  /** What a worker does again and again. */
+  /** The operation that a worker repeats. */
   private interface Task extends AutoCloseable {
     void run(int number);
 
@@ -482,7 +484,7 @@ public final class Bench {
         ImmutableLongArray.copyOf(all));
   }
 
-  /** Busy CPU seconds of the machine since it started; -1 where nobody tells. */
+  /** Returns the machine's busy CPU seconds since boot, or -1 if they are unavailable. */
   private static double busySeconds() {
     try {
       String line = Files.readAllLines(Path.of("/proc/stat")).get(0);
@@ -499,7 +501,7 @@ public final class Bench {
     }
   }
 
-  /** Runs all these workloads, telling each result. */
+  /** Runs the workloads in order and reports each result. */
   public void runAll(List<String> workloads, boolean warmUp, ResultSink sink)
       throws InterruptedException {
     try {
@@ -514,7 +516,7 @@ public final class Bench {
     }
   }
 
-  /** Takes one result, as JSON and as a line. */
+  /** Receives one result, as JSON and as a line of text. */
   public interface ResultSink {
     void accept(Map<String, Object> json, String line);
   }

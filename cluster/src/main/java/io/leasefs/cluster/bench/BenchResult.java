@@ -6,17 +6,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one workload gave.
+ * One measurement of a workload.
  *
- * @param what the part of the workload
- * @param operations how many
- * @param bytes payload moved; 0 where it is not about bytes
- * @param nanos wall time
- * @param cpuSeconds busy CPU seconds of the whole machine: client, servers and kernel; -1 unknown
- * @param clientHeapBytes allocated in this process's heap, by all its threads
- * @param serverHeapBytes the same of all chunkservers together; -1 unknown
- * @param copies of each payload byte that the servers handled
- * @param latencies of each operation, nanoseconds, sorted
+ * @param what the name of the measured operation
+ * @param operations the number of operations
+ * @param bytes the payload transferred; 0 for metadata operations
+ * @param nanos the elapsed time
+ * @param cpuSeconds busy CPU seconds of the whole machine (client, servers and kernel); -1 if
+ *     unknown
+ * @param clientHeapBytes heap allocated by all threads of this process
+ * @param serverHeapBytes heap allocated by all chunkservers; -1 if unknown
+ * @param copies the number of chunkservers that handled each payload byte
+ * @param latencies the latency of each operation in nanoseconds, sorted
  */
 record BenchResult(
     String what,
@@ -36,29 +37,28 @@ record BenchResult(
     return operations / (nanos / 1e9);
   }
 
-  /** CPU seconds per GiB; NaN where it is not about bytes. */
+  /** CPU seconds per GiB; NaN if unknown or there is no payload. */
   double cpuSecondsPerGibibyte() {
     return bytes == 0 || cpuSeconds < 0 ? Double.NaN : cpuSeconds / (bytes / (double) (1 << 30));
   }
 
-  /** CPU of the machine for one operation; NaN where unknown. */
+  /** The machine's CPU time per operation; NaN if unknown. */
   double cpuMillisPerOperation() {
     return cpuSeconds < 0 || operations == 0 ? Double.NaN : cpuSeconds * 1000 / operations;
   }
 
-  /** Heap bytes of the client per byte of payload; NaN where it is not about bytes. */
+  /** Client heap bytes allocated per payload byte; NaN if there is no payload. */
   double clientHeapPerByte() {
     return bytes == 0 ? Double.NaN : clientHeapBytes / (double) bytes;
   }
 
-  /** Heap bytes of a chunkserver per byte of payload that it handled; NaN where unknown. */
+  /** Heap bytes that a chunkserver allocated per payload byte it handled; NaN if unknown. */
   double serverHeapPerByte() {
     return bytes == 0 || serverHeapBytes < 0
         ? Double.NaN
         : serverHeapBytes / ((double) bytes * copies);
   }
 
-  /** Latency at a percentile, milliseconds. */
   double percentileMillis(double percentile) {
     if (latencies.isEmpty()) {
       return Double.NaN;

@@ -18,7 +18,9 @@ import java.util.stream.IntStream;
 public final class CacheBench {
   private static final int FILES = 100;
 
-  /** Cached calls are repeated this many times more, to take long enough to measure. */
+  /**
+   * Cached calls are repeated this many times as often, so that they take long enough to measure.
+   */
   private static final int CACHED_FACTOR = 200;
 
   private CacheBench() {}

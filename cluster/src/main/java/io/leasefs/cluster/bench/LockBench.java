@@ -135,7 +135,7 @@ public final class LockBench {
     }
   }
 
-  /** Returns hand-overs per second. A client that follows itself does not count. */
+  /** Returns hand-overs per second, not counting a client that reacquires the lock it released. */
   private long contend(List<Contender> contenders, Duration time)
       throws InterruptedException, ExecutionException {
     AtomicInteger lastHolder = new AtomicInteger(-1);

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads what servers count, from their admin addresses. One thread. */
+/** Reads metrics from the servers' admin endpoints. Not thread-safe. */
 final class ServerMeters {
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
@@ -22,7 +22,7 @@ final class ServerMeters {
     this.pages = pages;
   }
 
-  /** Of the cluster's chunkservers. */
+  /** Returns a reader for the cluster's chunkservers. */
   static ServerMeters of(MiniCluster cluster) {
     List<URI> pages = new ArrayList<>();
     for (ServerChild server : cluster.chunkServers()) {
@@ -31,7 +31,7 @@ final class ServerMeters {
     return new ServerMeters(List.copyOf(pages));
   }
 
-  /** The sum over all servers of this meter. */
+  /** Returns the sum of a metric over all servers. */
   double sum(String meter) throws IOException, InterruptedException {
     double sum = 0;
     for (URI page : pages) {
@@ -44,7 +44,7 @@ final class ServerMeters {
     return sum;
   }
 
-  /** The sum of all lines of this meter, whatever their labels. */
+  /** Returns the sum of a metric's samples on a Prometheus page, whatever their labels. */
   static double value(String page, String meter) {
     double sum = 0;
     boolean found = false;

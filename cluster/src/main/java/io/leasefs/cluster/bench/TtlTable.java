@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * What a lease time costs and gives: renewals of an idle cluster, and the gaps of a failover, each
- * measured on clusters of its own. One thread.
+ * Measures the trade-off of a lease TTL: the renewal traffic of an idle cluster against the write
+ * outage in a failover. Each measurement starts its own cluster. Not thread-safe.
  */
 public final class TtlTable {
   private static final int NODES = 4;
@@ -25,12 +25,12 @@ public final class TtlTable {
 
   private final Consumer<String> progress;
 
-  /** The progress is for people. */
+  /** {@code progress} receives human-readable status lines. */
   public TtlTable(Consumer<String> progress) {
     this.progress = progress;
   }
 
-  /** Lines before the rows. */
+  /** Returns the header lines of the Markdown table. */
   public static List<String> heading() {
     return List.of(
         "| T | renewals per server and second | bytes per server and second"
@@ -39,16 +39,15 @@ public final class TtlTable {
   }
 
   /**
-   * What was measured.
+   * The measurements for one TTL.
    *
-   * @param ttlNanos T
-   * @param renewalsPerSecond heartbeats answered, per chunkserver
-   * @param bytesPerSecond both ways, per chunkserver: messages with gRPC's framing
-   * @param failover verdict of the demo, with the gaps
+   * @param ttlNanos the lease TTL
+   * @param renewalsPerSecond answered heartbeats, per chunkserver
+   * @param bytesPerSecond heartbeat traffic in both directions with gRPC's framing, per chunkserver
+   * @param failover the result of the failover demo, including its write outages
    */
   public record Row(
       long ttlNanos, double renewalsPerSecond, double bytesPerSecond, Verdict failover) {
-    /** As a row of a table. */
     public String markdown() {
       return String.format(
           Locale.ROOT,
@@ -61,7 +60,6 @@ public final class TtlTable {
           failover.passed() ? "" : " FAILED " + failover.failures());
     }
 
-    /** The same for programs. */
     public Map<String, Object> json() {
       return Json.object(
           "ttlMillis", TimeUnit.NANOSECONDS.toMillis(ttlNanos),
@@ -73,7 +71,7 @@ public final class TtlTable {
     }
   }
 
-  /** Measures for this T: takes about T and half a minute. */
+  /** Measures one TTL, which takes about that TTL plus half a minute. */
   public Row row(long ttlNanos) throws IOException, InterruptedException {
     double[] load = renewals(ttlNanos);
     Verdict verdict;

@@ -1,8 +1,8 @@
 package io.leasefs.common.error;
 
 /**
- * Every error that one process may tell another: what the caller does about it, and the exit code
- * of the command line. The only list there is; {@code StatusMapper} maps it to gRPC.
+ * The errors that one process can report to another, each with the client's reaction and the CLI's
+ * exit code. This is the only such list; {@code StatusMapper} maps it to gRPC.
  */
 public enum ErrorCode {
   NOT_FOUND(Reaction.TELL, 3),
@@ -28,11 +28,11 @@ public enum ErrorCode {
   NO_SPACE(Reaction.BACK_OFF, 9),
   TOO_FEW_SERVERS(Reaction.BACK_OFF, 9),
   BUSY(Reaction.BACK_OFF, 9),
-  /** The masters' log ends before what its servers have heard of: an operator has to decide. */
+  /** The masters' log lacks entries that chunkservers have seen. An operator must intervene. */
   LOG_SHORT(Reaction.TELL, 7),
-  /** A chunkserver's folder is older than the one with which it has registered before. */
+  /** A chunkserver's data directory is older than the one with which it last registered. */
   OLD_IMAGE(Reaction.TELL, 7),
-  /** Another process is at work under a chunkserver's name. */
+  /** Another process is running under this chunkserver's name. */
   NAME_IN_USE(Reaction.TELL, 2),
   /** The file has a writer that conflicts with the request. */
   FILE_IN_USE(Reaction.TELL, 4),
@@ -42,15 +42,15 @@ public enum ErrorCode {
 
   /** What a client does with an error. */
   public enum Reaction {
-    /** Final: the caller is told. */
+    /** Reports the error to the caller without a retry. */
     TELL,
-    /** Asks again with the same request id, at the hinted master. */
+    /** Retries with the same request id, at the master named in the hint if there is one. */
     RETRY,
-    /** Fetches layout or session anew, then asks again. */
+    /** Fetches the layout or session again, then retries. */
     REFRESH,
-    /** Reads elsewhere and reports the bad copy. */
+    /** Reads from another replica and reports the corrupt one. */
     OTHER_REPLICA,
-    /** Asks again after a growing pause, a bounded number of times. */
+    /** Retries with increasing delays, a bounded number of times. */
     BACK_OFF
   }
 
@@ -66,7 +66,7 @@ public enum ErrorCode {
     return reaction;
   }
 
-  /** The exit code of the command line for this error. */
+  /** Returns the CLI's exit code for this error. */
   public int exitCode() {
     return exitCode;
   }

@@ -42,7 +42,7 @@ public enum ErrorReason {
       " (a chunk counts at its full size while it is open)",
       String::endsWith);
 
-  /** How masters that said "folder" reported {@link #NO_SUCH_PATH}. */
+  /** The text with which older masters report {@link #NO_SUCH_PATH}. */
   private static final String OLD_NO_SUCH_PATH = ": no such file or folder";
 
   private final @Nullable ErrorCode code;

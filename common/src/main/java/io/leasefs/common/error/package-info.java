@@ -1,4 +1,4 @@
-/** The closed list of errors and the one exception that crosses modules. Any thread. */
+/** The error codes, and the one exception type that crosses modules. Thread-safe. */
 @NullMarked
 package io.leasefs.common.error;
 

@@ -6,15 +6,15 @@ package io.leasefs.common.model;
  * @param path the path by which it was found
  * @param id its id, which does not change on rename
  * @param folder true for a directory; see {@link #isDirectory}
- * @param lengthBytes of a file; a lower bound if {@code lengthIncomplete}
+ * @param lengthBytes the length of a file; a lower bound if {@code lengthIncomplete}
  * @param replication the target number of replicas
- * @param chunkBytes capacity of its chunks
- * @param durability of its mutations
- * @param mode permission bits, as of chmod; enforced in secure mode
+ * @param chunkBytes the capacity of its chunks
+ * @param durability what an acknowledged write to it guarantees
+ * @param mode POSIX permission bits; enforced in secure mode
  * @param modifiedMillis milliseconds since the epoch
  * @param createdMillis milliseconds since the epoch
- * @param openWriters sessions that have it open for writing
- * @param chunkCount of a file; for a directory, the number of entries
+ * @param openWriters the number of sessions that have it open for writing
+ * @param chunkCount the number of chunks of a file, or of entries of a directory
  * @param owner empty if it belongs to the administrators, like everything created without TLS
  * @param group empty if it belongs to the administrators
  * @param lengthIncomplete whether {@code lengthBytes} leaves out what has been appended to an open
@@ -126,7 +126,9 @@ public record FileStatus(
         group);
   }
 
-  /** An owner or group as it is shown to users. No identity can be named like the default. */
+  /**
+   * Returns an owner or group for display. The default, "(admin)", is not a valid identity name.
+   */
   public static String displayName(String ownerOrGroup) {
     return ownerOrGroup.isEmpty() ? "(admin)" : ownerOrGroup;
   }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * calls and closes when idle. Thread-safe; never blocks.
  */
 final class BatchClient {
-  /** So many calls within one tick open a stream. */
+  /** This many calls within one tick open a stream. */
   private static final int BURST = 16;
 
   /** How often deadlines and idleness are checked. */

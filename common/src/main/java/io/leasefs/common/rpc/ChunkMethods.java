@@ -11,8 +11,7 @@ import io.leasefs.proto.v1.ReadHeaderProto;
 import io.leasefs.proto.v1.ReadRequestProto;
 
 /**
- * The methods of the data path: as generated, but with payloads marshalled by {@link
- * EnvelopeMarshaller}.
+ * The generated methods of the data path, with payloads marshalled by {@link EnvelopeMarshaller}.
  */
 final class ChunkMethods {
   private static final EnvelopeMarshaller<PeerHeaderProto> PEER_MESSAGES =

@@ -169,7 +169,7 @@ final class Connection extends Channel {
               ? null
               : TlsFailures.explain(tls, status.getDescription(), status.getCause()).orElse(null);
       if (refusal != null) {
-        // Not final: another master or replica may have a valid certificate.
+        // Retriable, because another master or replica may have a valid certificate.
         callEnded(on, true);
         super.onClose(Status.UNAVAILABLE.withCause(refusal), trailers);
         return;

@@ -60,7 +60,7 @@ final class DataClient {
   /** How long gRPC is used if there is no usable offer, or a firewall drops connections. */
   private static final long UNAVAILABLE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  /** After these, a call over gRPC would only wait for the same failure again. */
+  /** After these errors, falling back to gRPC would only wait for the same failure again. */
   private static final Set<Status.Code> UNREACHABLE =
       EnumSet.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED);
 

@@ -47,7 +47,7 @@ final class DeferredCall<Q, R> extends ClientCall<Q, R> {
     for (Consumer<ClientCall<Q, R>> next = next(call); next != null; next = next(call)) {
       next.accept(call);
     }
-    // The call may have become ready while this one still answered no.
+    // The real call may have become ready while isReady() still returned false.
     listener.onReady();
     return true;
   }

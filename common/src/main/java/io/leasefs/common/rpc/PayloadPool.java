@@ -13,36 +13,35 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers for payload that arrives over the network, so that it never lies in the heap. Any thread.
+ * Buffers that keep payload received from the network out of the heap. Thread-safe.
  *
- * <h2>Who may use a payload for how long</h2>
+ * <h2>Ownership</h2>
  *
  * <ul>
- *   <li>The payload of a received {@code Frame} or {@code PeerMessage} belongs to whoever was
- *       handed the message, for as long as they like. Once nobody reads it any more, {@link
- *       #release} should be called with that very buffer object (views of it do not count, and are
- *       dead too from then on). A buffer that is never released counts as lent until it has been
- *       garbage collected.
- *   <li>The payload of a received {@code ReadPart} or {@code CopyPart} lives until the sink's
- *       {@code accept} returns; it is released then.
- *   <li>A payload that is sent is read before {@code send} or {@code accept} returns, and not
- *       touched later: its sender may reuse it at once.
+ *   <li>The payload of a received {@code Frame} or {@code PeerMessage} belongs to the receiver of
+ *       the message, with no time limit. When it is no longer needed, pass the same buffer object,
+ *       not a view of it, to {@link #release}; that also invalidates its views. A buffer that is
+ *       never released counts as in use until it is garbage collected.
+ *   <li>The payload of a received {@code ReadPart} or {@code CopyPart} is released when the sink's
+ *       {@code accept} returns.
+ *   <li>An outgoing payload is read before {@code send} or {@code accept} returns, so its sender
+ *       may reuse it at once.
  * </ul>
  *
- * Small payloads, and those that arrive while all buffers are lent, are plain heap buffers. The
+ * Small payloads, and those that arrive while all buffers are in use, get plain heap buffers. The
  * pool keeps every returned buffer, because a dropped one would occupy native memory until the next
  * full garbage collection.
  */
 public final class PayloadPool implements Payloads {
-  /** Up to here a payload gets a heap buffer of its own. */
+  /** Payloads up to this size get their own heap buffer. */
   static final int HEAP_BYTES = 4 << 10;
 
   private static final int SMALL_BYTES = 64 << 10;
   public static final int LARGE_BYTES = 1 << 20;
   private static final long MAX_SHARED_BYTES = 128L << 20;
 
-  // The rest of the direct memory is Netty's. To run into its limit would cost half a second of
-  // garbage collections each time.
+  // Leaves the rest of the direct memory to Netty. Each time the JVM's limit is reached, garbage
+  // collections would take half a second.
   static final PayloadPool SHARED =
       new PayloadPool(Math.min(MAX_SHARED_BYTES, PlatformDependent.maxDirectMemory() / 4));
 
@@ -69,8 +68,8 @@ public final class PayloadPool implements Payloads {
   }
 
   /**
-   * Gives the payload of a received message back. Does nothing for any other buffer, or the second
-   * time.
+   * Returns the payload of a received message to the pool. Does nothing for any other buffer, or if
+   * it was already released.
    */
   public static void release(ByteBuffer payload) {
     SHARED.giveBack(payload);
@@ -137,7 +136,7 @@ public final class PayloadPool implements Payloads {
     return loan.whole.capacity() == SMALL_BYTES ? small : large;
   }
 
-  /** Bytes that wait to be used again. */
+  /** Returns the total size of the free buffers. */
   long idleBytes() {
     return small.buffers.idleBytes() + large.buffers.idleBytes();
   }

@@ -183,7 +183,7 @@ public final class FileEdits {
     fixedChunks(file).forEach(this::settle);
   }
 
-  /** Called once a second. It also completes what an earlier leader or a failed client left. */
+  /** Called once a second. Also finishes the edits of an earlier leader or a failed client. */
   public void tick() {
     long now = context.clock.nanos();
     lastWrite.values().removeIf(time -> now - time >= IDLE_NANOS);

@@ -56,7 +56,7 @@ final class DeleteService {
     if (!view.exists(path)) {
       return List.of();
     }
-    // Reopened chunks are few, and those of other files are skipped after the deletion.
+    // Take all reopened chunks, which are few. Those of other files are skipped after the deletion.
     List<ChunkHandle> open = new ArrayList<>(view.fixedChunks());
     view.usageWithOpenChunks(path)
         .openChunks()

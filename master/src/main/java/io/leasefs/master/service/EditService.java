@@ -48,7 +48,10 @@ final class EditService {
         });
   }
 
-  /** Checks the token in the same view, so a fenced writer never learns of a newer version. */
+  /**
+   * Returns the layout at the offset. The token is checked against the same state, so a fenced
+   * writer never learns of a newer version.
+   */
   FileLayout locate(StateView view, FileId id, long openNumber, long offset) {
     FileEntry file =
         view.file(id)
@@ -156,13 +159,16 @@ final class EditService {
                 });
   }
 
-  /** Makes the client repeat a request that is waiting for a seal until its timeout. */
+  /** Makes the client retry, until its timeout, a request that is waiting for a seal. */
   static <T> CompletableFuture<T> retriedWhileBusy(CompletableFuture<T> reply) {
     return reply.exceptionallyCompose(
         failure -> CompletableFuture.failedFuture(retriable(failure)));
   }
 
-  /** A failover outlasts the few retries that BUSY gets, and the request must keep its id. */
+  /**
+   * Turns BUSY into TIMED_OUT, which the client retries with the same request id. The few retries
+   * allowed for BUSY would end before a failover does.
+   */
   private static Throwable retriable(Throwable failure) {
     return failure instanceof LeaseFsException known
             && known.code().reaction() == ErrorCode.Reaction.BACK_OFF
@@ -171,7 +177,8 @@ final class EditService {
   }
 
   /**
-   * The log ignores a client's seal in a truncated file, so this waits briefly for the replicas'.
+   * Waits briefly for the replicas to report the last chunk's seal, because the log ignores a seal
+   * that a client reports for a truncated file.
    */
   CompletableFuture<Boolean> awaitLastSeal(FileId file) {
     return loop.later(
@@ -192,7 +199,7 @@ final class EditService {
                     () -> reply.complete(true)));
   }
 
-  /** A request that will be refused must not disturb the file's other writers. */
+  /** Checked first, so that a request that will be refused does not disturb other writers. */
   private static boolean mayWrite(LeaderState leader, FileId id, Predicate<FileEntry.Opening> own) {
     return leader
         .context()

@@ -31,7 +31,7 @@ public final class DirectWriter {
 
   private final Path path;
 
-  /** Identifies the file, whose name may be given to another. Null once a write has failed. */
+  /** Detects that the path names another file. Null once direct writes are disabled. */
   private volatile @Nullable Object fileKey;
 
   /** The file at {@code path} must stay open for as long as this is used. */

@@ -11,11 +11,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** An open file of a {@link LocalDisk}. Any thread. */
+/** An open file of a {@link LocalDisk}. Thread-safe. */
 final class LocalFile implements DiskFile {
   /**
    * Larger heap buffers are written one at a time. The JDK copies each heap buffer of a gathering
-   * write to a native buffer of its own, and the thread keeps all of those for good.
+   * write to a native buffer of its own, and the thread caches all of those permanently.
    */
   private static final int MAX_GATHERED_HEAP_BYTES = 8 << 10;
 
@@ -23,7 +23,7 @@ final class LocalFile implements DiskFile {
   private final FileChannel channel;
   private final @Nullable DirectWriter direct;
 
-  /** Guards the channel's position: java.nio gathers only from there, not from an argument. */
+  /** Guards the channel's position, because java.nio has no positional gathering write. */
   private final Object position = new Object();
 
   private volatile @Nullable IOException forceFailure;

@@ -14,7 +14,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 
-/** One contender for an etcd lock, with its own connection and lease. Three calls need no stubs. */
+/**
+ * One contender for an etcd lock, with its own connection and lease. It makes only three calls, so
+ * it uses no generated stubs.
+ */
 public final class EtcdLock implements AutoCloseable {
   private static final long LEASE_SECONDS = 86_400;
   private static final MethodDescriptor<Empty, Empty> GRANT =

@@ -48,7 +48,7 @@ public final class DataConnection {
     /** Called {@link DataLoop#TICKS_PER_SECOND} times a second. */
     void onTick();
 
-    /** The last call. */
+    /** Called once; no other call follows. */
     void onClosed(IOException cause);
   }
 
@@ -334,7 +334,7 @@ public final class DataConnection {
         paused.set(true);
         updateInterest();
         if (to.wantsMessage()) {
-          resume(); // Another thread asked before the flag was set.
+          resume(); // Another thread called resume() before the flag was set.
         }
       }
     }
@@ -351,7 +351,7 @@ public final class DataConnection {
   void tick() {
     guarded(
         to -> {
-          // A paused reader cannot hear its peer, but a peer that takes our bytes is alive.
+          // While reading is paused, a peer counts as alive if it accepts what we send.
           boolean alive = reader.bytesRead() != bytesAtTick || (paused.get() && isWritable());
           bytesAtTick = reader.bytesRead();
           silentTicks = alive ? 0 : silentTicks + 1;

@@ -21,13 +21,13 @@ public final class PacketReader {
   private static final List<PacketType> TYPES = List.of(PacketType.values());
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
-  /** The stream. */
+  /** The stream to read from. */
   public interface Source {
     /** Returns the number of bytes read, 0 if none is available, or -1 at the end. */
     int read(ByteBuffer target) throws IOException;
   }
 
-  /** Takes the packets. */
+  /** Receives the packets. */
   public interface Receiver {
     /** While this is false, reading stops before the next {@link PacketType#MESSAGE}. */
     boolean wantsMessage();

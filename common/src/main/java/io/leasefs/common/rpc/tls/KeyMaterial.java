@@ -89,7 +89,7 @@ final class KeyMaterial {
     try {
       trust.checkClientTrusted(chain(), key.getAlgorithm());
       if (identity.role() == Role.MASTER || identity.role() == Role.CHUNKSERVER) {
-        trust.checkServerTrusted(chain(), "UNKNOWN"); // the key exchange of TLS 1.3, to the JDK
+        trust.checkServerTrusted(chain(), "UNKNOWN"); // the JDK's name for TLS 1.3 key exchange
       }
       return Optional.empty();
     } catch (CertificateException e) {
@@ -97,7 +97,7 @@ final class KeyMaterial {
     }
   }
 
-  /** Completes the sentence "the certificate ...". */
+  /** Returns the reason for a refusal, as a phrase that follows "the certificate". */
   String explain(X509Certificate[] refused, CertificateException failure) {
     for (int i = 0; i < refused.length; i++) {
       String subject = i == 0 ? "" : "has an intermediate CA that ";

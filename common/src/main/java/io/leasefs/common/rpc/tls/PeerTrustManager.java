@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Has the JDK verify the chain, the dates and a server's host name, then checks the role and name.
  */
 final class PeerTrustManager extends X509ExtendedTrustManager {
-  /** The message completes the sentence "the certificate ...". */
+  /** Its message is a phrase that follows "the certificate". */
   static final class RefusedException extends CertificateException {
     RefusedException(String message, @Nullable Throwable cause) {
       super(message, cause);
