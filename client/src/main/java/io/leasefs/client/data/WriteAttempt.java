@@ -175,7 +175,7 @@ final class WriteAttempt implements ChunkWrites.Listener {
           if (failure.code() == ErrorCode.NOT_FOUND) {
             result.complete(new ChunkRemoved(rejected, seenAfterSend));
           } else {
-            giveUp(String.valueOf(failure.getMessage()));
+            result.completeExceptionally(unknown(String.valueOf(failure.getMessage()), failure));
           }
         });
   }
@@ -215,9 +215,14 @@ final class WriteAttempt implements ChunkWrites.Listener {
   }
 
   static LeaseFsException unknown(String reason) {
+    return unknown(reason, null);
+  }
+
+  private static LeaseFsException unknown(String reason, @Nullable LeaseFsException cause) {
     return new LeaseFsException(
         ErrorCode.OUTCOME_UNKNOWN,
         reason,
-        "the write may have been applied; read the range to find out");
+        "the write may have been applied; read the range to find out",
+        cause);
   }
 }
