@@ -105,8 +105,8 @@ class ChunkRowsTest {
             false,
             false);
     for (List<Long> bad : List.of(List.<Long>of(), List.of(1L))) {
-      ChecksumCommand.Copy copy =
-          new ChecksumCommand.Copy(
+      ChecksumCommand.Replica copy =
+          new ChecksumCommand.Replica(
               OPEN.handle(),
               Layouts.server(1),
               new ReplicaStatus(report, false, 0, 0x1234, bad),

@@ -55,10 +55,11 @@ class CorruptionReportsTest {
 
   @Test
   void theOldestAreForgotten() {
-    for (long block = 0; block <= CorruptionReports.MOST; block++) {
+    for (long block = 0; block <= CorruptionReports.MAX_REPORTS; block++) {
       assertThat(told.isNew(CHUNK, SERVER, Optional.empty(), block)).isTrue();
     }
-    assertThat(told.isNew(CHUNK, SERVER, Optional.empty(), CorruptionReports.MOST)).isFalse();
+    assertThat(told.isNew(CHUNK, SERVER, Optional.empty(), CorruptionReports.MAX_REPORTS))
+        .isFalse();
     assertThat(told.isNew(CHUNK, SERVER, Optional.empty(), 0)).isTrue();
   }
 }
