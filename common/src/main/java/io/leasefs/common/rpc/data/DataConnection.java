@@ -67,7 +67,7 @@ public final class DataConnection {
   // Guarded by this.
   private final ByteBuffer gathered;
   private boolean flushQueued;
-  private boolean sendable = true;
+  private volatile boolean sendable = true;
   private int ticksSinceSend;
 
   // Confined to the loop after the handshake.
@@ -259,9 +259,9 @@ public final class DataConnection {
     gathered.clear();
   }
 
-  /** Whether the socket has taken everything that was flushed. */
+  /** Whether the connection is open and its socket has taken everything that was flushed. */
   public boolean isWritable() {
-    return !output.isBlocked();
+    return sendable && !output.isBlocked();
   }
 
   /** Must be called when {@link Listener#wantsMessage} becomes true. Any thread. */

@@ -101,6 +101,13 @@ class DataConnectionTest {
   }
 
   @Test
+  void aClosingConnectionStopsItsProducer() {
+    assertThat(connection.isWritable()).isTrue();
+    connection.close(new EOFException());
+    assertThat(connection.isWritable()).isFalse();
+  }
+
+  @Test
   void aQuietConnectionPings() throws Exception {
     assertThat(test.survives(PING_TICKS)).isTrue();
     assertThat(test.peer.getInputStream().readNBytes(DataFormat.PREFIX_BYTES))
