@@ -130,6 +130,7 @@ final class Checks implements MessageObserver {
     leases.renewalsNeed(null);
     sessions.logReplaced();
     replies.logReplaced();
+    replicas.logReplaced();
   }
 
   void observe(LogObserver observer) {
@@ -158,8 +159,7 @@ final class Checks implements MessageObserver {
           seeds.named(recover, now.of(view -> view.chunk(recover.chunk())).orElseThrow());
       case Operation.Activate activate ->
           replicas.haveStarted(activate.chunk(), activate.version(), activate.members(), now);
-      case Operation.SealChunk seal ->
-          replicas.haveStarted(seal.chunk(), seal.version(), seal.members(), now);
+      case Operation.SealChunk seal -> replicas.sealed(seal, now);
       case Operation.EndSessions ends -> {
         leases.endedInLog();
         ends.sessions().forEach(sessions::expired);

@@ -8,6 +8,7 @@ import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.ChunkEntry;
@@ -63,6 +64,10 @@ final class ReplicaRules {
 
   private final Map<ReplicaName, Promise> promises = new LinkedHashMap<>();
 
+  private record LoggedSeal(ChunkHandle chunk, long version, ChunkSeal seal) {}
+
+  private final Set<LoggedSeal> loggedSeals = new HashSet<>();
+
   /** The chunks that each process has reported as deleted, and must not create again. */
   private final Map<ServerId, Set<ChunkHandle>> gone = new TreeMap<>();
 
@@ -113,6 +118,17 @@ final class ReplicaRules {
             "I13",
             name + " becomes active, and " + server + " has not started it as " + incarnation);
       }
+    }
+  }
+
+  void logReplaced() {
+    loggedSeals.clear();
+  }
+
+  /** An entry that repeats the logged seal of a version changes nothing, and starts no version. */
+  void sealed(Operation.SealChunk seal, Checks.Read now) {
+    if (loggedSeals.add(new LoggedSeal(seal.chunk(), seal.version(), seal.seal()))) {
+      haveStarted(seal.chunk(), seal.version(), seal.members(), now);
     }
   }
 
