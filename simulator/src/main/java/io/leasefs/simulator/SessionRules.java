@@ -5,10 +5,9 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.OperationLog;
+import io.leasefs.master.replicated.ReplicatedState;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Checks a session's holder and grantor separately against E1 and E3 of the protocol.
@@ -41,7 +40,7 @@ final class SessionRules {
   private final Map<ServerId, Long> readyIn = new HashMap<>();
 
   /** Servers whose disk was rolled back and that have not yet discarded its open replicas. */
-  private final Set<ServerId> oldImages = new HashSet<>();
+  private final Map<ServerId, DiskSnapshot> oldImages = new HashMap<>();
 
   /** T_G in true time, for the master whose clock is fastest. */
   private long promisedNanos = Long.MAX_VALUE;
@@ -57,9 +56,20 @@ final class SessionRules {
 
   // ---- holder -------------------------------------------------------------------------------
 
-  /** Records that the server's disk was replaced by an old image or an empty disk. */
-  void diskChanged(ServerId server, boolean oldImage) {
-    var _ = oldImage ? oldImages.add(server) : oldImages.remove(server);
+  void diskRolledBack(DiskSnapshot snapshot) {
+    oldImages.put(snapshot.server(), snapshot);
+  }
+
+  void diskWiped(ServerId server) {
+    oldImages.remove(server);
+  }
+
+  /**
+   * Only a later registration in the log shows that an image is old. If the backup has none, the
+   * restored master cannot distinguish the image from the disk itself.
+   */
+  void backupRestored(ReplicatedState backup) {
+    oldImages.values().removeIf(snapshot -> !backup.read(snapshot::isOldIn));
   }
 
   void registers(Registration.Request request) {
@@ -70,7 +80,7 @@ final class SessionRules {
 
   /** Records a renewal for a heartbeat that was sent at this CLOCK_BOOTTIME. */
   void renewalArrives(ServerId holder, long sentBootNanos) {
-    if (oldImages.contains(holder)) {
+    if (oldImages.containsKey(holder)) {
       loop.violated("I3", holder + " has a session on an old image of its disk");
     }
     allowed.merge(holder, sentBootNanos + terms.ttlNanos() - terms.guardNanos(), Math::max);

@@ -17,6 +17,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.EventKind;
@@ -116,9 +117,7 @@ final class SimulatedWorld {
 
     private @Nullable DiskHealth health;
 
-    private SimulatedDisk.@Nullable Image image;
-    private long imageIncarnation;
-    private String imageDisk = "";
+    private @Nullable DiskSnapshot snapshot;
 
     /** Whether the disk was ever rolled back, so that masters may refuse the server. */
     private boolean putBack;
@@ -533,6 +532,9 @@ final class SimulatedWorld {
     group = null;
     kept = SimulatedLog.Kept.restoredFrom(backup);
     checks.logReplaced();
+    ReplicatedState saved = new ReplicatedState();
+    backup.loadInto(saved);
+    checks.sessions().backupRestored(saved);
     startMaster();
   }
 
@@ -913,8 +915,8 @@ final class SimulatedWorld {
     end(node.host, false);
     loop.note("EMPTY DISK in " + node.host);
     node.disk.wipe();
-    node.image = null;
-    checks.sessions().diskChanged(node.id, false);
+    node.snapshot = null;
+    checks.sessions().diskWiped(node.id);
     checks.lostDisk(node.id);
     node.host.setPowered(false);
   }
@@ -924,19 +926,12 @@ final class SimulatedWorld {
    * such image yet, only cuts the power.
    */
   void rollBack(ChunkNode node) {
-    // The incarnations of a replaced disk say nothing about the age of this disk's image.
-    long registered =
-        state()
-            .read(view -> view.server(node.id))
-            .filter(
-                server -> server.disks().stream().anyMatch(id -> id.text().equals(node.imageDisk)))
-            .map(ServerEntry::incarnation)
-            .orElse(0L);
-    if (node.image == null || node.imageIncarnation >= registered) {
+    DiskSnapshot snapshot = node.snapshot;
+    if (snapshot == null || !state().read(snapshot::isOldIn)) {
       cutPower(node);
       return;
     }
-    putBack(node, node.image);
+    putBack(node, snapshot.image());
     node.acceptsOldImage = loop.random().nextBoolean();
   }
 
@@ -948,7 +943,7 @@ final class SimulatedWorld {
     loop.note("ROLL BACK of " + node.host);
     node.disk.restore(image);
     node.putBack = true;
-    checks.sessions().diskChanged(node.id, true);
+    checks.sessions().diskRolledBack(describe(node, image));
     checks.lostDisk(node.id);
   }
 
@@ -962,11 +957,15 @@ final class SimulatedWorld {
         && node == unlucky()
         && node.disk.exists(DISK_FILE)
         && number(node.disk, "incarnation") == number(node.disk, "confirmed")
-        && (node.image == null || loop.random().nextBoolean())) {
-      node.image = node.disk.image();
-      node.imageDisk = field(node.disk, "id");
-      node.imageIncarnation = number(node.disk, "incarnation");
+        && (node.snapshot == null || loop.random().nextBoolean())) {
+      node.snapshot = describe(node, node.disk.image());
     }
+  }
+
+  /** Describes an image that equals the current content of the node's disk. */
+  private static DiskSnapshot describe(ChunkNode node, SimulatedDisk.Image image) {
+    return new DiskSnapshot(
+        node.id, new DiskId(field(node.disk, "id")), number(node.disk, "incarnation"), image);
   }
 
   /** Reads a numeric field of the disk's state file. */
