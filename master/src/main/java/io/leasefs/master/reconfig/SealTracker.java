@@ -42,7 +42,7 @@ public final class SealTracker {
     }
     boolean good = report.state() == ReplicaState.SEALED || report.state() == ReplicaState.OPEN;
 
-    long committed = entry.committedSerial();
+    long committed = commitPoint(entry, report);
     if (good && report.committedSerial() < committed) {
       settle(entry, server, committed);
     }
@@ -56,9 +56,31 @@ public final class SealTracker {
     }
   }
 
-  /** Re-examines reports that arrived while another entry was in flight. */
+  /**
+   * The serial up to which a member must commit. A version that was adopted after a restore may
+   * start later than its record says, because reports do not include that serial. Only version
+   * starts can follow the seal, and those up to the active version are committed.
+   */
+  private long commitPoint(ChunkEntry entry, ReplicaReport report) {
+    boolean startsAfterRecord =
+        report.lastSerial() > entry.committedSerial()
+            && report.accepted() == entry.active().version()
+            && entry.isSealed()
+            && report.seal().equals(entry.seal())
+            && isRestored(entry);
+    return startsAfterRecord ? report.lastSerial() : entry.committedSerial();
+  }
+
+  private boolean isRestored(ChunkEntry entry) {
+    return context.read(view -> view.restores().isRestored(entry));
+  }
+
+  /**
+   * Re-examines reports that arrived while another entry was in flight, or before the seal of a
+   * restored chunk was logged.
+   */
   void adoptReportedSeal(ChunkEntry entry) {
-    if (entry.seal().isEmpty()
+    if ((entry.seal().isEmpty() || isRestored(entry))
         && !proposals.isInFlight(entry.handle())
         && !proposals.isPaused(entry.handle())) {
       context.replicas.of(entry.handle()).forEach(this::reported);

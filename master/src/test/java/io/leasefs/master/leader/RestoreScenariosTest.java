@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.AdminApi.Finding;
 import io.leasefs.common.api.AdminApi.Severity;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.api.Heartbeat.SettledCommand;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
@@ -104,6 +105,31 @@ class RestoreScenariosTest {
 
     assertThat(chunks()).containsExactly(first);
     assertThat(world.chunk(first).seal().orElseThrow().lengthBytes()).isEqualTo(40);
+  }
+
+  /** Simulation, seed 30002491. */
+  @Test
+  void adoptedVersionStartIsCommittedAtAMemberThatLearnsOfTheSealLater() {
+    ChunkHandle chunk = adoptUncommittedVersionStart(0);
+    commit(world.server("cs1").copy(chunk), 2);
+    world.pass(SECOND);
+    commit(world.server("cs2").copy(chunk), 1);
+    world.pass(SECOND);
+
+    assertThat(world.chunk(chunk).active().version()).isEqualTo(2);
+    assertThat(world.server("cs2").commands).contains(new SettledCommand(chunk, 2, 2));
+  }
+
+  @Test
+  void adoptedVersionStartIsCommittedAtAMemberThatHasAlreadyReportedTheSeal() {
+    ChunkHandle chunk = adoptUncommittedVersionStart(1);
+    world.server("cs2").reportsSeldom = true;
+    assertThat(world.server("cs2").commands).doesNotContain(new SettledCommand(chunk, 2, 2));
+    commit(world.server("cs1").copy(chunk), 2);
+    world.pass(5 * SECOND);
+
+    assertThat(world.chunk(chunk).active().version()).isEqualTo(2);
+    assertThat(world.server("cs2").commands).contains(new SettledCommand(chunk, 2, 2));
   }
 
   @Test
@@ -244,6 +270,32 @@ class RestoreScenariosTest {
     closed("/tail");
     world.get(world.client.concat(world.request(), FILE, List.of(FilePath.parse("/tail"))));
     return first;
+  }
+
+  /** Restores an open chunk whose replicas have a seal at serial 1 and start version 2 at 2. */
+  private ChunkHandle adoptUncommittedVersionStart(long committedSerial) {
+    ChunkHandle chunk = open("/f").last().orElseThrow().handle();
+    world.servers.values().forEach(server -> server.answersSeals = false);
+    change(
+        chunk,
+        replica -> {
+          replica.promised = 2;
+          replica.accepted = 2;
+          replica.lastSerial = 2;
+          replica.sealed = true;
+          commit(replica, committedSerial);
+        });
+    resume();
+    assertThat(world.chunk(chunk).isSealed()).isFalse();
+    return chunk;
+  }
+
+  private static void commit(Copy replica, long serial) {
+    replica.committedSerial = serial;
+    if (serial >= 1) {
+      replica.seal = Optional.of(new ChunkSeal(1, replica.length, 9));
+      replica.state = ReplicaState.SEALED;
+    }
   }
 
   private void change(ChunkHandle chunk, Consumer<Copy> change) {
