@@ -46,9 +46,8 @@ final class CacheWorkload {
     this.swarm = swarm;
     this.rules = world.cacheRules();
     this.random =
-        new SplitMixRandom(
-            seeds.nextLong()); // Consecutive seeds give overlapping streams. The checks read this
-    // clock from a master's task, which must not be paused by the read.
+        new SplitMixRandom(seeds.nextLong()); // Consecutive seeds give overlapping streams.
+    // The checks read this clock from a master's task, which must not be paused by the read.
     Clock clock =
         new Clock() {
           @Override
@@ -101,8 +100,10 @@ final class CacheWorkload {
   }
 
   private void lookUp(FilePath path) {
+    long misses = cache.misses();
     CompletableFuture<FileStatus> answer = cache.stat(path);
-    boolean hit = answer.isDone();
+    // A miss can be done too, if this task was paused until the master had replied.
+    boolean hit = answer.isDone() && cache.misses() == misses;
     lookups++;
     Futures.ignore(
         answer.whenComplete(
