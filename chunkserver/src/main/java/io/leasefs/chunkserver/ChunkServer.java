@@ -1,6 +1,6 @@
 package io.leasefs.chunkserver;
 
-import io.leasefs.chunkserver.copy.BlockMender;
+import io.leasefs.chunkserver.copy.BlockRepairer;
 import io.leasefs.chunkserver.copy.ChunkCopier;
 import io.leasefs.chunkserver.copy.CopySource;
 import io.leasefs.chunkserver.fault.Faults;
@@ -15,13 +15,13 @@ import io.leasefs.chunkserver.pipeline.Peers;
 import io.leasefs.chunkserver.read.BoundedExecutor;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.session.ClusterConnector;
+import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.session.MasterSession;
-import io.leasefs.chunkserver.session.News;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.session.SessionCore;
 import io.leasefs.chunkserver.session.SessionEvent;
-import io.leasefs.chunkserver.store.ReplicaContent;
 import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.FrameStream;
@@ -196,9 +196,9 @@ public final class ChunkServer implements ChunkApi {
             config.copyBytesPerSecond());
     ReplicaRepair repair =
         new ReplicaRepair(
-            context, table, new BlockMender(toPeers, edges.disk, edges.scheduler, edges.clock));
-    MasterOrders orders =
-        new MasterOrders(
+            context, table, new BlockRepairer(toPeers, edges.disk, edges.scheduler, edges.clock));
+    MasterCommands orders =
+        new MasterCommands(
             table,
             peers,
             copier,
@@ -287,7 +287,7 @@ public final class ChunkServer implements ChunkApi {
     }
   }
 
-  private void tellMaster(News news) {
+  private void tellMaster(HeartbeatUpdate news) {
     session.post(new SessionEvent.Told(news));
   }
 

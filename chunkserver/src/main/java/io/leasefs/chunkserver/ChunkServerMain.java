@@ -2,18 +2,16 @@ package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.fault.Faults;
 import io.leasefs.chunkserver.fault.FaultyDisk;
-import io.leasefs.chunkserver.fault.Harm;
+import io.leasefs.chunkserver.fault.ProcessFaults;
 import io.leasefs.chunkserver.session.ClusterConnector;
 import io.leasefs.chunkserver.session.KeyReceiver;
 import io.leasefs.chunkserver.session.RevocationUpdater;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
-import io.leasefs.chunkserver.store.WholeFile;
+import io.leasefs.chunkserver.store.directory.WholeFile;
 import io.leasefs.chunkserver.volume.DataDirectories;
 import io.leasefs.chunkserver.volume.KnownDisks;
 import io.leasefs.chunkserver.volume.VolumeSet;
-import io.leasefs.common.config.Config;
-import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.config.DataSize;
 import io.leasefs.common.config.LocalPaths;
 import io.leasefs.common.edge.Clock;
@@ -25,37 +23,39 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.common.rpc.Channels;
-import io.leasefs.common.rpc.ChunkServerEndpoint;
-import io.leasefs.common.rpc.DataServer;
-import io.leasefs.common.rpc.DirectPort;
-import io.leasefs.common.rpc.DirectReadSecurity;
-import io.leasefs.common.rpc.EventLoops;
-import io.leasefs.common.rpc.PayloadPool;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
-import io.leasefs.common.rpc.RpcService;
-import io.leasefs.common.rpc.ServerIdentity;
-import io.leasefs.common.rpc.Servers;
-import io.leasefs.common.rpc.Traffic;
+import io.leasefs.common.rpc.channel.Channels;
+import io.leasefs.common.rpc.channel.EventLoops;
+import io.leasefs.common.rpc.channel.Traffic;
 import io.leasefs.common.rpc.data.DataLoop;
 import io.leasefs.common.rpc.data.DataLoops;
-import io.leasefs.common.token.TokenVerifier;
+import io.leasefs.common.rpc.data.PayloadPool;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.clock.SystemClock;
+import io.leasefs.server.config.Config;
+import io.leasefs.server.config.ConfigKey;
 import io.leasefs.server.disk.DescriptorBudget;
 import io.leasefs.server.disk.DirectWriter;
 import io.leasefs.server.disk.HugePages;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
+import io.leasefs.server.rpc.ChunkServerEndpoint;
+import io.leasefs.server.rpc.DataServer;
+import io.leasefs.server.rpc.RpcService;
+import io.leasefs.server.rpc.ServerIdentity;
+import io.leasefs.server.rpc.Servers;
+import io.leasefs.server.rpc.direct.DirectPort;
+import io.leasefs.server.rpc.direct.DirectReadSecurity;
+import io.leasefs.server.security.TokenVerifier;
 import io.leasefs.server.start.Advertised;
-import io.leasefs.server.start.DataFolder;
+import io.leasefs.server.start.DataDirectory;
 import io.leasefs.server.start.OwnProcess;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.server.start.ServerProcess;
-import io.leasefs.server.threads.SecureChance;
+import io.leasefs.server.threads.SecureRandomSource;
 import io.leasefs.server.threads.ThreadPool;
 import io.leasefs.server.threads.TimerThread;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -200,7 +200,7 @@ public final class ChunkServerMain {
         known.withoutMissing(
             paths,
             ChunkServerMain::absolute,
-            DataFolder::isUnused,
+            DataDirectory::isUnused,
             config.find(REPLACE_DISK).orElse(List.of()));
     Map<Path, Directory> directories =
         DataDirectories.openEach(present, path -> lock(process, name, path, faults));
@@ -219,7 +219,7 @@ public final class ChunkServerMain {
     DataLoops dataLoops = new DataLoops("data", EVENT_LOOPS);
     process.onStop("data loops", dataLoops);
     PayloadPool.allocateLargeFrom(new HugePages(PayloadPool.LARGE_BYTES));
-    SecureChance chance = new SecureChance();
+    SecureRandomSource chance = new SecureRandomSource();
 
     String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
     ServerRecord record =
@@ -389,7 +389,7 @@ public final class ChunkServerMain {
   }
 
   /** A locked data directory; {@code disk} is {@code local} with any injected faults. */
-  private record Directory(DataFolder lock, Disk local, Disk disk) {
+  private record Directory(DataDirectory lock, Disk local, Disk disk) {
     @Override
     public String toString() {
       return lock.path().toString();
@@ -466,8 +466,8 @@ public final class ChunkServerMain {
 
   private static Directory lock(
       ServerProcess process, ServerId name, Path path, Optional<Faults> faults) throws IOException {
-    DataFolder lock =
-        DataFolder.open(
+    DataDirectory lock =
+        DataDirectory.open(
             path, "chunkserver", name.name(), process.config().find(ServerKeys.CLUSTER_ID));
     process.onStop("data directory", lock);
     Disk local = new LocalDisk(lock.path(), !process.config().get(CACHE_WRITES));
@@ -597,7 +597,7 @@ public final class ChunkServerMain {
   }
 
   /** Applies injected kill and freeze faults to this process. */
-  private record ToProcess(OwnProcess process) implements Harm {
+  private record ToProcess(OwnProcess process) implements ProcessFaults {
     @Override
     public void kill() {
       process.kill();

@@ -2,10 +2,10 @@ package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.copy.CopyTarget;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
-import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.ChunkInstall;
 import io.leasefs.chunkserver.store.ChunkStore;
-import io.leasefs.chunkserver.store.WholeChunk;
+import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
@@ -27,9 +27,9 @@ import java.util.function.Consumer;
 final class CopyReceiver implements CopyTarget.Factory {
   private final ReplicaTable table;
   private final VolumeSet volumes;
-  private final Consumer<News> news;
+  private final Consumer<HeartbeatUpdate> news;
 
-  CopyReceiver(ReplicaTable table, VolumeSet volumes, Consumer<News> news) {
+  CopyReceiver(ReplicaTable table, VolumeSet volumes, Consumer<HeartbeatUpdate> news) {
     this.table = table;
     this.volumes = volumes;
     this.news = news;
@@ -50,7 +50,7 @@ final class CopyReceiver implements CopyTarget.Factory {
       // Later commands name higher replica ids.
       boolean late = report.replica().value() >= replica.value();
       if (late || report.accepted() >= command.version()) {
-        news.accept(new News.Changed(report));
+        news.accept(new HeartbeatUpdate.Changed(report));
         throw new LeaseFsException(
             ErrorCode.ALREADY_EXISTS,
             "replica " + report.replica() + " of chunk " + chunk + " already exists");
@@ -149,7 +149,7 @@ final class CopyReceiver implements CopyTarget.Factory {
           .thenRunAsync(
               () ->
                   Optional.ofNullable(table.report(command.chunk()))
-                      .map(News.Changed::new)
+                      .map(HeartbeatUpdate.Changed::new)
                       .ifPresent(news),
               table.stripe(command.chunk()));
     }

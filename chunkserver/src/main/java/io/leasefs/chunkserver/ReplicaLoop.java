@@ -6,11 +6,11 @@ import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.replica.ReplicaImage;
-import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.ChunkStore;
-import io.leasefs.chunkserver.store.ReplicaContent;
-import io.leasefs.chunkserver.store.SealedReplica;
 import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.PeerMessage;
@@ -59,7 +59,7 @@ final class ReplicaLoop {
   record Context(
       ServerId self,
       BiConsumer<ServerId, PeerMessage> peers,
-      Consumer<News> news,
+      Consumer<HeartbeatUpdate> news,
       EventSink events,
       Clock clock,
       Scheduler scheduler,
@@ -343,11 +343,14 @@ final class ReplicaLoop {
       case ReplicaAction.Answer answer -> decided(answer.ticket(), answer);
       case ReplicaAction.ServeRead serve -> decided(serve.ticket(), serve);
       case ReplicaAction.RefuseRead refuse -> decided(refuse.ticket(), refuse);
-      case ReplicaAction.ReportSeal report -> tell(new News.Sealed(report.answer()));
-      case ReplicaAction.ReportVersionStarted report -> tell(new News.Started(report.started()));
-      case ReplicaAction.ReportFailedMember report -> tell(new News.Failed(report.failed()));
-      case ReplicaAction.ReportReplica report -> tell(new News.Changed(report.report()));
-      case ReplicaAction.ReleaseLease release -> tell(new News.Released(release.lease()));
+      case ReplicaAction.ReportSeal report -> tell(new HeartbeatUpdate.Sealed(report.answer()));
+      case ReplicaAction.ReportVersionStarted report ->
+          tell(new HeartbeatUpdate.Started(report.started()));
+      case ReplicaAction.ReportFailedMember report ->
+          tell(new HeartbeatUpdate.Failed(report.failed()));
+      case ReplicaAction.ReportReplica report -> tell(new HeartbeatUpdate.Changed(report.report()));
+      case ReplicaAction.ReleaseLease release ->
+          tell(new HeartbeatUpdate.Released(release.lease()));
       case ReplicaAction.Note note -> note(note, now);
     }
   }
@@ -380,7 +383,7 @@ final class ReplicaLoop {
     }
   }
 
-  private void tell(News news) {
+  private void tell(HeartbeatUpdate news) {
     context.news().accept(news);
   }
 

@@ -1,7 +1,7 @@
 package io.leasefs.chunkserver;
 
-import io.leasefs.chunkserver.copy.BlockMender;
-import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.copy.BlockRepairer;
+import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.edge.TransientDiskException;
@@ -24,9 +24,9 @@ final class ReplicaRepair {
 
   private final ReplicaLoop.Context context;
   private final ReplicaTable table;
-  private final BlockMender blocks;
+  private final BlockRepairer blocks;
 
-  ReplicaRepair(ReplicaLoop.Context context, ReplicaTable table, BlockMender blocks) {
+  ReplicaRepair(ReplicaLoop.Context context, ReplicaTable table, BlockRepairer blocks) {
     this.context = context;
     this.table = table;
     this.blocks = blocks;
@@ -99,7 +99,8 @@ final class ReplicaRepair {
         table.unload(loop);
         context
             .news()
-            .accept(new News.Changed(ReplicaTable.unreadableReport(chunk, loop.volume())));
+            .accept(
+                new HeartbeatUpdate.Changed(ReplicaTable.unreadableReport(chunk, loop.volume())));
       }
     }
   }

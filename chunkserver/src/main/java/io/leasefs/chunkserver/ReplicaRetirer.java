@@ -2,7 +2,7 @@ package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.replica.ReplicaImage;
-import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.StoredChunk;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
@@ -33,13 +33,13 @@ final class ReplicaRetirer {
 
   private final ReplicaTable table;
   private final Executor disk;
-  private final Consumer<News> news;
+  private final Consumer<HeartbeatUpdate> news;
 
   // Guarded by this.
   private final Set<ReplicaLoop> waiting = new LinkedHashSet<>();
   private final Set<ReplicaLoop> running = new HashSet<>();
 
-  ReplicaRetirer(ReplicaTable table, Executor disk, Consumer<News> news) {
+  ReplicaRetirer(ReplicaTable table, Executor disk, Consumer<HeartbeatUpdate> news) {
     this.table = table;
     this.disk = disk;
     this.news = news;
@@ -100,7 +100,9 @@ final class ReplicaRetirer {
       table.unload(loop);
     } else if (!loop.isClosed() && isUnavailable(loop)) {
       table.unload(loop);
-      Optional.ofNullable(table.report(loop.handle())).map(News.Changed::new).ifPresent(news);
+      Optional.ofNullable(table.report(loop.handle()))
+          .map(HeartbeatUpdate.Changed::new)
+          .ifPresent(news);
     }
     done(loop);
   }

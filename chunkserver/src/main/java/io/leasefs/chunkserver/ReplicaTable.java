@@ -2,11 +2,11 @@ package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.replica.ReplicaCore;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
-import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.ChunkStore;
-import io.leasefs.chunkserver.store.ReplicaContent;
-import io.leasefs.chunkserver.store.SealedReplica;
 import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.chunk.SealedReplica;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Heartbeat;
@@ -153,7 +153,7 @@ final class ReplicaTable {
     }
     ReplicaLoop loop = start(volumes.get(sealed.report().disk()), sealed, restore(sealed));
     if (loop.report().state() == Heartbeat.ReplicaState.DAMAGED) {
-      context.news().accept(new News.Changed(loop.report()));
+      context.news().accept(new HeartbeatUpdate.Changed(loop.report()));
     }
     loop.between(
         () -> {
@@ -335,7 +335,7 @@ final class ReplicaTable {
       ChunkStore volume = volumes.get(member.get().disk());
       StoredChunk stored = volume.create(spec, member.get().replica(), certainty);
       ReplicaLoop loop = start(volume, stored, ReplicaCore.born(stored.image(), terms));
-      context.news().accept(new News.Born(loop.report()));
+      context.news().accept(new HeartbeatUpdate.Born(loop.report()));
       return loop;
     } catch (IOException | LeaseFsException e) {
       logger.error("chunk cannot be created chunk={} reason=\"{}\"", chunk, e.toString());
@@ -346,7 +346,7 @@ final class ReplicaTable {
   /** Starts a replica that has just been copied or reopened, and reports it to the master. */
   void adopt(ChunkStore volume, StoredChunk stored) {
     ReplicaLoop loop = start(volume, stored, ReplicaCore.restarted(stored.image(), terms));
-    context.news().accept(new News.Changed(loop.report()));
+    context.news().accept(new HeartbeatUpdate.Changed(loop.report()));
   }
 
   private ReplicaLoop start(ChunkStore volume, ReplicaContent content, ReplicaCore core) {
@@ -382,14 +382,14 @@ final class ReplicaTable {
     ReplicaReport report = report(chunk);
     if (report == null || applies(command, report)) {
       delete(chunk, command.replica());
-      context.news().accept(new News.Gone(chunk, command.replica()));
+      context.news().accept(new HeartbeatUpdate.Gone(chunk, command.replica()));
     } else {
       logger.info(
           "delete command is out of date chunk={} replica={} highestVersion={}",
           chunk,
           command.replica(),
           command.highestVersion());
-      context.news().accept(new News.Changed(report));
+      context.news().accept(new HeartbeatUpdate.Changed(report));
     }
   }
 

@@ -1,9 +1,9 @@
 package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.pipeline.FlightBudget;
-import io.leasefs.chunkserver.session.News;
+import io.leasefs.chunkserver.session.HeartbeatUpdate;
 import io.leasefs.chunkserver.store.ChunkStore;
-import io.leasefs.chunkserver.store.WholeChunk;
+import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.SmallFiles;
@@ -35,7 +35,7 @@ final class SmallChunkReceiver {
   private final ReplicaTable table;
   private final VolumeSet volumes;
   private final FlightBudget budget;
-  private final Consumer<News> news;
+  private final Consumer<HeartbeatUpdate> news;
   private final Clock clock;
 
   // Guarded by this.
@@ -47,7 +47,7 @@ final class SmallChunkReceiver {
       VolumeSet volumes,
       FlightBudget budget,
       Clock clock,
-      Consumer<News> news) {
+      Consumer<HeartbeatUpdate> news) {
     this.clock = clock;
     this.table = table;
     this.volumes = volumes;
@@ -100,8 +100,8 @@ final class SmallChunkReceiver {
       // Marking the last report as urgent sends the others too.
       news.accept(
           urgent && i == reports.size() - 1
-              ? new News.Changed(reports.get(i))
-              : new News.Born(reports.get(i)));
+              ? new HeartbeatUpdate.Changed(reports.get(i))
+              : new HeartbeatUpdate.Born(reports.get(i)));
     }
   }
 

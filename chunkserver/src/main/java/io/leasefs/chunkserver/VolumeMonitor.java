@@ -2,8 +2,8 @@ package io.leasefs.chunkserver;
 
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.store.ChunkStore;
-import io.leasefs.chunkserver.store.ReplicaContent;
 import io.leasefs.chunkserver.store.Scrubber;
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.EventKind;

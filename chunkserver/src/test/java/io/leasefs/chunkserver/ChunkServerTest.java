@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.chunkserver.fault.Faults;
-import io.leasefs.chunkserver.fault.Harm;
+import io.leasefs.chunkserver.fault.ProcessFaults;
 import io.leasefs.chunkserver.session.ServerRecord;
 import io.leasefs.chunkserver.store.ChunkStore;
 import io.leasefs.chunkserver.volume.VolumeSet;
@@ -1351,7 +1351,7 @@ class ChunkServerTest {
     Faults own =
         new Faults(
             Optional.of(
-                new Harm() {
+                new ProcessFaults() {
                   @Override
                   public void kill() {
                     harm.add("kill");

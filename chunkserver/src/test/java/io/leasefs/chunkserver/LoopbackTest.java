@@ -28,14 +28,14 @@ import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.common.rpc.Channels;
-import io.leasefs.common.rpc.ChunkServerEndpoint;
-import io.leasefs.common.rpc.PayloadPool;
 import io.leasefs.common.rpc.RemoteChunkServer;
-import io.leasefs.common.rpc.Servers;
+import io.leasefs.common.rpc.channel.Channels;
+import io.leasefs.common.rpc.data.PayloadPool;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLog;
-import io.leasefs.server.threads.SecureChance;
+import io.leasefs.server.rpc.ChunkServerEndpoint;
+import io.leasefs.server.rpc.Servers;
+import io.leasefs.server.threads.SecureRandomSource;
 import io.leasefs.server.threads.ThreadPool;
 import io.leasefs.server.threads.TimerThread;
 import java.io.IOException;
@@ -117,7 +117,7 @@ class LoopbackTest {
                 tasks -> tasks.forEach(Runnable::run),
                 timer,
                 clock,
-                new SecureChance(),
+                new SecureRandomSource(),
                 "boot",
                 100,
                 4));
@@ -131,7 +131,7 @@ class LoopbackTest {
                 pool,
                 disk,
                 heartbeat,
-                new SecureChance(),
+                new SecureRandomSource(),
                 (peer, address) -> new RemoteChunkServer(peers, address, 5_000_000_000L),
                 address -> master,
                 PayloadPool::release),

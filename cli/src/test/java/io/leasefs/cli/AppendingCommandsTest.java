@@ -7,7 +7,6 @@ import io.leasefs.cli.command.Streams;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.client.fake.MemoryCluster;
-import io.leasefs.client.fake.MemoryServers;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;

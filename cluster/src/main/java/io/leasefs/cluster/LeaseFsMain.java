@@ -38,10 +38,10 @@ public final class LeaseFsMain {
         Group.SERVICES, "chunkserver", "io.leasefs.cluster.cli.ServiceCommand$ChunkServerCommand");
     catalogue.add(Group.SERVICES, "mini", "io.leasefs.cluster.cli.MiniCommand");
     catalogue.add(Group.TOOLS, "certs", "io.leasefs.cluster.cli.CertsCommand");
-    catalogue.add(Group.TOOLS, "demo", "io.leasefs.cluster.cli.DemoCommand");
-    catalogue.add(Group.TOOLS, "simulate", "io.leasefs.cluster.cli.SimulateCommand");
-    catalogue.add(Group.TOOLS, "torture", "io.leasefs.cluster.cli.TortureCommand");
-    catalogue.add(Group.TOOLS, "bench", "io.leasefs.cluster.cli.BenchCommand");
+    catalogue.add(Group.TOOLS, "demo", "io.leasefs.tools.cli.DemoCommand");
+    catalogue.add(Group.TOOLS, "simulate", "io.leasefs.tools.cli.SimulateCommand");
+    catalogue.add(Group.TOOLS, "torture", "io.leasefs.tools.cli.TortureCommand");
+    catalogue.add(Group.TOOLS, "bench", "io.leasefs.tools.cli.BenchCommand");
     return new Cli(catalogue, streams);
   }
 

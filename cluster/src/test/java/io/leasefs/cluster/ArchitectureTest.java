@@ -44,6 +44,10 @@ class ArchitectureTest {
   private static final String[] EDGES = {
     "io.leasefs.server..",
     "io.leasefs.cluster..",
+    "io.leasefs.tools..",
+    "io.leasefs.s3..",
+    "io.leasefs.fuse..",
+    "io.leasefs.client.nio..",
     "io.leasefs.simulator..",
     "io.leasefs.testkit..",
     "io.leasefs.cli..",
@@ -173,6 +177,17 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .haveNameMatching(MAIN);
+
+  /** Rule 8: only the replicated state changes its tables; other code reads it through a view. */
+  @ArchTest
+  static final ArchRule onlyTheStateUsesItsTables =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("..master.state..")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching(
+              ".*\\.master\\.state\\..*\\.(Namespace|Inode|Inode(Table|Tree)|(Chunk|Session|Writer)Table)");
 
   private static boolean asksTheMachine(JavaCall<?> call) {
     String name = call.getTarget().getName();

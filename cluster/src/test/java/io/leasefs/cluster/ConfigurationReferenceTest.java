@@ -3,8 +3,8 @@ package io.leasefs.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.chunkserver.ChunkServerMain;
-import io.leasefs.common.config.ConfigKey;
-import io.leasefs.common.config.ConfigReader;
+import io.leasefs.server.config.ConfigKey;
+import io.leasefs.server.config.ConfigReader;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.server.start.ServerProcess;
 import java.lang.reflect.Method;

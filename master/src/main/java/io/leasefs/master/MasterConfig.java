@@ -1,7 +1,5 @@
 package io.leasefs.master;
 
-import io.leasefs.common.config.Config;
-import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.config.DataSize;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -10,6 +8,8 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.ratis.RatisSettings;
+import io.leasefs.server.config.Config;
+import io.leasefs.server.config.ConfigKey;
 import io.leasefs.server.start.ServerKeys;
 import java.time.Duration;
 import java.util.HashSet;

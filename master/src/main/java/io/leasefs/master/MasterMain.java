@@ -1,17 +1,12 @@
 package io.leasefs.master;
 
 import io.leasefs.common.api.AdminApi;
-import io.leasefs.common.config.Config;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
-import io.leasefs.common.rpc.MasterGroupServer;
-import io.leasefs.common.rpc.MasterServer;
-import io.leasefs.common.rpc.Servers;
-import io.leasefs.common.token.TokenSigner;
 import io.leasefs.master.cache.CacheMetrics;
 import io.leasefs.master.leader.HeapLimit;
 import io.leasefs.master.lock.LockMetrics;
@@ -28,17 +23,22 @@ import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.admin.MasterPlugin;
 import io.leasefs.server.clock.SystemClock;
+import io.leasefs.server.config.Config;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
 import io.leasefs.server.events.EventLog;
 import io.leasefs.server.events.ReassignmentLog;
 import io.leasefs.server.metrics.ClusterMetrics;
 import io.leasefs.server.metrics.EventMetrics;
+import io.leasefs.server.rpc.MasterGroupServer;
+import io.leasefs.server.rpc.MasterServer;
+import io.leasefs.server.rpc.Servers;
+import io.leasefs.server.security.TokenSigner;
 import io.leasefs.server.start.Advertised;
-import io.leasefs.server.start.DataFolder;
+import io.leasefs.server.start.DataDirectory;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.server.start.ServerProcess;
-import io.leasefs.server.threads.SecureChance;
+import io.leasefs.server.threads.SecureRandomSource;
 import io.leasefs.server.threads.SerialThread;
 import io.leasefs.server.threads.TimerThread;
 import io.micrometer.core.instrument.Gauge;
@@ -91,8 +91,8 @@ public final class MasterMain {
     List<String> hosts = new ArrayList<>(Advertised.hosts(config, MasterConfig.LISTEN));
     mine.peers().map(peers -> peers.get(mine.self())).ifPresent(own -> hosts.add(own.host()));
     process.checkTls(mine.self(), List.of(config.get(MasterConfig.LISTEN), raft.listen()), hosts);
-    DataFolder folder =
-        DataFolder.open(data, "master", mine.self().name(), config.find(ServerKeys.CLUSTER_ID));
+    DataDirectory folder =
+        DataDirectory.open(data, "master", mine.self().name(), config.find(ServerKeys.CLUSTER_ID));
     process.onStop("folder", folder);
 
     Optional<Path> backup = config.find(MasterConfig.RESTORE).map(Path::of);
@@ -102,7 +102,7 @@ public final class MasterMain {
     checkLogExists(folder, raft);
     RatisOperationLog.cutTornTail(raft);
     // Used only if this master becomes the first leader of a new cluster.
-    String proposedCluster = folder.cluster().orElseGet(DataFolder::newClusterId);
+    String proposedCluster = folder.cluster().orElseGet(DataDirectory::newClusterId);
 
     Clock clock = ServerKeys.clock(config, SystemClock.grantor());
     EventLines lines = new EventLines(new LocalDisk(data).open(EVENTS, true));
@@ -152,7 +152,7 @@ public final class MasterMain {
             clock,
             control,
             timers,
-            new SecureChance(),
+            new SecureRandomSource(),
             log,
             state,
             events,
@@ -163,7 +163,7 @@ public final class MasterMain {
                     _ ->
                         new TokenSigner(
                             config.get(MasterConfig.TOKEN_TTL).toNanos(),
-                            new SecureChance(),
+                            new SecureRandomSource(),
                             clock::nanos)));
 
     Servers servers = new Servers("master", NETWORK_THREADS);
@@ -236,7 +236,7 @@ public final class MasterMain {
    * The log directory is created before the event file, and the log before the first event. A
    * member of a group may start with an empty log directory, because the leader refills it.
    */
-  private static void checkLogExists(DataFolder folder, RatisSettings raft) throws IOException {
+  private static void checkLogExists(DataDirectory folder, RatisSettings raft) throws IOException {
     Path logDirectory = raft.folder();
     Path events = folder.path().resolve(EVENTS);
     if (LogDirectory.hasLog(logDirectory)) {

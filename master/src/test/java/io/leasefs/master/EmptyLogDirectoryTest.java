@@ -3,7 +3,7 @@ package io.leasefs.master;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasefs.server.start.DataFolder;
+import io.leasefs.server.start.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +16,7 @@ class EmptyLogDirectoryTest {
   @Test
   void singleMasterDoesNotCreateANewLogOnAnUnmountedDisk(@TempDir Path root) throws IOException {
     Path data = root.resolve("data");
-    DataFolder.open(data, "master", "master1", Optional.of("c1")).close();
+    DataDirectory.open(data, "master", "master1", Optional.of("c1")).close();
     Files.writeString(data.resolve("events.jsonl"), "{}\n");
     Path mountPoint = Files.createDirectory(root.resolve("disk"));
     Files.createSymbolicLink(data.resolve("log"), mountPoint);

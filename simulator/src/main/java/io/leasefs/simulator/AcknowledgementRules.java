@@ -9,7 +9,7 @@ import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.ClusterView.Version;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -4,7 +4,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.state.SessionEntry;
+import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import io.leasefs.simulator.Swarm.Fault;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

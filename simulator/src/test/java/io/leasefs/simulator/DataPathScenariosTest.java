@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.Durability;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
 import io.leasefs.simulator.SimulatedWorld.ChunkNode;

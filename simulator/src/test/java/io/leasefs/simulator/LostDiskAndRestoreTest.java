@@ -4,7 +4,7 @@ import static io.leasefs.simulator.Script.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.AdminApi;
-import io.leasefs.master.state.ServerEntry;
+import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import org.junit.jupiter.api.AfterEach;

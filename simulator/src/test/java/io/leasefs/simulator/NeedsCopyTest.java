@@ -22,7 +22,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import io.leasefs.simulator.disk.SimulatedDisk.Operation;
 import java.util.EnumSet;

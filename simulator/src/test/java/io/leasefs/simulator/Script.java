@@ -24,7 +24,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -10,7 +10,7 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.Durability;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
 import io.leasefs.simulator.SimulatedWorld.ChunkNode;

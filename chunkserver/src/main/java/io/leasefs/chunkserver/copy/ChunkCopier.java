@@ -2,7 +2,7 @@ package io.leasefs.chunkserver.copy;
 
 import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
-import io.leasefs.chunkserver.store.SnapshotCodec;
+import io.leasefs.chunkserver.store.journal.SnapshotCodec;
 import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyPart;
 import io.leasefs.common.api.ChunkApi.CopyRequest;

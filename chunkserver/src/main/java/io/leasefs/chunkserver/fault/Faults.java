@@ -60,7 +60,7 @@ public final class Faults {
   /** Run after every {@code heal} command. */
   private final CopyOnWriteArraySet<Runnable> healListeners = new CopyOnWriteArraySet<>();
 
-  private final Optional<Harm> processFaults;
+  private final Optional<ProcessFaults> processFaults;
   private volatile long diskDelayNanos;
   private volatile boolean diskFull;
 
@@ -70,7 +70,7 @@ public final class Faults {
   }
 
   /** For a server that may kill or freeze its process through {@code processFaults}, if present. */
-  public Faults(Optional<Harm> processFaults) {
+  public Faults(Optional<ProcessFaults> processFaults) {
     this.processFaults = processFaults;
   }
 
@@ -92,7 +92,7 @@ public final class Faults {
     }
   }
 
-  private Harm processFaults() {
+  private ProcessFaults processFaults() {
     return processFaults.orElseThrow(
         () ->
             new LeaseFsException(

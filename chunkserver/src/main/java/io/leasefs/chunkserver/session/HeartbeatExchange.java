@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class HeartbeatExchange {
   private static final long NOT_SENT = Long.MAX_VALUE;
 
-  private record Subject(Class<? extends News> kind, Object about) {}
+  private record Subject(Class<? extends HeartbeatUpdate> kind, Object about) {}
 
   private final Registrant self;
   private final LogPosition log;
@@ -52,7 +52,7 @@ final class HeartbeatExchange {
 
   void sessionStarted() {
     // Failed members were reported under leases of the previous session.
-    recoveryNews.removeIf(subject -> subject.kind == News.Failed.class);
+    recoveryNews.removeIf(subject -> subject.kind == HeartbeatUpdate.Failed.class);
     listLeases();
   }
 
@@ -67,20 +67,20 @@ final class HeartbeatExchange {
     sendSoon = true;
   }
 
-  void add(News news, @Nullable HeldLeases leases) {
+  void add(HeartbeatUpdate news, @Nullable HeldLeases leases) {
     switch (news) {
-      case News.Born created -> replicas.present(created.report(), news);
-      case News.Changed changed -> replicas.present(changed.report(), news);
-      case News.Gone gone -> replicas.gone(gone);
-      case News.Released released -> release(leases, released.lease());
-      case News.Sealed sealed -> addRecoveryNews(news, sealed.answer().chunk());
-      case News.Started started -> addRecoveryNews(news, started.started().chunk());
-      case News.Failed(Heartbeat.FailedMember failed) ->
+      case HeartbeatUpdate.Born created -> replicas.present(created.report(), news);
+      case HeartbeatUpdate.Changed changed -> replicas.present(changed.report(), news);
+      case HeartbeatUpdate.Gone gone -> replicas.gone(gone);
+      case HeartbeatUpdate.Released released -> release(leases, released.lease());
+      case HeartbeatUpdate.Sealed sealed -> addRecoveryNews(news, sealed.answer().chunk());
+      case HeartbeatUpdate.Started started -> addRecoveryNews(news, started.started().chunk());
+      case HeartbeatUpdate.Failed(Heartbeat.FailedMember failed) ->
           addRecoveryNews(news, List.of(failed.chunk(), failed.version(), failed.member()));
     }
   }
 
-  private void addRecoveryNews(News news, Object about) {
+  private void addRecoveryNews(HeartbeatUpdate news, Object about) {
     recoveryNews.add(new Subject(news.getClass(), about), news);
   }
 
@@ -135,7 +135,7 @@ final class HeartbeatExchange {
     sendSoon = false;
     listSequence = Math.min(listSequence, sequence);
     HeldLeases.Told leaseReport = leases.sending(sequence, now);
-    List<News> news = recoveryNews.take(sequence);
+    List<HeartbeatUpdate> news = recoveryNews.take(sequence);
     ReplicaReporter.Batch batch = replicas.take(sequence);
     return new Heartbeat.Request(
         self.clusterId(),
@@ -148,9 +148,9 @@ final class HeartbeatExchange {
         listDue ? Optional.of(leases.heldInFull()) : Optional.empty(),
         leaseReport.released(),
         leaseReport.revocationsAcknowledged(),
-        select(news, News.Sealed.class, News.Sealed::answer),
-        select(news, News.Started.class, News.Started::started),
-        select(news, News.Failed.class, News.Failed::failed),
+        select(news, HeartbeatUpdate.Sealed.class, HeartbeatUpdate.Sealed::answer),
+        select(news, HeartbeatUpdate.Started.class, HeartbeatUpdate.Started::started),
+        select(news, HeartbeatUpdate.Failed.class, HeartbeatUpdate.Failed::failed),
         false,
         batch.changed(),
         batch.gone(),
@@ -163,7 +163,8 @@ final class HeartbeatExchange {
         deadWatermark);
   }
 
-  private static <N, T> List<T> select(List<News> news, Class<N> kind, Function<N, T> content) {
+  private static <N, T> List<T> select(
+      List<HeartbeatUpdate> news, Class<N> kind, Function<N, T> content) {
     return news.stream().filter(kind::isInstance).map(kind::cast).map(content).toList();
   }
 

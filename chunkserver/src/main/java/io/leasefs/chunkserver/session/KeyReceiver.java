@@ -3,7 +3,7 @@ package io.leasefs.chunkserver.session;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
-import io.leasefs.common.token.TokenVerifier;
+import io.leasefs.server.security.TokenVerifier;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 

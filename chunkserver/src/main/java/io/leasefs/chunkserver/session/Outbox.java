@@ -13,16 +13,16 @@ import java.util.function.Predicate;
 final class Outbox<K> {
   static final int BATCH = 1000;
 
-  private record Sent(News news, long firstSequence) {}
+  private record Sent(HeartbeatUpdate news, long firstSequence) {}
 
-  private final LinkedHashMap<K, News> queued = new LinkedHashMap<>();
+  private final LinkedHashMap<K, HeartbeatUpdate> queued = new LinkedHashMap<>();
   private final Map<K, Sent> sent = new LinkedHashMap<>();
   private boolean urgent;
 
-  void add(K subject, News news) {
+  void add(K subject, HeartbeatUpdate news) {
     sent.remove(subject);
     queued.put(subject, news);
-    urgent |= !(news instanceof News.Born);
+    urgent |= !(news instanceof HeartbeatUpdate.Born);
   }
 
   int size() {
@@ -35,9 +35,9 @@ final class Outbox<K> {
   }
 
   /** The items for the heartbeat with this sequence number. */
-  List<News> take(long sequence) {
+  List<HeartbeatUpdate> take(long sequence) {
     while (sent.size() < BATCH && !queued.isEmpty()) {
-      Map.Entry<K, News> next = queued.pollFirstEntry();
+      Map.Entry<K, HeartbeatUpdate> next = queued.pollFirstEntry();
       sent.put(next.getKey(), new Sent(next.getValue(), sequence));
     }
     urgent = urgent && !queued.isEmpty();

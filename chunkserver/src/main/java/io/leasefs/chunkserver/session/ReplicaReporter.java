@@ -44,17 +44,17 @@ final class ReplicaReporter {
     this.ordinalSeen = ordinalSeen;
   }
 
-  void present(ReplicaReport report, News news) {
+  void present(ReplicaReport report, HeartbeatUpdate news) {
     observe(report);
     enqueue(report.spec().handle(), news);
   }
 
-  void gone(News.Gone gone) {
+  void gone(HeartbeatUpdate.Gone gone) {
     open.remove(gone.chunk());
     enqueue(gone.chunk(), gone);
   }
 
-  private void enqueue(ChunkHandle chunk, News news) {
+  private void enqueue(ChunkHandle chunk, HeartbeatUpdate news) {
     changes.add(chunk, news);
     if (changes.size() > MAX_BACKLOG) {
       changes.removeIf(any -> true);
@@ -86,11 +86,11 @@ final class ReplicaReporter {
   Batch take(long sequence) {
     List<ReplicaReport> changed = new ArrayList<>();
     List<ChunkHandle> gone = new ArrayList<>();
-    for (News news : changes.take(sequence)) {
+    for (HeartbeatUpdate news : changes.take(sequence)) {
       switch (news) {
-        case News.Born created -> changed.add(created.report());
-        case News.Changed change -> changed.add(change.report());
-        case News.Gone deleted -> gone.add(deleted.chunk());
+        case HeartbeatUpdate.Born created -> changed.add(created.report());
+        case HeartbeatUpdate.Changed change -> changed.add(change.report());
+        case HeartbeatUpdate.Gone deleted -> gone.add(deleted.chunk());
         default -> throw new IllegalStateException("not a replica change: " + news);
       }
     }

@@ -6,7 +6,7 @@ import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.IdentityApi.RevocationList;
 import io.leasefs.common.api.Registration;
 import io.leasefs.common.edge.Clock;
-import io.leasefs.common.security.AccessControl;
+import io.leasefs.server.security.AccessControl;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 

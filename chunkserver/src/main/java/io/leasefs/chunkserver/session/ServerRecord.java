@@ -1,6 +1,6 @@
 package io.leasefs.chunkserver.session;
 
-import io.leasefs.chunkserver.store.WholeFile;
+import io.leasefs.chunkserver.store.directory.WholeFile;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;

@@ -73,7 +73,7 @@ public sealed interface SessionEvent {
   record Woken() implements SessionEvent {}
 
   /** An update to send to the master. */
-  record Told(News news) implements SessionEvent {}
+  record Told(HeartbeatUpdate news) implements SessionEvent {}
 
   /** The state of the disks, for the next heartbeat. */
   record Disks(List<Heartbeat.DiskReport> disks) implements SessionEvent {}

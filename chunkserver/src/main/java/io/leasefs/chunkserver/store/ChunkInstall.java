@@ -1,8 +1,11 @@
 package io.leasefs.chunkserver.store;
 
-import static io.leasefs.chunkserver.store.BlockTable.BLOCK;
+import static io.leasefs.chunkserver.store.journal.BlockTable.BLOCK;
 
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.store.journal.BlockTable;
+import io.leasefs.chunkserver.store.journal.Fragments;
+import io.leasefs.chunkserver.store.journal.JournalHeader;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.error.ErrorCode;

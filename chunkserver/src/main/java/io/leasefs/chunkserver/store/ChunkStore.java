@@ -5,6 +5,17 @@ import io.leasefs.chunkserver.pack.PackRecord;
 import io.leasefs.chunkserver.pack.PackStore;
 import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.store.chunk.WholeChunk;
+import io.leasefs.chunkserver.store.directory.ChunkNames;
+import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.chunkserver.store.directory.DiskHealth;
+import io.leasefs.chunkserver.store.directory.DiskRecord;
+import io.leasefs.chunkserver.store.directory.Incarnation;
+import io.leasefs.chunkserver.store.journal.BlockTable;
+import io.leasefs.chunkserver.store.journal.JournalHeader;
+import io.leasefs.chunkserver.store.journal.UnreadableJournalException;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
@@ -53,9 +64,6 @@ public final class ChunkStore {
    * The content of a sealed chunk of up to this size is packed; a larger one keeps its data file.
    */
   public static final int MAX_PACKED_BYTES = 256 << 10;
-
-  /** Below this much free space a disk reports that it is full. */
-  static final long RESERVE_BYTES = 64 << 20;
 
   private static final long IDLE_NANOS = 10_000_000_000L;
 
@@ -112,7 +120,7 @@ public final class ChunkStore {
   public record Unreadable(ChunkHandle handle, String why) {}
 
   private final Surroundings with;
-  private final OpenFiles openFiles;
+  private final DescriptorCache openFiles;
   private final DiskRecord record;
   private final DiskHealth health;
   private final ReplicaFiles files;
@@ -126,7 +134,7 @@ public final class ChunkStore {
 
   private ChunkStore(Surroundings with) throws IOException {
     this.with = with;
-    this.openFiles = new OpenFiles(with.disk(), with.openFiles());
+    this.openFiles = new DescriptorCache(with.disk(), with.openFiles());
     this.record = new DiskRecord(with.disk(), with.bootId(), with.random());
     this.health = new DiskHealth(with.disk(), diskId());
     this.files = new ReplicaFiles(with, openFiles, record);

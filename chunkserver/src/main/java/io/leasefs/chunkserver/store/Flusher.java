@@ -3,7 +3,8 @@ package io.leasefs.chunkserver.store;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.pack.PackStore;
-import io.leasefs.chunkserver.store.ActionQueue.Extent;
+import io.leasefs.chunkserver.store.chunk.ActionQueue.Extent;
+import io.leasefs.chunkserver.store.directory.DescriptorCache;
 import java.io.IOException;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -21,7 +22,7 @@ final class Flusher {
 
   private static final long INTERVAL_NANOS = 4_000_000_000L;
 
-  private final OpenFiles openFiles;
+  private final DescriptorCache openFiles;
   private final PackStore packs;
   private final Supplier<List<StoredChunk>> chunks;
   private final Executor executor;
@@ -32,7 +33,7 @@ final class Flusher {
   private boolean flushing;
 
   Flusher(
-      OpenFiles openFiles,
+      DescriptorCache openFiles,
       PackStore packs,
       Supplier<List<StoredChunk>> chunks,
       Executor executor,

@@ -1,5 +1,6 @@
 package io.leasefs.chunkserver.store;
 
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;

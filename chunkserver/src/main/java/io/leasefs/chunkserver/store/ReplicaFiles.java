@@ -1,9 +1,20 @@
 package io.leasefs.chunkserver.store;
 
 import io.leasefs.chunkserver.replica.ReplicaImage;
-import io.leasefs.chunkserver.store.JournalRecord.Checkpoint;
-import io.leasefs.chunkserver.store.JournalRecord.Promised;
-import io.leasefs.chunkserver.store.JournalRecord.Standing;
+import io.leasefs.chunkserver.store.chunk.ActionQueue;
+import io.leasefs.chunkserver.store.chunk.ChunkFile;
+import io.leasefs.chunkserver.store.chunk.Recovery;
+import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.store.directory.ChunkNames;
+import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.chunkserver.store.directory.DiskRecord;
+import io.leasefs.chunkserver.store.journal.BlockTable;
+import io.leasefs.chunkserver.store.journal.ChunkContent;
+import io.leasefs.chunkserver.store.journal.Journal;
+import io.leasefs.chunkserver.store.journal.JournalHeader;
+import io.leasefs.chunkserver.store.journal.JournalRecord.Checkpoint;
+import io.leasefs.chunkserver.store.journal.JournalRecord.Promised;
+import io.leasefs.chunkserver.store.journal.JournalRecord.Standing;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.edge.Disk;
@@ -21,12 +32,12 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaFiles {
   private final ChunkStore.Surroundings with;
   private final Disk disk;
-  private final OpenFiles openFiles;
+  private final DescriptorCache openFiles;
   private final DiskRecord record;
   private final ForceQueue forces;
   private final BufferPool scratchPool = BufferPool.direct(64 << 10, 64);
 
-  ReplicaFiles(ChunkStore.Surroundings with, OpenFiles openFiles, DiskRecord record) {
+  ReplicaFiles(ChunkStore.Surroundings with, DescriptorCache openFiles, DiskRecord record) {
     this.with = with;
     this.disk = with.disk();
     this.openFiles = openFiles;
@@ -49,7 +60,7 @@ final class ReplicaFiles {
       file.namesNotForced();
       return stored(image, file, false);
     } catch (IOException e) {
-      OpenFiles.closeQuietly(data);
+      DescriptorCache.closeQuietly(data);
       throw e;
     }
   }
@@ -64,7 +75,7 @@ final class ReplicaFiles {
       try {
         return Journal.create(file, header(image));
       } catch (IOException e) {
-        OpenFiles.closeQuietly(file);
+        DescriptorCache.closeQuietly(file);
         throw e;
       }
     }

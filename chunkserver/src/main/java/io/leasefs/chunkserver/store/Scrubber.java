@@ -2,6 +2,8 @@ package io.leasefs.chunkserver.store;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.model.ChunkHandle;
 import java.io.IOException;

@@ -1,7 +1,10 @@
 package io.leasefs.chunkserver.store;
 
-import static io.leasefs.chunkserver.store.BlockTable.BLOCK;
+import static io.leasefs.chunkserver.store.journal.BlockTable.BLOCK;
 
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.checksum.Checksums;

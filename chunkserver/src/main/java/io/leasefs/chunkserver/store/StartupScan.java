@@ -2,6 +2,13 @@ package io.leasefs.chunkserver.store;
 
 import io.leasefs.chunkserver.pack.PackEntry;
 import io.leasefs.chunkserver.pack.PackStore;
+import io.leasefs.chunkserver.store.chunk.Readmission;
+import io.leasefs.chunkserver.store.directory.ChunkNames;
+import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.chunkserver.store.directory.DiskRecord;
+import io.leasefs.chunkserver.store.journal.Journal;
+import io.leasefs.chunkserver.store.journal.JournalCodec;
+import io.leasefs.chunkserver.store.journal.UnreadableJournalException;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.DiskFullException;
@@ -39,13 +46,17 @@ final class StartupScan {
   final Map<ChunkHandle, String> unreadable = new ConcurrentSkipListMap<>();
 
   private final Disk disk;
-  private final OpenFiles openFiles;
+  private final DescriptorCache openFiles;
   private final ReplicaFiles files;
   private final DiskRecord record;
   private final PackStore packs;
 
   StartupScan(
-      Disk disk, OpenFiles openFiles, ReplicaFiles files, DiskRecord record, PackStore packs) {
+      Disk disk,
+      DescriptorCache openFiles,
+      ReplicaFiles files,
+      DiskRecord record,
+      PackStore packs) {
     this.disk = disk;
     this.openFiles = openFiles;
     this.files = files;

@@ -1,10 +1,16 @@
 package io.leasefs.chunkserver.store;
 
-import static io.leasefs.chunkserver.store.BlockTable.BLOCK;
+import static io.leasefs.chunkserver.store.journal.BlockTable.BLOCK;
 
 import io.leasefs.chunkserver.pack.PackRecord;
 import io.leasefs.chunkserver.replica.ReplicaImage;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.store.chunk.ActionQueue;
+import io.leasefs.chunkserver.store.chunk.ChunkFile;
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.chunkserver.store.journal.CorruptBlockException;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -133,8 +139,8 @@ public final class StoredChunk implements ReplicaContent {
   /** Drops all queued actions and closes the files. */
   void close() {
     queue.stop();
-    OpenFiles.closeQuietly(file.data());
-    OpenFiles.closeQuietly(file.journal().file());
+    DescriptorCache.closeQuietly(file.data());
+    DescriptorCache.closeQuietly(file.journal().file());
   }
 
   ChunkFile file() {

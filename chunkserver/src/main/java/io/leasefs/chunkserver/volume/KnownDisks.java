@@ -2,7 +2,7 @@ package io.leasefs.chunkserver.volume;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.chunkserver.store.WholeFile;
+import io.leasefs.chunkserver.store.directory.WholeFile;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;

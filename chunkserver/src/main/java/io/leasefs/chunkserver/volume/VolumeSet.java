@@ -2,8 +2,8 @@ package io.leasefs.chunkserver.volume;
 
 import io.leasefs.chunkserver.session.IncarnationStore;
 import io.leasefs.chunkserver.store.ChunkStore;
-import io.leasefs.chunkserver.store.Incarnation;
-import io.leasefs.chunkserver.store.SealedReplica;
+import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.store.directory.Incarnation;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.edge.TransientDiskException;
 import io.leasefs.common.error.ErrorCode;

@@ -234,7 +234,7 @@ class SessionCoreTest {
   void newsGoOutAtOnceAndAreRepeatedUntilARequestThatHadThemIsAnswered() {
     connect();
     now += 50 * MILLI;
-    step(new SessionEvent.Told(new News.Released(new LeaseName(CHUNK, 4))));
+    step(new SessionEvent.Told(new HeartbeatUpdate.Released(new LeaseName(CHUNK, 4))));
     assertThat(lastSent().released()).containsExactly(new LeaseName(CHUNK, 4));
 
     pass(200);
@@ -249,7 +249,7 @@ class SessionCoreTest {
     connect();
     pass(200);
     Heartbeat.Request before = lastSent();
-    step(new SessionEvent.Told(new News.Released(new LeaseName(CHUNK, 4))));
+    step(new SessionEvent.Told(new HeartbeatUpdate.Released(new LeaseName(CHUNK, 4))));
     pass(3);
     assertThat(lastSent().released()).hasSize(1);
     step(
@@ -629,8 +629,8 @@ class SessionCoreTest {
     assertThat(lastSent().highestOrdinal()).as("the session's").isEqualTo(40);
     appliedOrdinal = 50;
     answer(Status.OK);
-    step(new SessionEvent.Told(new News.Changed(copy(60, 61))));
-    step(new SessionEvent.Told(new News.Changed(copy(90, 0)))); // only its name says so
+    step(new SessionEvent.Told(new HeartbeatUpdate.Changed(copy(60, 61))));
+    step(new SessionEvent.Told(new HeartbeatUpdate.Changed(copy(90, 0)))); // only its name says so
     pass(10);
     assertThat(lastSent().highestOrdinal()).isEqualTo(61);
   }
@@ -657,7 +657,7 @@ class SessionCoreTest {
     answer(Status.OK);
     long sent = all(SessionAction.Send.class).size();
 
-    step(new SessionEvent.Told(new News.Born(copy(60, 60))));
+    step(new SessionEvent.Told(new HeartbeatUpdate.Born(copy(60, 60))));
     pass(20);
     assertThat(all(SessionAction.Send.class)).hasSize((int) sent);
 
@@ -669,8 +669,8 @@ class SessionCoreTest {
   @Test
   void copyThatWasMadeAnewIsNotToldToBeGone() {
     connect();
-    step(new SessionEvent.Told(new News.Gone(new ChunkHandle(60), new ReplicaId(60))));
-    step(new SessionEvent.Told(new News.Changed(copy(60, 75))));
+    step(new SessionEvent.Told(new HeartbeatUpdate.Gone(new ChunkHandle(60), new ReplicaId(60))));
+    step(new SessionEvent.Told(new HeartbeatUpdate.Changed(copy(60, 75))));
     pass(10);
 
     assertThat(lastSent().replicas()).containsExactly(copy(60, 75));
@@ -682,7 +682,7 @@ class SessionCoreTest {
     connect();
     int before = all(SessionAction.Send.class).size();
     for (int chunk = 1; chunk <= 50; chunk++) {
-      step(new SessionEvent.Told(new News.Changed(copy(chunk, chunk))));
+      step(new SessionEvent.Told(new HeartbeatUpdate.Changed(copy(chunk, chunk))));
       pass(3);
     }
     assertThat(all(SessionAction.Send.class)).hasSize(before + HeartbeatPacer.WINDOW);

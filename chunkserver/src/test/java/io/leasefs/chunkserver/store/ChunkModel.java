@@ -16,25 +16,25 @@ import java.util.Optional;
 import java.util.Random;
 
 /** What a chunk ought to be: its records and, by them, its bytes after every serial. */
-final class ChunkModel {
+public final class ChunkModel {
   final List<Mutation> records = new ArrayList<>();
   private final Random random;
   private long version = 1;
   long committed;
 
-  ChunkModel(Random random) {
+  public ChunkModel(Random random) {
     this.random = random;
   }
 
-  long lastSerial() {
+  public long lastSerial() {
     return records.size();
   }
 
-  long length() {
+  public long length() {
     return records.isEmpty() ? 0 : records.get(records.size() - 1).chunkLength();
   }
 
-  long lengthAt(long serial) {
+  public long lengthAt(long serial) {
     return serial == 0 ? 0 : records.get((int) serial - 1).chunkLength();
   }
 
@@ -71,7 +71,7 @@ final class ChunkModel {
     return bytes;
   }
 
-  Mutation add(MutationKind kind, long offset, byte[] payload) {
+  public Mutation add(MutationKind kind, long offset, byte[] payload) {
     long length =
         switch (kind) {
           case APPEND -> length() + payload.length;
@@ -106,7 +106,7 @@ final class ChunkModel {
   }
 
   /** The bytes right after a serial. */
-  byte[] contentAt(long serial) {
+  public byte[] contentAt(long serial) {
     byte[] content = new byte[0];
     for (Mutation record : records.subList(0, (int) serial)) {
       switch (record.kind()) {

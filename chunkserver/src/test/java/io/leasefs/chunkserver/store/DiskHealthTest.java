@@ -2,6 +2,8 @@ package io.leasefs.chunkserver.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.chunkserver.store.directory.ChunkNames;
+import io.leasefs.chunkserver.store.directory.DiskHealth;
 import io.leasefs.common.api.Heartbeat.DiskReport;
 import io.leasefs.common.edge.Disk;
 import io.leasefs.common.edge.TransientDiskException;

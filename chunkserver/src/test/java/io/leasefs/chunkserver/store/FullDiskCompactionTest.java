@@ -3,6 +3,8 @@ package io.leasefs.chunkserver.store;
 import static io.leasefs.chunkserver.store.Samples.assertHolds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.chunkserver.store.chunk.WholeChunk;
+import io.leasefs.chunkserver.store.directory.WholeFile;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.List;

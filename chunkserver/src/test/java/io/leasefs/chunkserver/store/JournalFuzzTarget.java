@@ -1,10 +1,15 @@
 package io.leasefs.chunkserver.store;
 
-import static io.leasefs.chunkserver.store.JournalCodec.PREFIX;
-import static io.leasefs.chunkserver.store.JournalCodec.RECORDS_AT;
-import static io.leasefs.chunkserver.store.JournalCodec.SECTOR;
+import static io.leasefs.chunkserver.store.journal.JournalCodec.PREFIX;
+import static io.leasefs.chunkserver.store.journal.JournalCodec.RECORDS_AT;
+import static io.leasefs.chunkserver.store.journal.JournalCodec.SECTOR;
 
 import io.leasefs.chunkserver.replica.ReplicaAction;
+import io.leasefs.chunkserver.store.chunk.Recovery;
+import io.leasefs.chunkserver.store.directory.ChunkNames;
+import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.chunkserver.store.journal.JournalCodec;
+import io.leasefs.chunkserver.store.journal.JournalRecord;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Mutation;
 import io.leasefs.common.api.MutationKind;
@@ -106,7 +111,8 @@ public final class JournalFuzzTarget implements Supplier<List<byte[]>>, Consumer
       disk.open(NAMES.journal(), true).write(journal(input), 0);
       disk.open(NAMES.data(), true).write(ByteBuffer.allocate(64), 0);
       var _ =
-          new Recovery(disk, new OpenFiles(disk, 16), NAMES.handle(), (input[0] & 1) != 0, null)
+          new Recovery(
+                  disk, new DescriptorCache(disk, 16), NAMES.handle(), (input[0] & 1) != 0, null)
               .open();
     } catch (IOException unreadable) {
       // Start-up handles this for each replica.

@@ -3,6 +3,9 @@ package io.leasefs.chunkserver.store;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.chunk.WholeChunk;
+import io.leasefs.chunkserver.store.journal.BlockTable;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.model.ChunkHandle;

@@ -9,6 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.chunkserver.replica.ReplicaAction;
 import io.leasefs.chunkserver.replica.ReplicaImage;
+import io.leasefs.chunkserver.store.chunk.ReplicaContent;
+import io.leasefs.chunkserver.store.chunk.SealedReplica;
+import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.common.edge.DiskFullException;
 import io.leasefs.common.model.ChunkHandle;
 import java.io.IOException;

@@ -6,6 +6,8 @@ import static io.leasefs.chunkserver.store.Samples.chunks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.chunkserver.store.chunk.WholeChunk;
+import io.leasefs.chunkserver.store.directory.Incarnation;
 import io.leasefs.chunkserver.volume.VolumeSet;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.model.ChunkHandle;

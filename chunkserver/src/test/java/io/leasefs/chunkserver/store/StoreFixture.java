@@ -16,10 +16,10 @@ import java.util.PriorityQueue;
 import java.util.Random;
 
 /** A store on a simulated disk, run by hand: nothing happens but in {@link #runAll}. */
-final class StoreFixture {
+public final class StoreFixture {
   private record Timer(long at, long number, Runnable task) {}
 
-  final SimulatedDisk disk;
+  public final SimulatedDisk disk;
   final List<ReplicaEvent> events = new ArrayList<>();
   String bootId = "boot-1";
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
@@ -53,18 +53,18 @@ final class StoreFixture {
         return () -> timers.remove(timer);
       };
 
-  StoreFixture(long seed) {
+  public StoreFixture(long seed) {
     disk = new SimulatedDisk(seed, 1L << 30);
     random = new Random(seed);
   }
 
   /** Starts a store on whatever the disk has now. */
-  ChunkStore open() throws IOException {
+  public ChunkStore open() throws IOException {
     return open(disk);
   }
 
   /** Likewise, through a wrapper of the disk. */
-  ChunkStore open(Disk through) throws IOException {
+  public ChunkStore open(Disk through) throws IOException {
     tasks.clear();
     timers.clear();
     events.clear();
@@ -83,25 +83,25 @@ final class StoreFixture {
   }
 
   /** The chunk, whose events are collected here. */
-  StoredChunk chunk(ChunkStore store, ChunkHandle handle) {
+  public StoredChunk chunk(ChunkStore store, ChunkHandle handle) {
     StoredChunk chunk = store.chunk(handle).orElseThrow();
     chunk.queue().tell(events::add);
     runAll();
     return chunk;
   }
 
-  void submit(StoredChunk chunk, DiskAction... actions) {
+  public void submit(StoredChunk chunk, DiskAction... actions) {
     chunk.queue().submit(List.of(actions));
   }
 
-  void runAll() {
+  public void runAll() {
     while (runOne()) {
       // until nothing is left
     }
   }
 
   /** One task; false where there is none. */
-  boolean runOne() {
+  public boolean runOne() {
     Runnable task = tasks.poll();
     if (task != null) {
       task.run();
@@ -118,7 +118,7 @@ final class StoreFixture {
   }
 
   /** The highest id that was told as done. */
-  long doneThrough() {
+  public long doneThrough() {
     long done = 0;
     for (ReplicaEvent event : events) {
       if (event instanceof ReplicaEvent.DiskDone told) {
@@ -129,7 +129,7 @@ final class StoreFixture {
   }
 
   /** The power fails; another kernel comes up. */
-  void cutPower() {
+  public void cutPower() {
     disk.cutPower();
     bootId = bootId + "'";
   }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.leasefs.chunkserver.replica.ReplicaAction.Append;
 import io.leasefs.chunkserver.replica.ReplicaAction.Commit;
 import io.leasefs.chunkserver.replica.ReplicaAction.Compact;
+import io.leasefs.chunkserver.store.directory.ChunkNames;
+import io.leasefs.chunkserver.store.directory.DiskState;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.edge.TransientDiskException;

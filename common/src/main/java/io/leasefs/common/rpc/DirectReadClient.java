@@ -4,6 +4,8 @@ import io.grpc.Status;
 import io.leasefs.common.api.DirectReads;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.channel.Channels;
+import io.leasefs.common.rpc.channel.DirectOffer;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.io.IOException;
@@ -31,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  */
 public final class DirectReadClient implements DirectReads, AutoCloseable {
-  static final int MAX_CONNECTIONS = 32;
+  public static final int MAX_CONNECTIONS = 32;
 
   private static final Logger log = LoggerFactory.getLogger(DirectReadClient.class);
 
@@ -183,7 +185,7 @@ public final class DirectReadClient implements DirectReads, AutoCloseable {
   }
 
   /** Closes the connections that were not used since the last sweep. */
-  synchronized void sweep() {
+  public synchronized void sweep() {
     sweepScheduled = false;
     for (Loan loan : Stream.concat(active.stream(), returned.stream()).toList()) {
       if (loan.used && !closed) {

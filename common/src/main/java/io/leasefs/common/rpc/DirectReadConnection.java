@@ -4,6 +4,7 @@ import io.leasefs.common.api.DirectReads.AccessTokens;
 import io.leasefs.common.api.DirectReads.ChunkRange;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.rpc.data.DirectReadFormat;
 import io.leasefs.common.rpc.tls.TlsChannel;
 import java.io.EOFException;
 import java.io.IOException;
@@ -27,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * A client's socket for direct reads. Read-ahead waits in the kernel's socket buffers. Used by one
  * thread at a time, except that any thread may close it.
  */
-final class DirectReadConnection implements AutoCloseable {
+public final class DirectReadConnection implements AutoCloseable {
   /** Small enough to stay in the CPU's cache between receiving, verifying and copying. */
-  static final int BUFFER_BYTES = 4 * Frame.PIECE + DirectReadFormat.HEADER_BYTES;
+  public static final int BUFFER_BYTES = 4 * Frame.PIECE + DirectReadFormat.HEADER_BYTES;
 
   private static final int BLOCK = Frame.PIECE;
 
@@ -79,7 +80,7 @@ final class DirectReadConnection implements AutoCloseable {
   }
 
   /** Uses TLS unless the engine is null. */
-  DirectReadConnection(byte[] token, ByteBuffer buffer, @Nullable SSLEngine engine)
+  public DirectReadConnection(byte[] token, ByteBuffer buffer, @Nullable SSLEngine engine)
       throws IOException {
     this.token = token;
     this.buffer = buffer;
@@ -110,7 +111,8 @@ final class DirectReadConnection implements AutoCloseable {
   }
 
   /** Prepares to read a range, connecting first if this is a new connection. */
-  void begin(InetSocketAddress address, ChunkRange range, long silenceNanos) throws IOException {
+  public void begin(InetSocketAddress address, ChunkRange range, long silenceNanos)
+      throws IOException {
     timeoutNanos = silenceNanos;
     if (!socket.isConnected()) {
       connect(address);
@@ -154,7 +156,7 @@ final class DirectReadConnection implements AutoCloseable {
   }
 
   /** See {@link io.leasefs.common.api.DirectReads.RangeReader#read}. */
-  void read(ChunkRange range, AccessTokens tokens, ByteBuffer target, long readAheadBytes)
+  public void read(ChunkRange range, AccessTokens tokens, ByteBuffer target, long readAheadBytes)
       throws IOException {
     long end = Math.min(range.end(), Math.max(position, range.offset()) + target.remaining());
     while (position < end) {

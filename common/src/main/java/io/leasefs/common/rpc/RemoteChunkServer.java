@@ -7,6 +7,14 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.channel.Channels;
+import io.leasefs.common.rpc.channel.ClientStream;
+import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.CallHeaders;
+import io.leasefs.common.rpc.codec.ChunkCodec;
+import io.leasefs.common.rpc.codec.ChunkMethods;
+import io.leasefs.common.rpc.codec.Envelope;
+import io.leasefs.common.rpc.table.ChunkRpcs;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.CopyHeaderProto;
@@ -23,7 +31,7 @@ import java.util.function.Consumer;
  * A client of one chunkserver. Thread-safe; never blocks. Futures and callbacks complete on network
  * threads.
  *
- * <p>A payload may be reused as soon as {@code send} returns; for received payloads, see {@link
+ * <p>A payload may be reused as soon as {@code send} returns; for received payloads, see {@code
  * PayloadPool}. The reason for a broken stream starts with {@code reset:} (the process or its port
  * is gone), {@code timeout:}, {@code refused: CODE:} or {@code closed:}.
  */
@@ -43,7 +51,7 @@ public final class RemoteChunkServer implements ChunkRpcs {
     Metadata callee = null;
     if (!InetAddresses.isInetAddress(address.host()) && !address.host().equals("localhost")) {
       callee = new Metadata();
-      callee.put(ServerIdentity.HOST, address.host());
+      callee.put(CallHeaders.HOST, address.host());
     }
     this.calls =
         new RemoteCalls(
@@ -63,9 +71,9 @@ public final class RemoteChunkServer implements ChunkRpcs {
       ServerId server,
       String cluster) {
     Metadata callee = new Metadata();
-    callee.put(ServerIdentity.SERVER, ServerIdentity.encode(server.name()));
+    callee.put(CallHeaders.SERVER, CallHeaders.encode(server.name()));
     if (!cluster.isEmpty()) {
-      callee.put(ServerIdentity.CLUSTER, ServerIdentity.encode(cluster));
+      callee.put(CallHeaders.CLUSTER, CallHeaders.encode(cluster));
     }
     this.calls =
         new RemoteCalls(

@@ -3,6 +3,15 @@ package io.leasefs.common.rpc;
 import io.grpc.Metadata;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.rpc.channel.Channels;
+import io.leasefs.common.rpc.channel.ClientStream;
+import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.CallHeaders;
+import io.leasefs.common.rpc.codec.ClusterCodec;
+import io.leasefs.common.rpc.table.AdminRpcs;
+import io.leasefs.common.rpc.table.ClusterRpcs;
+import io.leasefs.common.rpc.table.LockRpcs;
+import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
 import io.leasefs.proto.v1.HeartbeatRequest;
@@ -35,7 +44,7 @@ public final class RemoteMaster implements MasterRpcs, LockRpcs, AdminRpcs, Clus
     Metadata headers = null;
     if (staleLookups) {
       headers = new Metadata();
-      headers.put(MasterGroupServer.STALE_OK, "true");
+      headers.put(CallHeaders.STALE_OK, "true");
     }
     this.calls =
         new RemoteCalls(

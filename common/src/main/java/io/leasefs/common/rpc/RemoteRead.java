@@ -9,6 +9,11 @@ import io.grpc.Status;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.Envelope;
+import io.leasefs.common.rpc.codec.Methods;
+import io.leasefs.common.rpc.codec.StatusMapper;
+import io.leasefs.common.rpc.data.PayloadPool;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -65,8 +70,7 @@ final class RemoteRead<P, E, H extends MessageLite> extends ClientCall.Listener<
       Function<Envelope<H>, Optional<P>> part,
       Function<H, E> end) {
     ClientCall<Q, Envelope<H>> call = calls.streamingCall(method, CallOptions.DEFAULT);
-    RemoteRead<P, E, H> read =
-        new RemoteRead<>(calls, RemoteCalls.name(method), call, sink, part, end);
+    RemoteRead<P, E, H> read = new RemoteRead<>(calls, Methods.name(method), call, sink, part, end);
     read.lastNanos = System.nanoTime();
     sink.onReady(read::pull);
     call.start(read, new Metadata());

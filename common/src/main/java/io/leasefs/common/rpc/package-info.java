@@ -1,6 +1,5 @@
 /**
- * Clients and servers for the APIs of {@code common.api}, over gRPC and the chunkservers' direct
- * ports. Callbacks run on network threads and must not block.
+ * Clients for the APIs of {@code common.api}. Callbacks run on network threads and must not block.
  */
 @NullMarked
 package io.leasefs.common.rpc;

@@ -1,5 +1,8 @@
 package io.leasefs.common.security;
 
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerId;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -40,6 +43,17 @@ public final class Caller {
       work.run();
     } finally {
       CURRENT.set(previous);
+    }
+  }
+
+  /** Fails with PERMISSION if a message names a sender other than the current caller. */
+  public static void checkSender(String server) {
+    Identity caller = current().orElse(null);
+    if (caller != null && !caller.name().equals(server)) {
+      throw new LeaseFsException(
+          ErrorCode.PERMISSION,
+          caller + " may not act as " + new ServerId(server),
+          "give each server a certificate with its own name");
     }
   }
 }

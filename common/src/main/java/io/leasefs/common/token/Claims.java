@@ -17,14 +17,14 @@ import javax.crypto.spec.SecretKeySpec;
  *
  * @param marginNanos how long before its key the token expires; no wall clocks are compared
  */
-record Claims(long keyId, long marginNanos, byte access, Range chunks, long session) {
+public record Claims(long keyId, long marginNanos, byte access, Range chunks, long session) {
   private static final String ALGORITHM = "HmacSHA256";
   private static final int FIELD_BYTES = 4 * Long.BYTES + 1 + Integer.BYTES;
   private static final int BYTES = FIELD_BYTES + 32;
   private static final int CHARS = BYTES / 3 * 4;
 
   /** Reads a token without verifying it; empty if it is malformed. */
-  static Optional<Claims> parse(String text) {
+  public static Optional<Claims> parse(String text) {
     if (text.length() != CHARS) {
       return Optional.empty();
     }
@@ -43,18 +43,18 @@ record Claims(long keyId, long marginNanos, byte access, Range chunks, long sess
   }
 
   @SuppressWarnings("EnumOrdinal") // Access documents that its order is fixed
-  static byte accessOf(Request request) {
+  public static byte accessOf(Request request) {
     return (byte) request.access().ordinal();
   }
 
-  boolean allow(Request request) {
+  public boolean allow(Request request) {
     return access == accessOf(request)
         && chunks.contains(request.chunk())
         && session == request.session();
   }
 
   /** Returns the token's text. */
-  String sign(String secret, String holder) {
+  public String sign(String secret, String holder) {
     ByteBuffer out =
         ByteBuffer.allocate(BYTES)
             .putLong(keyId)

@@ -3,8 +3,8 @@ package io.leasefs.master.gc;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.master.log.Operation.ForgetClients;
-import io.leasefs.master.state.ClientEntry;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayDeque;
 

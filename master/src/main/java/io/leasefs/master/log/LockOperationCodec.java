@@ -1,7 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.model.SessionId;
-import io.leasefs.common.rpc.LockCodec;
+import io.leasefs.common.rpc.codec.LockCodec;
 import io.leasefs.common.security.Identity;
 import io.leasefs.proto.v1.ChangeLocksProto;
 import io.leasefs.proto.v1.LockChangeProto;

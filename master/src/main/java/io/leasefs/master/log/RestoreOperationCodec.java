@@ -1,7 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.rpc.ProtoCodec;
+import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.proto.v1.OperationProto;
 import java.util.Optional;
 

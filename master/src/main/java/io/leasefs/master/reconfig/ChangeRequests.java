@@ -5,7 +5,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.lease.Reconfiguration;
 import io.leasefs.master.log.Operation.BeginChange;
 import io.leasefs.master.log.Operation.ChangeReason;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import java.util.HashMap;

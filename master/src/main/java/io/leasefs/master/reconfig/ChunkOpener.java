@@ -2,8 +2,8 @@ package io.leasefs.master.reconfig;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.log.Operation.ChangeReason;
-import io.leasefs.master.state.ChunkEntry;
-import io.leasefs.master.state.MoveCount;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.MoveCount;
 import io.leasefs.master.term.LeaderContext;
 import java.util.Optional;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.leasefs.master.reconfig;
 
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayList;
 import java.util.List;

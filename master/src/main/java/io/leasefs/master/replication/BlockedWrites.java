@@ -7,7 +7,7 @@ import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaFacts;
 import io.leasefs.master.reconfig.Reconfigurator;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
 import java.util.List;
 import java.util.Map;

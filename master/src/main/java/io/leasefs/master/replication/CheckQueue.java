@@ -2,7 +2,7 @@ package io.leasefs.master.replication;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.ChunkSet;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayList;

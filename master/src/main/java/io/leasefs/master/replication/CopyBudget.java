@@ -3,7 +3,7 @@ package io.leasefs.master.replication;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

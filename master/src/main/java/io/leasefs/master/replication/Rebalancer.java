@@ -13,7 +13,7 @@ import io.leasefs.master.placement.BalancePlan.Move;
 import io.leasefs.master.placement.BalancePlan.Node;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.placement.Shares;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ReplicaPlacer;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import io.leasefs.master.placement.PlacementPolicy.Candidate;
 import io.leasefs.master.replication.ReplicationPlanner.Copy;
 import io.leasefs.master.replication.ReplicationPlanner.Facts;
 import io.leasefs.master.replication.ReplicationPlanner.Health;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.ReplicaPlacer;
 import java.util.List;

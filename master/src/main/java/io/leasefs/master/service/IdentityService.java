@@ -4,7 +4,6 @@ import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.security.AccessControl;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
@@ -12,6 +11,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.term.StateReads;
+import io.leasefs.server.security.AccessControl;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 

@@ -3,7 +3,7 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.Registration;
-import io.leasefs.common.token.TokenSigner;
+import io.leasefs.server.security.TokenSigner;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 

@@ -10,8 +10,8 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.OperationResult.Reserved;
-import io.leasefs.master.state.FileAccess;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.namespace.FileAccess;
 import java.util.Optional;
 
 /** Decides who gets which access token. */

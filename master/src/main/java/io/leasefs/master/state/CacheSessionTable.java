@@ -5,6 +5,8 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSource;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

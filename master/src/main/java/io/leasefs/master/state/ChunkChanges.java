@@ -31,11 +31,18 @@ import io.leasefs.master.log.Operation.Seed;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Ordered;
 import io.leasefs.master.log.OperationResult.Value;
-import io.leasefs.master.state.ChunkEntry.Learner;
-import io.leasefs.master.state.ChunkEntry.Lease;
-import io.leasefs.master.state.ChunkEntry.Pending;
-import io.leasefs.master.state.ChunkEntry.Step;
-import io.leasefs.master.state.FileEntry.Place;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry.Learner;
+import io.leasefs.master.state.chunk.ChunkEntry.Lease;
+import io.leasefs.master.state.chunk.ChunkEntry.Pending;
+import io.leasefs.master.state.chunk.ChunkEntry.Step;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.FileEntry.Place;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.session.ServerEntry;
+import io.leasefs.master.state.session.SessionEntry;
+import io.leasefs.master.state.session.SessionTable;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -614,49 +621,5 @@ final class ChunkChanges {
 
   private static LeaseFsException stale(ChunkEntry chunk, String why) {
     return new LeaseFsException(ErrorCode.STALE_VERSION, "chunk " + chunk.handle() + ": " + why);
-  }
-
-  /** Checks the invariants of a single entry. */
-  static void check(ChunkEntry chunk) {
-    Configuration active = chunk.active();
-    require(!active.members().isEmpty(), chunk, "has no member");
-    require(active.version() <= chunk.lastVersion(), chunk, "active above last version");
-    require(
-        active.members().stream().map(Member::server).distinct().count() == active.members().size(),
-        chunk,
-        "two members at one server");
-    chunk
-        .pending()
-        .ifPresent(
-            pending -> {
-              require(pending.version() == chunk.lastVersion(), chunk, "pending is not the last");
-              require(pending.version() > active.version(), chunk, "pending below active");
-              require(pending.step() == Step.BEGUN || pending.seed().isPresent(), chunk, "no seed");
-              require(
-                  !chunk.isSealed() || pending.reason() == ChangeReason.REOPEN,
-                  chunk,
-                  "sealed, but changing");
-            });
-    chunk
-        .lease()
-        .ifPresent(
-            lease -> {
-              require(lease.version() <= active.version(), chunk, "lease above active");
-              require(!chunk.isSealed() || lease.revoked(), chunk, "sealed, but leased");
-            });
-    require(
-        active.primary().isEmpty() || active.primary().equals(chunk.lease().map(Lease::server)),
-        chunk,
-        "primary without lease");
-    require(!chunk.isSealed() || active.primary().isEmpty(), chunk, "sealed with a primary");
-    for (Learner learner : chunk.learners()) {
-      require(!active.members().contains(learner.member()), chunk, "learner is a member");
-    }
-  }
-
-  private static void require(boolean holds, ChunkEntry chunk, String what) {
-    if (!holds) {
-      throw new IllegalStateException("chunk " + chunk.handle() + " " + what + ": " + chunk);
-    }
   }
 }

@@ -29,9 +29,16 @@ import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Opened;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.log.OperationResult.Value;
-import io.leasefs.master.state.ChunkEntry.Step;
-import io.leasefs.master.state.FileEntry.Opening;
-import io.leasefs.master.state.FileEntry.Place;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry.Step;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.namespace.FileEntry.Opening;
+import io.leasefs.master.state.namespace.FileEntry.Place;
+import io.leasefs.master.state.namespace.FileReads;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.WriterTable;
 import java.util.Optional;
 
 /**

@@ -9,6 +9,8 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSource;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -2,6 +2,9 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Namespace;
 import java.util.Arrays;
 
 /**

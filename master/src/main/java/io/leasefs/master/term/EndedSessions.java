@@ -1,8 +1,8 @@
 package io.leasefs.master.term;
 
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.state.SessionEntry;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.session.SessionEntry;
 import java.util.List;
 
 /** Tells chunkservers which sessions have ended: all up to a watermark, except listed live ones. */

@@ -9,7 +9,7 @@ import io.leasefs.master.cluster.ServerRegistry.Server;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.placement.PlacementPolicy;
 import io.leasefs.master.placement.PlacementPolicy.Candidate;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -9,7 +9,7 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.master.state.ServerEntry;
+import io.leasefs.master.state.session.ServerEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -30,7 +30,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.BeginChange;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.log.OperationLog.Role;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;

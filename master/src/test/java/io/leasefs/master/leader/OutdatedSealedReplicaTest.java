@@ -8,7 +8,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Member;
 import io.leasefs.master.leader.World.Copy;
 import io.leasefs.master.leader.World.FakeServer;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

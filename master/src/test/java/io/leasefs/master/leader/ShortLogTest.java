@@ -22,7 +22,7 @@ import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.master.leader.World.Copy;
 import io.leasefs.master.leader.World.FakeServer;
-import io.leasefs.master.state.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

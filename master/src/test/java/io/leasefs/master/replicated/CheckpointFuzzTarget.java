@@ -5,7 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.log.RandomOperations;
 import io.leasefs.master.state.MetadataState;
-import io.leasefs.master.state.StateSnapshot;
+import io.leasefs.master.state.format.StateSnapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -6,6 +6,8 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.RandomOperations;
 import io.leasefs.master.replicated.Checkpoint;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.session.ServerEntry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

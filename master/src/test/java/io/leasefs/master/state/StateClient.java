@@ -22,6 +22,7 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.namespace.FileAccess;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;

@@ -7,7 +7,6 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
-import io.leasefs.common.rpc.ListenerExtension;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

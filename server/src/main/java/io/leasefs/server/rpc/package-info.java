@@ -1,4 +1,4 @@
-/** What every gRPC listener of a server offers: health, reflection and metrics. */
+/** Serves the APIs of {@code common.api}. Handlers run on network threads and must not block. */
 @NullMarked
 package io.leasefs.server.rpc;
 

@@ -1,11 +1,11 @@
 package io.leasefs.server.start;
 
-import io.leasefs.common.config.Config;
-import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.server.config.Config;
+import io.leasefs.server.config.ConfigKey;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

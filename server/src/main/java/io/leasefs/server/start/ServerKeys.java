@@ -2,14 +2,14 @@ package io.leasefs.server.start;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
-import io.leasefs.common.config.Config;
-import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.server.admin.AdminServer;
-import io.leasefs.server.clock.BentClock;
+import io.leasefs.server.clock.SkewedClock;
+import io.leasefs.server.config.Config;
+import io.leasefs.server.config.ConfigKey;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -127,7 +127,7 @@ public final class ServerKeys {
           "fault.drift, fault.wall: this server does not allow faults",
           "add --allow-faults, or remove these settings");
     }
-    return new BentClock(real, driftPpm, wallSeconds * 1_000);
+    return new SkewedClock(real, driftPpm, wallSeconds * 1_000);
   }
 
   /** The first listener, which defaults to loopback. */

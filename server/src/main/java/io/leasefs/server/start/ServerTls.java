@@ -1,7 +1,5 @@
 package io.leasefs.server.start;
 
-import io.leasefs.common.config.Config;
-import io.leasefs.common.config.ConfigKey;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -10,6 +8,8 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
+import io.leasefs.server.config.Config;
+import io.leasefs.server.config.ConfigKey;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.file.Path;

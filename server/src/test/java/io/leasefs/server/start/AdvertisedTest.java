@@ -3,11 +3,11 @@ package io.leasefs.server.start;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasefs.common.config.Config;
-import io.leasefs.common.config.ConfigKey;
-import io.leasefs.common.config.ConfigReader;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.server.config.Config;
+import io.leasefs.server.config.ConfigKey;
+import io.leasefs.server.config.ConfigReader;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.leasefs.server.start;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.leasefs.common.security.AuditEvent;
+import io.leasefs.server.security.AuditEvent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package io.leasefs.server.start;
 
-import io.leasefs.common.config.ConfigKey;
 import io.leasefs.server.admin.AdminServer;
 import io.leasefs.server.admin.Health;
+import io.leasefs.server.config.ConfigKey;
 import io.leasefs.server.threads.TimerThread;
 import java.security.Security;
 import java.util.List;
@@ -25,8 +25,9 @@ final class SampleServer {
   }
 
   private static void start(ServerProcess process) {
-    DataFolder folder =
-        DataFolder.open(process.config().get(ServerKeys.DATA), "sample", "one", Optional.empty());
+    DataDirectory folder =
+        DataDirectory.open(
+            process.config().get(ServerKeys.DATA), "sample", "one", Optional.empty());
     process.onStop("folder", folder);
     AdminServer admin = process.startAdmin(List.of(), () -> new Health(true, "serving", Map.of()));
     if (process.config().get(CRASH)) {

@@ -35,7 +35,7 @@ public final class DataFormat {
     /** Shows that the sender is alive. It has no reply. */
     PING(5);
 
-    final int code;
+    public final int code;
 
     PacketType(int code) {
       this.code = code;

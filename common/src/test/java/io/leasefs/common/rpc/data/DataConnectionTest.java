@@ -1,8 +1,8 @@
 package io.leasefs.common.rpc.data;
 
+import static io.leasefs.common.fixture.PacketChecker.packet;
 import static io.leasefs.common.rpc.data.DataConnection.PING_TICKS;
 import static io.leasefs.common.rpc.data.DataConnection.SILENT_TICKS;
-import static io.leasefs.common.rpc.data.PacketChecker.packet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.rpc.data.DataFormat.PacketType;

@@ -1,12 +1,14 @@
 package io.leasefs.common.rpc.data;
 
+import static io.leasefs.common.fixture.PacketChecker.join;
+import static io.leasefs.common.fixture.PacketChecker.packet;
+import static io.leasefs.common.fixture.PacketChecker.prefix;
 import static io.leasefs.common.rpc.data.DataFormat.MAX_PACKET_BYTES;
-import static io.leasefs.common.rpc.data.PacketChecker.join;
-import static io.leasefs.common.rpc.data.PacketChecker.packet;
-import static io.leasefs.common.rpc.data.PacketChecker.prefix;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.common.fixture.CountingPayloads;
+import io.leasefs.common.fixture.PacketChecker;
 import io.leasefs.common.rpc.data.DataFormat.PacketType;
 import java.io.IOException;
 import java.net.ProtocolException;

@@ -1,6 +1,8 @@
 package io.leasefs.common.rpc.data;
 
 import io.leasefs.common.concurrent.BufferPool;
+import io.leasefs.common.fixture.CountingPayloads;
+import io.leasefs.common.fixture.PacketChecker;
 import io.leasefs.common.rpc.data.DataFormat.PacketType;
 import java.io.IOException;
 import java.net.InetAddress;

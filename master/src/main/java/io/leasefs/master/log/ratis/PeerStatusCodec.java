@@ -2,7 +2,7 @@ package io.leasefs.master.log.ratis;
 
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.common.rpc.ProtoCodec;
+import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.proto.v1.PeerStatusProto;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,0 +1,285 @@
+package io.leasefs.chunkserver.copy;
+
+import io.leasefs.chunkserver.pipeline.PeerConnector;
+import io.leasefs.chunkserver.store.StoredChunk;
+import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.ChunkApi.ReadPart;
+import io.leasefs.common.api.ChunkApi.ReadRequest;
+import io.leasefs.common.api.ChunkApi.Sink;
+import io.leasefs.common.api.Heartbeat.MendCommand;
+import io.leasefs.common.api.Heartbeat.Target;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.edge.Scheduler;
+import io.leasefs.common.model.ChunkHandle;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repairs the corrupt blocks of replicas. Each block is requested from the other replicas in turn
+ * until one returns bytes that match its checksum. Replicas that are corrupt in different blocks
+ * can therefore repair each other, and one flipped bit costs a 64 KiB transfer instead of a whole
+ * chunk.
+ *
+ * <p>The local checksums decide which bytes are correct, so no source needs to be trusted and the
+ * chunk need not be sealed. A few replicas are repaired at a time, in request order. A failed
+ * repair is subject to exponential backoff. Thread-safe.
+ */
+public final class BlockRepairer {
+  private static final Logger logger = LoggerFactory.getLogger(BlockRepairer.class);
+
+  private static final int BLOCK = 64 << 10;
+
+  /** The maximum number of concurrent repairs. Each reads its whole replica twice. */
+  private static final int MAX_RUNNING = 4;
+
+  /** How long to wait for a block before trying the next source. */
+  private static final long FETCH_TIMEOUT_NANOS = 2_000_000_000L;
+
+  private static final long MAX_BACKOFF_NANOS = 300_000_000_000L;
+
+  /** Returns a repaired replica to service. */
+  @FunctionalInterface
+  public interface Mended {
+    /**
+     * Called when all blocks match their checksums.
+     *
+     * @param blocks the blocks that were repaired
+     * @param done must be called with whether the replica returns to service
+     */
+    void accept(StoredChunk stored, List<Long> blocks, Consumer<Boolean> done);
+  }
+
+  private final PeerConnector peers;
+  private final Executor disk;
+  private final Scheduler scheduler;
+  private final Clock clock;
+
+  // Guarded by this.
+  private final CopyPauses pauses = new CopyPauses(MAX_BACKOFF_NANOS);
+  private final Map<ChunkHandle, Repair> waiting = new LinkedHashMap<>();
+  private final Map<ChunkHandle, Repair> running = new LinkedHashMap<>();
+
+  /** Creates a repairer whose blocking disk work runs on {@code disk}. */
+  public BlockRepairer(PeerConnector peers, Executor disk, Scheduler scheduler, Clock clock) {
+    this.peers = peers;
+    this.disk = disk;
+    this.scheduler = scheduler;
+    this.clock = clock;
+  }
+
+  /**
+   * Queues a repair, unless one is running for this chunk or has failed recently.
+   *
+   * @param stored the replica; it must accept no more mutations and have no outstanding disk
+   *     actions
+   */
+  public void mend(MendCommand command, StoredChunk stored, Mended callback) {
+    synchronized (this) {
+      if (running.containsKey(command.chunk())
+          || !pauses.mayBegin(command.chunk(), command.member().replica(), clock.nanos())) {
+        return;
+      }
+      waiting.put(
+          command.chunk(), new Repair(command, stored, callback)); // replaces an older command
+    }
+    beginNext();
+  }
+
+  private void beginNext() {
+    Repair next;
+    synchronized (this) {
+      Iterator<Repair> first = waiting.values().iterator();
+      if (running.size() >= MAX_RUNNING || !first.hasNext()) {
+        return;
+      }
+      next = first.next();
+      first.remove();
+      running.put(next.command.chunk(), next);
+    }
+    next.step(next::begin);
+  }
+
+  private void finished(Repair repair, boolean done) {
+    synchronized (this) {
+      if (!running.remove(repair.command.chunk(), repair)) {
+        return; // already finished
+      }
+      if (done) {
+        pauses.done(repair.command.chunk());
+      } else {
+        pauses.failed(repair.command.chunk(), repair.command.member().replica(), clock.nanos());
+      }
+    }
+    beginNext();
+  }
+
+  /** A step of a repair, which may block on the disk. */
+  private interface Step {
+    void run() throws IOException;
+  }
+
+  /** One repair. Its steps run in sequence, each as a separate task. */
+  private final class Repair {
+    private final MendCommand command;
+    private final StoredChunk stored;
+    private final Mended callback;
+    private List<Long> bad = List.of();
+
+    /** The index of the source to try first: the one that supplied the previous block. */
+    private int first;
+
+    Repair(MendCommand command, StoredChunk stored, Mended callback) {
+      this.command = command;
+      this.stored = stored;
+      this.callback = callback;
+    }
+
+    private void step(Step step) {
+      disk.execute(
+          () -> {
+            try {
+              step.run();
+            } catch (IOException | RuntimeException e) {
+              giveUp(e.toString());
+            }
+          });
+    }
+
+    private void begin() throws IOException {
+      bad = stored.badBlocks(0, Long.MAX_VALUE);
+      repairFrom(0);
+    }
+
+    private void repairFrom(int at) throws IOException {
+      if (at < bad.size()) {
+        fetch(at, 0);
+        return;
+      }
+      List<Long> still = stored.badBlocks(0, Long.MAX_VALUE);
+      if (still.isEmpty()) {
+        callback.accept(stored, bad, done -> finished(this, done));
+      } else {
+        giveUp("blocks " + still + " do not match");
+      }
+    }
+
+    private void fetch(int at, int tried) {
+      long block = bad.get(at);
+      if (tried == command.sources().size()) {
+        giveUp("no reachable replica has an intact block " + block);
+        return;
+      }
+      int asked = (first + tried) % command.sources().size();
+      Target source = command.sources().get(asked);
+      Block bytes = new Block(block * BLOCK, stored.blockLength(block));
+      Once<ByteBuffer> arrived =
+          new Once<>(
+              whole ->
+                  step(
+                      () -> {
+                        if (whole == null) {
+                          fetch(at, tried + 1);
+                        } else {
+                          putBack(at, tried, asked, whole);
+                        }
+                      }));
+      var _ = scheduler.after(FETCH_TIMEOUT_NANOS, () -> arrived.deliver(null));
+      var _ =
+          peers
+              .connect(source.member().server(), source.address())
+              .read(
+                  new ReadRequest(
+                      command.chunk(),
+                      0,
+                      Optional.empty(),
+                      block * BLOCK,
+                      bytes.wanted(),
+                      ReadMode.STALE_OK),
+                  bytes)
+              .whenComplete((end, failure) -> arrived.deliver(bytes.whole()));
+    }
+
+    private void putBack(int at, int tried, int asked, ByteBuffer whole) {
+      var _ =
+          stored
+              .putBack(bad.get(at), whole)
+              .whenComplete(
+                  (matches, failure) ->
+                      step(
+                          () -> {
+                            if (failure != null) {
+                              giveUp("the block cannot be written: " + failure.getMessage());
+                            } else if (matches) {
+                              first = asked;
+                              repairFrom(at + 1);
+                            } else {
+                              fetch(at, tried + 1);
+                            }
+                          }));
+    }
+
+    private void giveUp(String reason) {
+      logger.warn(
+          "block repair failed chunk={} blocks={} reason=\"{}\"", command.chunk(), bad, reason);
+      finished(this, false);
+    }
+  }
+
+  /** Delivers only the first of several results. */
+  private static final class Once<T> {
+    private final Consumer<@Nullable T> receiver;
+    private boolean delivered;
+
+    Once(Consumer<@Nullable T> receiver) {
+      this.receiver = receiver;
+    }
+
+    void deliver(@Nullable T answer) {
+      synchronized (this) {
+        if (delivered) {
+          return;
+        }
+        delivered = true;
+      }
+      receiver.accept(answer);
+    }
+  }
+
+  /** Collects the parts of a block as they arrive. */
+  private static final class Block implements Sink<ReadPart> {
+    private final long start;
+    private final ByteBuffer bytes;
+
+    Block(long start, int length) {
+      this.start = start;
+      this.bytes = ByteBuffer.allocate(length);
+    }
+
+    int wanted() {
+      return bytes.capacity();
+    }
+
+    @Override
+    public synchronized void accept(ReadPart part) {
+      ByteBuffer payload = part.payload().duplicate();
+      if (part.offset() == start + bytes.position() && payload.remaining() <= bytes.remaining()) {
+        bytes.put(payload);
+      }
+    }
+
+    /** The block's bytes, or null if some are missing. */
+    synchronized @Nullable ByteBuffer whole() {
+      return bytes.hasRemaining() ? null : bytes.duplicate().flip();
+    }
+  }
+}

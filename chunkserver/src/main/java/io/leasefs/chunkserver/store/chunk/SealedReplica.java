@@ -1,0 +1,249 @@
+package io.leasefs.chunkserver.store.chunk;
+
+import static io.leasefs.chunkserver.store.journal.BlockTable.BLOCK;
+
+import io.leasefs.chunkserver.pack.PackEntry;
+import io.leasefs.chunkserver.pack.PackRecord;
+import io.leasefs.chunkserver.pack.PackStore;
+import io.leasefs.chunkserver.pack.SealedSummary;
+import io.leasefs.chunkserver.replica.ReplicaImage;
+import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
+import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.store.directory.ChunkNames;
+import io.leasefs.chunkserver.store.directory.DescriptorCache;
+import io.leasefs.chunkserver.store.journal.BlockTable;
+import io.leasefs.chunkserver.store.journal.ChunkContent;
+import io.leasefs.chunkserver.store.journal.CorruptBlockException;
+import io.leasefs.chunkserver.store.journal.Journal;
+import io.leasefs.chunkserver.store.journal.JournalCodec;
+import io.leasefs.chunkserver.store.journal.JournalRecord.Checkpoint;
+import io.leasefs.common.api.ChunkApi.ReadPart;
+import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A short-lived view of a replica in the pack store; its checksums are read when first needed. The
+ * state in its pack record is a journal checkpoint record: the block checksums and the snapshot,
+ * which includes the dedup table. Thread-safe.
+ */
+public final class SealedReplica implements ReplicaContent {
+  private interface PackRead<T> {
+    T from(PackEntry entry) throws IOException;
+  }
+
+  private final PackStore packs;
+  private final DescriptorCache openFiles;
+  private final Member self;
+  private final SealedSummary summary;
+  private volatile PackEntry entry;
+  private volatile @Nullable Checkpoint checkpoint;
+
+  public SealedReplica(PackStore packs, DescriptorCache openFiles, Member self, PackEntry entry) {
+    this.packs = packs;
+    this.openFiles = openFiles;
+    this.self = self;
+    this.summary = entry.summary();
+    this.entry = entry;
+  }
+
+  /**
+   * Encodes a sealed replica whose image has no tail.
+   *
+   * @param content null if it stays in the chunk's data file
+   */
+  public static PackRecord toRecord(
+      ReplicaImage image, int[] blockCrcs, @Nullable ByteBuffer content) {
+    Snapshot snapshot = image.snapshot();
+    SealedSummary summary =
+        new SealedSummary(
+            image.spec(),
+            image.self().replica(),
+            Math.max(image.promised(), snapshot.accepted()),
+            snapshot.accepted(),
+            snapshot.serial(),
+            snapshot.seal().flatMap(SealPoint::seal).orElseThrow(),
+            image.certainty() != Certainty.CERTAIN,
+            content != null);
+    Checkpoint checkpoint = new Checkpoint(snapshot, blockCrcs);
+    ByteBuffer state = ByteBuffer.allocate(JournalCodec.size(checkpoint));
+    JournalCodec.write(checkpoint, state);
+    return PackRecord.of(summary, state.flip(), content == null ? ByteBuffer.allocate(0) : content);
+  }
+
+  public ReplicaReport report() {
+    return summary.report(self.disk());
+  }
+
+  /** Reads the state from which a core can be restored. */
+  public ReplicaImage image() throws IOException {
+    return image(
+        summary.uncertain() ? Certainty.UNCERTAIN : Certainty.CERTAIN, checkpoint().snapshot());
+  }
+
+  private ReplicaImage image(Certainty certainty, Snapshot snapshot) {
+    return new ReplicaImage(
+        summary.spec(),
+        self,
+        summary.promised(),
+        false,
+        certainty,
+        snapshot,
+        snapshot.serial(),
+        List.of());
+  }
+
+  /** An image built from the index entry alone, for a replica whose state cannot be read. */
+  public ReplicaImage damagedImage() {
+    return image(
+        Certainty.DAMAGED,
+        WholeChunk.snapshot(summary.serial(), summary.accepted(), summary.seal()));
+  }
+
+  @Override
+  public ReadPart read(long offset, int maxBytes, long limit, IntFunction<ByteBuffer> buffers)
+      throws IOException {
+    long end = Math.min(Math.min(committedLength(), limit), offset + maxBytes);
+    if (end <= offset) {
+      return new ReadPart(offset, Checksums.NONE, ByteBuffer.allocate(0));
+    }
+    int first = (int) (offset / BLOCK);
+    long start = (long) first * BLOCK;
+    int count = (int) (Math.min(committedLength(), (long) BlockTable.blocks(end) * BLOCK) - start);
+    ByteBuffer bytes = buffers.apply(count).clear().limit(count);
+    try {
+      // The checksum of a single block is that of the seal, which saves a read.
+      int[] crcs =
+          committedLength() <= BLOCK
+              ? new int[] {checksum()}
+              : Arrays.copyOfRange(checkpoint().blockCrcs(), first, BlockTable.blocks(end));
+      readUnverified(bytes, start);
+      return ChunkContent.verified("sealed content", crcs, bytes, offset, end);
+    } catch (CorruptBlockException | EOFException e) {
+      if (isLeft()) {
+        throw e;
+      }
+      throw new LeaseFsException(
+          ErrorCode.CORRUPT,
+          "chunk " + handle() + " is corrupt on this server: " + e.getMessage(),
+          null,
+          e);
+    }
+  }
+
+  /** Also verifies the replica's state. */
+  @Override
+  public List<Long> badBlocks(long firstBlock, long blocks) throws IOException {
+    var _ = checkpoint();
+    return ReplicaContent.super.badBlocks(firstBlock, blocks);
+  }
+
+  /** Fills the target without moving its position. */
+  public void readUnverified(ByteBuffer target, long offset) throws IOException {
+    if (isPacked()) {
+      var _ =
+          readPack(
+              at -> {
+                packs.readContent(at, target.duplicate(), offset);
+                return target;
+              });
+    } else {
+      try (DiskFile data = openFiles.lazy(new ChunkNames(handle()).data())) {
+        Journal.readFully(data, offset, target.duplicate());
+      }
+    }
+  }
+
+  public Checkpoint checkpoint() throws IOException {
+    Checkpoint known = checkpoint;
+    if (known == null) {
+      ByteBuffer state =
+          readPack(packs::readState)
+              .orElseThrow(
+                  () ->
+                      new CorruptBlockException(
+                          "the record of chunk "
+                              + handle()
+                              + " in pack "
+                              + entry.pack()
+                              + " is corrupt"));
+      known = (Checkpoint) JournalCodec.read(state, false);
+      checkpoint = known;
+    }
+    return known;
+  }
+
+  /** Follows the record if compaction has moved it. */
+  private <T> T readPack(PackRead<T> read) throws IOException {
+    while (true) {
+      PackEntry tried = entry;
+      try {
+        return read.from(tried);
+      } catch (IOException e) {
+        PackEntry moved = packs.find(handle());
+        if (moved == null || moved.equals(tried) || !moved.summary().equals(summary)) {
+          throw e;
+        }
+        entry = moved;
+      }
+    }
+  }
+
+  /** Makes the replica durable if it is not yet. */
+  public void force() throws IOException {
+    packs.force(entry);
+  }
+
+  public boolean isPacked() {
+    return summary.packed();
+  }
+
+  @Override
+  public ChunkHandle handle() {
+    return summary.spec().handle();
+  }
+
+  @Override
+  public ReplicaId replica() {
+    return summary.replica();
+  }
+
+  @Override
+  public long committedLength() {
+    return summary.seal().lengthBytes();
+  }
+
+  @Override
+  public long committedSerial() {
+    return summary.serial();
+  }
+
+  @Override
+  public long overwriteEpoch() {
+    return 0;
+  }
+
+  @Override
+  public int checksum() {
+    return summary.seal().checksum();
+  }
+
+  @Override
+  public boolean isLeft() {
+    PackEntry now = packs.find(handle());
+    return now == null || !now.summary().equals(summary);
+  }
+}

@@ -1,0 +1,57 @@
+package io.leasefs.chunkserver.store.chunk;
+
+import io.leasefs.chunkserver.pack.PackRecord;
+import io.leasefs.chunkserver.replica.ReplicaImage;
+import io.leasefs.chunkserver.replica.ReplicaImage.SealPoint;
+import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.store.journal.BlockTable;
+import io.leasefs.chunkserver.store.journal.Fragments;
+import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.api.VersionStart;
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ReplicaId;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * A small sealed replica that arrives in one piece and goes straight into a pack.
+ *
+ * @param snapshot has a seal that the content has been verified against
+ */
+public record WholeChunk(
+    ChunkSpec spec, ReplicaId replica, long promised, Snapshot snapshot, ByteBuffer content) {
+  /** A first replica of a chunk that was sealed by its only append. */
+  public static WholeChunk created(ChunkSpec spec, ChunkSeal seal, ByteBuffer content) {
+    return new WholeChunk(
+        spec, new ReplicaId(spec.handle().value()), 1, snapshot(seal.serial(), 1, seal), content);
+  }
+
+  /** A sealed state with a single version and an empty dedup table. */
+  static Snapshot snapshot(long serial, long version, ChunkSeal seal) {
+    SealPoint point =
+        new SealPoint(seal.serial(), seal.lengthBytes(), Optional.of(seal.checksum()));
+    return new Snapshot(
+        serial,
+        seal.lengthBytes(),
+        List.of(new VersionStart(version, 0)),
+        List.of(),
+        List.of(),
+        0,
+        List.of(),
+        0,
+        Optional.of(point));
+  }
+
+  public PackRecord toRecord(Member self) {
+    Checksums blocks = Checksums.of(content, BlockTable.BLOCK);
+    return SealedReplica.toRecord(
+        new ReplicaImage(
+            spec, self, promised, false, Certainty.CERTAIN, snapshot, snapshot.serial(), List.of()),
+        Fragments.of(0, content, blocks),
+        content);
+  }
+}

@@ -1,0 +1,122 @@
+package io.leasefs.chunkserver.store.directory;
+
+import io.leasefs.common.api.Heartbeat.DiskReport;
+import io.leasefs.common.edge.Disk;
+import io.leasefs.common.edge.TransientDiskException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.server.disk.Errno;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides when a data directory has failed as a whole; it then stays failed. Thread-safe. */
+public final class DiskHealth {
+  /** Below this much free space a disk reports that it is full. */
+  static final long RESERVE_BYTES = 64 << 20;
+
+  private static final Logger LOG = LoggerFactory.getLogger(DiskHealth.class);
+
+  /** A failed write switches to a new pack. This many failures in a row fail the whole disk. */
+  private static final int MAX_PACK_FAILURES = 16;
+
+  private final Disk disk;
+  private final DiskId id;
+  private volatile @Nullable String failure;
+  private volatile boolean nearlyFull;
+  private volatile long freeBytes;
+  private volatile long totalBytes;
+
+  /**
+   * The errors since the last successful write. Callers that shared a write report the same error.
+   * Guarded by this.
+   */
+  private final Set<Throwable> packErrors = new HashSet<>();
+
+  public DiskHealth(Disk disk, DiskId id) {
+    this.disk = disk;
+    this.id = id;
+  }
+
+  /** The reason why the directory has failed; empty while it is healthy. */
+  public Optional<String> failure() {
+    return Optional.ofNullable(failure);
+  }
+
+  /** Whether the disk was nearly full at the last report. */
+  public boolean isNearlyFull() {
+    return nearlyFull;
+  }
+
+  /** Takes the directory out of service. */
+  public synchronized void fail(String reason) {
+    if (failure == null) {
+      failure = reason;
+    }
+  }
+
+  /** Checks the disk, which may block. A size of 0 tells the master that the disk has failed. */
+  public DiskReport report(boolean stalled) {
+    requireDirectory(ChunkNames.folder(255));
+    try {
+      if (failure == null) {
+        freeBytes = disk.freeBytes();
+        totalBytes = disk.totalBytes();
+      }
+    } catch (IOException e) {
+      LOG.warn(
+          "free space cannot be determined; using the last value disk={} error={}",
+          id,
+          e.getMessage());
+    }
+    DiskReport report =
+        failure == null
+            ? new DiskReport(id, freeBytes, totalBytes, freeBytes < RESERVE_BYTES, stalled)
+            : new DiskReport(id, 0, 0, true, true);
+    nearlyFull = report.full();
+    return report;
+  }
+
+  /**
+   * After a failed replica creation, fails the directory unless the cause is a lack of resources.
+   */
+  public void creationFailed(IOException cause, ChunkHandle handle) {
+    if (Errno.EIO.caused(cause) || Errno.EROFS.caused(cause)) {
+      fail(String.valueOf(cause.getMessage()));
+    }
+    requireDirectory(new ChunkNames(handle).folder());
+  }
+
+  /** Records the outcome of a write to the pack store; null means success. */
+  public synchronized void packWritten(@Nullable Throwable error) {
+    if (error == null) {
+      packErrors.clear();
+    } else if (!(error instanceof TransientDiskException)
+        && packErrors.add(error)
+        && packErrors.size() >= MAX_PACK_FAILURES) {
+      fail(String.valueOf(error.getMessage()));
+    }
+  }
+
+  private void requireDirectory(String name) {
+    try {
+      if (failure == null && !disk.exists(name)) {
+        fail("the directory '" + name + "' is gone");
+      }
+    } catch (TransientDiskException e) {
+      LOG.warn("data directory cannot be checked error={}", e.getMessage());
+    } catch (IOException e) {
+      fail(String.valueOf(e.getMessage()));
+    }
+  }
+
+  public void throwIfFailed() throws IOException {
+    if (failure != null) {
+      throw new IOException("disk " + id + " has failed: " + failure);
+    }
+  }
+}

@@ -1,0 +1,244 @@
+package io.leasefs.common.rpc.channel;
+
+import io.grpc.ClientCall;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.StatusProto;
+import io.leasefs.common.rpc.codec.DataMessages;
+import io.leasefs.common.rpc.data.DataConnection;
+import io.leasefs.common.rpc.data.DataFormat.PacketType;
+import io.leasefs.common.rpc.data.DataLoop;
+import io.leasefs.common.rpc.data.PayloadPool;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** The client's end of a data connection, which runs one gRPC-style call at a time. */
+final class DataClientConnection implements DataConnection.Listener {
+  /** Less than the server's limit, so that a call never starts on a connection that it closes. */
+  private static final int IDLE_TICKS = 10 * DataLoop.TICKS_PER_SECOND;
+
+  /** Keeps connections between calls. */
+  interface Pool {
+    void add(DataClientConnection idle);
+
+    /** Returns false if the connection has been taken for a call. */
+    boolean remove(DataClientConnection idle);
+
+    void closed(DataClientConnection connection);
+  }
+
+  private final DataConnection connection;
+  private final Pool pool;
+  private int idleTicks; // Confined to the loop.
+
+  // Changed under this object's lock.
+  private volatile @Nullable Call<?, ?> current;
+  private volatile @Nullable Status closedWith;
+
+  DataClientConnection(DataConnection connection, Pool pool) {
+    this.connection = connection;
+    this.pool = pool;
+  }
+
+  /** Creates the next call. The caller must have the connection to itself. */
+  <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, @Nullable Deadline deadline) {
+    return new Call<>(method, deadline);
+  }
+
+  boolean isOpen() {
+    return closedWith == null;
+  }
+
+  void close() {
+    connection.close(new ClosedChannelException());
+  }
+
+  @Override
+  public boolean wantsMessage() {
+    Call<?, ?> call = current;
+    return call == null || call.demand.get() > 0;
+  }
+
+  @Override
+  public void onPacket(PacketType type, byte[] header, ByteBuffer payload) throws IOException {
+    Call<?, ?> call = current;
+    if (type == PacketType.MESSAGE && call != null) {
+      call.received(header, payload);
+    } else if (type == PacketType.CLOSE && call != null) {
+      finish(call, com.google.rpc.Status.parseFrom(header));
+    } else if (type != PacketType.PING) {
+      PayloadPool.release(payload);
+      throw new ProtocolException("unexpected " + type + " packet");
+    }
+  }
+
+  private void finish(Call<?, ?> call, com.google.rpc.Status result) throws ProtocolException {
+    Status status = Status.OK;
+    Metadata trailers = new Metadata();
+    if (result.getCode() != 0) {
+      try {
+        StatusRuntimeException error = StatusProto.toStatusRuntimeException(result);
+        status = error.getStatus();
+        trailers = Objects.requireNonNull(error.getTrailers());
+      } catch (IllegalArgumentException e) {
+        throw new ProtocolException("unknown status code " + result.getCode());
+      }
+    }
+    boolean reusable;
+    synchronized (this) {
+      current = null;
+      reusable = closedWith == null && connection.isWritable();
+    }
+    idleTicks = 0;
+    if (reusable) {
+      pool.add(this);
+    } else {
+      close();
+    }
+    call.listener().onClose(status, trailers);
+  }
+
+  @Override
+  public void onWritable() {
+    Call<?, ?> call = current;
+    if (call != null) {
+      call.listener().onReady();
+    }
+  }
+
+  @Override
+  public void onTick() {
+    Call<?, ?> call = current;
+    if (call != null && call.deadline != null && call.deadline.isExpired()) {
+      call.abort(Status.DEADLINE_EXCEEDED);
+    } else if (call == null && ++idleTicks > IDLE_TICKS && pool.remove(this)) {
+      close();
+    }
+  }
+
+  @Override
+  public void onClosed(IOException cause) {
+    Call<?, ?> call;
+    Status status;
+    synchronized (this) {
+      if (closedWith == null) {
+        closedWith =
+            cause instanceof ClosedChannelException
+                ? DataClient.SHUT_DOWN
+                : Status.UNAVAILABLE.withCause(cause);
+      }
+      status = closedWith;
+      call = current;
+      current = null;
+    }
+    pool.closed(this);
+    if (call != null) {
+      call.listener().onClose(status, new Metadata());
+    }
+  }
+
+  private final class Call<Q, R> extends ClientCall<Q, R> {
+    private final MethodDescriptor<Q, R> method;
+    private final @Nullable Deadline deadline;
+    private final AtomicLong demand = new AtomicLong();
+    private @Nullable Listener<R> listener;
+
+    Call(MethodDescriptor<Q, R> method, @Nullable Deadline deadline) {
+      this.method = method;
+      this.deadline = deadline;
+    }
+
+    Listener<R> listener() {
+      return Objects.requireNonNull(listener);
+    }
+
+    private boolean isCurrent() {
+      return equals(current);
+    }
+
+    @Override
+    public void start(Listener<R> started, Metadata headers) {
+      listener = started;
+      Status refusal;
+      synchronized (DataClientConnection.this) {
+        refusal = closedWith;
+        if (refusal == null) {
+          current = this;
+          connection.send(
+              PacketType.OPEN, method.getFullMethodName().getBytes(StandardCharsets.US_ASCII));
+        }
+      }
+      if (refusal != null) {
+        started.onClose(refusal, new Metadata());
+      } else {
+        flushUnlessUnary();
+      }
+    }
+
+    /** A call with one request is sent in one write, when it is half-closed. */
+    private void flushUnlessUnary() {
+      if (!method.getType().clientSendsOneMessage()) {
+        connection.flush();
+      }
+    }
+
+    @Override
+    public void sendMessage(Q message) {
+      synchronized (DataClientConnection.this) {
+        if (isCurrent()) {
+          var unused = DataMessages.send(connection, message);
+        }
+      }
+      flushUnlessUnary();
+    }
+
+    @Override
+    public void halfClose() {
+      synchronized (DataClientConnection.this) {
+        if (isCurrent()) {
+          connection.send(PacketType.END, DataMessages.NO_HEADER);
+        }
+      }
+      connection.flush();
+    }
+
+    @Override
+    public void request(int messages) {
+      demand.addAndGet(messages);
+      connection.resume();
+    }
+
+    void received(byte[] header, ByteBuffer payload) throws ProtocolException {
+      demand.decrementAndGet();
+      listener().onMessage(DataMessages.parse(method.getResponseMarshaller(), header, payload));
+    }
+
+    @Override
+    public void cancel(@Nullable String message, @Nullable Throwable cause) {
+      abort(Status.CANCELLED.withDescription(message).withCause(cause));
+    }
+
+    void abort(Status status) {
+      synchronized (DataClientConnection.this) {
+        if (isCurrent() && closedWith == null) {
+          closedWith = status;
+          close();
+        }
+      }
+    }
+
+    @Override
+    public boolean isReady() {
+      return isCurrent() && connection.isWritable();
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package io.leasefs.common.rpc.channel;
+
+import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.leasefs.common.rpc.data.DirectReadFormat;
+import io.leasefs.common.rpc.tls.ExpectedPeer;
+import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
+import io.leasefs.proto.v1.DirectReadOffer;
+import io.leasefs.proto.v1.DirectReadOfferRequest;
+import io.netty.buffer.ByteBufAllocator;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a chunkserver's direct port listens. The token identifies the process that made the offer.
+ * Over TLS, the port must have a certificate for {@code host} and {@code peer}.
+ */
+public record DirectOffer(
+    InetSocketAddress address, ByteString token, String host, ExpectedPeer peer) {
+  /** Called once, on a network thread. */
+  public interface Callback {
+    /** The offer is null if the call failed or this client cannot use the port. */
+    void done(@Nullable DirectOffer offer, Status status, Metadata trailers);
+  }
+
+  /** Asks a chunkserver over gRPC. */
+  public static void request(
+      RemoteCalls calls,
+      MethodDescriptor<DirectReadOfferRequest, DirectReadOffer> method,
+      Callback callback) {
+    ClientCall<DirectReadOfferRequest, DirectReadOffer> call =
+        calls.call(
+            method,
+            CallOptions.DEFAULT.withDeadlineAfter(calls.timeoutNanos(), TimeUnit.NANOSECONDS));
+    call.start(
+        new ClientCall.Listener<>() {
+          private @Nullable DirectOffer usable;
+
+          @Override
+          public void onMessage(DirectReadOffer offer) {
+            if (call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+                    instanceof InetSocketAddress dialed
+                && isUsable(offer, dialed)) {
+              usable =
+                  new DirectOffer(
+                      new InetSocketAddress(dialed.getAddress(), offer.getPort()),
+                      offer.getToken(),
+                      calls.address().host(),
+                      offeringPeer(call));
+            }
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            callback.done(usable, status, trailers);
+          }
+        },
+        new Metadata());
+    call.request(2);
+    call.sendMessage(DirectReadOfferRequest.getDefaultInstance());
+    call.halfClose();
+  }
+
+  /** Returns an engine for a connection to the port, or null without TLS. */
+  public @Nullable SSLEngine newEngine(@Nullable Tls tls) {
+    return tls == null
+        ? null
+        : tls.socketClientEngine(peer, host, address.getPort(), ByteBufAllocator.DEFAULT);
+  }
+
+  /** The direct port must belong to the chunkserver that answered this call. */
+  private static ExpectedPeer offeringPeer(ClientCall<?, ?> call) {
+    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    if (session == null) {
+      return ExpectedPeer.CHUNKSERVER;
+    }
+    try {
+      Identity server = Identity.of((X509Certificate) session.getPeerCertificates()[0]);
+      return new ExpectedPeer(Role.CHUNKSERVER, server.name());
+    } catch (SSLPeerUnverifiedException e) {
+      throw new IllegalStateException("the handshake has verified the server", e);
+    }
+  }
+
+  /** Behind a proxy or a published container port, the offered port would lead somewhere else. */
+  public static boolean isUsable(DirectReadOffer offer, InetSocketAddress dialed) {
+    return offer.getPort() != 0
+        && offer.getToken().size() == DirectReadFormat.TOKEN_BYTES
+        && offer.getCalledPort() == dialed.getPort()
+        && offer.getCalledIp().equals(ByteString.copyFrom(dialed.getAddress().getAddress()));
+  }
+}

@@ -1,0 +1,76 @@
+package io.leasefs.common.rpc.codec;
+
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.proto.v1.CacheHolderProto;
+import io.leasefs.proto.v1.CacheLookupProto;
+import io.leasefs.proto.v1.CacheRenewalProto;
+import io.leasefs.proto.v1.CacheSessionProto;
+import java.util.Optional;
+
+/** Converts the messages of {@link Caching}. */
+public final class CachingCodec {
+  private CachingCodec() {}
+
+  public static CacheSessionProto toProto(Caching.Session from) {
+    return CacheSessionProto.newBuilder()
+        .setId(from.id().value())
+        .setClient(ProtoCodec.toProto(from.client()))
+        .setTtlNanos(from.ttlNanos())
+        .build();
+  }
+
+  public static Caching.Session toModel(CacheSessionProto from) {
+    return new Caching.Session(
+        new SessionId(from.getId()), ProtoCodec.toModel(from.getClient()), from.getTtlNanos());
+  }
+
+  public static CacheRenewalProto toProto(Caching.Renewal from) {
+    return CacheRenewalProto.newBuilder()
+        .setEnded(from.ended())
+        .setRenewed(from.renewed())
+        .addAllRevoked(ProtoCodec.each(from.revoked(), FilePath::text))
+        .build();
+  }
+
+  public static Caching.Renewal toModel(CacheRenewalProto from) {
+    return new Caching.Renewal(
+        from.getEnded(), from.getRenewed(), ProtoCodec.each(from.getRevokedList(), FilePath::new));
+  }
+
+  public static CacheHolderProto toProto(Caching.Holder from) {
+    return CacheHolderProto.newBuilder()
+        .setClient(ProtoCodec.toProto(from.client()))
+        .setName(from.name())
+        .setLeases(from.leases())
+        .setRevoked(from.revoked())
+        .setInherited(from.inherited())
+        .setRemainingNanos(from.remainingNanos())
+        .build();
+  }
+
+  public static Caching.Holder toModel(CacheHolderProto from) {
+    return new Caching.Holder(
+        ProtoCodec.toModel(from.getClient()),
+        from.getName(),
+        from.getLeases(),
+        from.getRevoked(),
+        from.getInherited(),
+        from.getRemainingNanos());
+  }
+
+  public static CacheLookupProto toProto(Caching.Lookup from) {
+    CacheLookupProto.Builder to =
+        CacheLookupProto.newBuilder().setLeased(from.leased()).setRevocations(from.revocations());
+    from.found().ifPresent(layout -> to.setFound(ProtoCodec.toProto(layout)));
+    return to.build();
+  }
+
+  public static Caching.Lookup toModel(CacheLookupProto from) {
+    return new Caching.Lookup(
+        from.hasFound() ? Optional.of(ProtoCodec.toModel(from.getFound())) : Optional.empty(),
+        from.getLeased(),
+        from.getRevocations());
+  }
+}

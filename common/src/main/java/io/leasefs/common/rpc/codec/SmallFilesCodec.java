@@ -1,0 +1,221 @@
+package io.leasefs.common.rpc.codec;
+
+import static io.leasefs.common.rpc.codec.ProtoCodec.each;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.leasefs.common.api.SmallFiles.Batch;
+import io.leasefs.common.api.SmallFiles.BatchResult;
+import io.leasefs.common.api.SmallFiles.Change;
+import io.leasefs.common.api.SmallFiles.Chunk;
+import io.leasefs.common.api.SmallFiles.Close;
+import io.leasefs.common.api.SmallFiles.Content;
+import io.leasefs.common.api.SmallFiles.Create;
+import io.leasefs.common.api.SmallFiles.Failed;
+import io.leasefs.common.api.SmallFiles.Outcome;
+import io.leasefs.common.api.SmallFiles.Put;
+import io.leasefs.common.api.SmallFiles.Reservation;
+import io.leasefs.common.api.SmallFiles.Succeeded;
+import io.leasefs.common.api.SmallFiles.Target;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.proto.v1.FileBatchProto;
+import io.leasefs.proto.v1.ReservationProto;
+import io.leasefs.proto.v1.StoreChunksRequest;
+import io.leasefs.proto.v1.WriteFilesResponse;
+import java.util.Optional;
+
+/** Converts the messages of {@code small_files.proto}. */
+public final class SmallFilesCodec {
+  private SmallFilesCodec() {}
+
+  public static ReservationProto toProto(Reservation value) {
+    var to =
+        ReservationProto.newBuilder()
+            .setSession(value.session().value())
+            .setFirstChunk(value.firstChunk().value())
+            .setFirstFile(value.firstFile().value())
+            .setCount(value.count());
+    for (Target target : value.targets()) {
+      to.addTargets(
+          ReservationProto.Target.newBuilder()
+              .setServer(target.server().name())
+              .setDisk(target.disk().text())
+              .setAddress(ProtoCodec.toProto(target.address())));
+    }
+    return to.build();
+  }
+
+  public static Reservation toModel(ReservationProto from) {
+    return new Reservation(
+        new SessionId(from.getSession()),
+        new ChunkHandle(from.getFirstChunk()),
+        new FileId(from.getFirstFile()),
+        from.getCount(),
+        each(from.getTargetsList(), SmallFilesCodec::toModel));
+  }
+
+  private static Target toModel(ReservationProto.Target from) {
+    return new Target(
+        new ServerId(from.getServer()),
+        new DiskId(from.getDisk()),
+        ProtoCodec.toModel(from.getAddress()));
+  }
+
+  public static StoreChunksRequest.Chunk toProto(Chunk value) {
+    return StoreChunksRequest.Chunk.newBuilder()
+        .setSpec(ProtoCodec.toProto(value.spec()))
+        .setChecksum(value.checksum())
+        .setContent(UnsafeByteOperations.unsafeWrap(value.content()))
+        .build();
+  }
+
+  public static Chunk toModel(StoreChunksRequest.Chunk from) {
+    return new Chunk(
+        ProtoCodec.toModel(from.getSpec()),
+        from.getChecksum(),
+        from.getContent().asReadOnlyByteBuffer());
+  }
+
+  public static FileBatchProto toProto(Batch value) {
+    return FileBatchProto.newBuilder()
+        .addAllChanges(each(value.changes(), SmallFilesCodec::changeToProto))
+        .addAllReleased(each(value.released(), ChunkHandle::value))
+        .setEndSession(value.endSession())
+        .build();
+  }
+
+  public static Batch toModel(FileBatchProto from) {
+    return new Batch(
+        each(from.getChangesList(), SmallFilesCodec::toModel),
+        each(from.getReleasedList(), ChunkHandle::new),
+        from.getEndSession());
+  }
+
+  private static FileBatchProto.Change changeToProto(Change value) {
+    var to = FileBatchProto.Change.newBuilder();
+    if (value instanceof Create create) {
+      to.setCreate(toProto(create));
+    } else if (value instanceof Close close) {
+      to.setClose(toProto(close));
+    } else {
+      to.setPut(toProto((Put) value));
+    }
+    return to.build();
+  }
+
+  private static Change toModel(FileBatchProto.Change from) {
+    return switch (from.getChangeCase()) {
+      case CREATE -> toModel(from.getCreate());
+      case CLOSE -> toModel(from.getClose());
+      case PUT -> toModel(from.getPut());
+      case CHANGE_NOT_SET -> throw ClusterCodec.unknown("file change");
+    };
+  }
+
+  private static FileBatchProto.Create toProto(Create value) {
+    return FileBatchProto.Create.newBuilder()
+        .setPath(value.path().text())
+        .setParents(value.parents())
+        .setReplication(value.replication())
+        .setChunkBytes(value.chunkBytes())
+        .setDurability(ProtoCodec.toProto(value.durability()))
+        .setMode(value.mode())
+        .setExclusive(value.exclusive())
+        .setOverwrite(value.overwrite())
+        .build();
+  }
+
+  private static Create toModel(FileBatchProto.Create from) {
+    return new Create(
+        new FilePath(from.getPath()),
+        from.getParents(),
+        from.getReplication(),
+        from.getChunkBytes(),
+        ProtoCodec.toModel(from.getDurability()),
+        from.getMode(),
+        from.getExclusive(),
+        from.getOverwrite());
+  }
+
+  private static FileBatchProto.Close toProto(Close value) {
+    var to =
+        FileBatchProto.Close.newBuilder()
+            .setFile(value.file().value())
+            .setExclusive(value.exclusive())
+            .setOpenNumber(value.openNumber());
+    value.content().ifPresent(content -> to.setContent(toProto(content)));
+    value.publication().ifPresent(name -> to.setPublication(ProtoCodec.toProto(name)));
+    return to.build();
+  }
+
+  private static Close toModel(FileBatchProto.Close from) {
+    return new Close(
+        new FileId(from.getFile()),
+        from.getOpenNumber(),
+        from.hasContent() ? Optional.of(toModel(from.getContent())) : Optional.empty(),
+        from.hasPublication()
+            ? Optional.of(ProtoCodec.toModel(from.getPublication()))
+            : Optional.empty(),
+        from.getExclusive());
+  }
+
+  private static FileBatchProto.Put toProto(Put value) {
+    var to =
+        FileBatchProto.Put.newBuilder().setFile(toProto(value.file())).setReplace(value.replace());
+    value.content().ifPresent(content -> to.setContent(toProto(content)));
+    value.modifiedMillis().ifPresent(to::setModifiedMillis);
+    return to.build();
+  }
+
+  private static Put toModel(FileBatchProto.Put from) {
+    return new Put(
+        toModel(from.getFile()),
+        from.hasContent() ? Optional.of(toModel(from.getContent())) : Optional.empty(),
+        from.getReplace(),
+        from.hasModifiedMillis() ? Optional.of(from.getModifiedMillis()) : Optional.empty());
+  }
+
+  private static FileBatchProto.Content toProto(Content value) {
+    return FileBatchProto.Content.newBuilder()
+        .setChunk(value.chunk().value())
+        .setLengthBytes(value.lengthBytes())
+        .setChecksum(value.checksum())
+        .build();
+  }
+
+  private static Content toModel(FileBatchProto.Content from) {
+    return new Content(new ChunkHandle(from.getChunk()), from.getLengthBytes(), from.getChecksum());
+  }
+
+  public static WriteFilesResponse toProto(BatchResult value) {
+    return WriteFilesResponse.newBuilder()
+        .setSession(value.session().value())
+        .setOpenNumber(value.openNumber())
+        .addAllOutcomes(each(value.outcomes(), SmallFilesCodec::toProto))
+        .build();
+  }
+
+  public static BatchResult toModel(WriteFilesResponse from) {
+    return new BatchResult(
+        new SessionId(from.getSession()),
+        from.getOpenNumber(),
+        each(from.getOutcomesList(), SmallFilesCodec::toModel));
+  }
+
+  private static WriteFilesResponse.Outcome toProto(Outcome value) {
+    var to = WriteFilesResponse.Outcome.newBuilder();
+    return value instanceof Failed failed
+        ? to.setCode(ProtoCodec.toProto(failed.code())).setMessage(failed.message()).build()
+        : to.setStatus(ProtoCodec.toProto(((Succeeded) value).status())).build();
+  }
+
+  private static Outcome toModel(WriteFilesResponse.Outcome from) {
+    return from.hasStatus()
+        ? new Succeeded(ProtoCodec.toModel(from.getStatus()))
+        : new Failed(ProtoCodec.toModel(from.getCode()), from.getMessage());
+  }
+}

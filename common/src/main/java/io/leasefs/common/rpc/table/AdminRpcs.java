@@ -1,0 +1,317 @@
+package io.leasefs.common.rpc.table;
+
+import static io.leasefs.common.rpc.codec.ProtoCodec.each;
+
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.IdentityApi;
+import io.leasefs.common.api.MastersApi;
+import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.CachingCodec;
+import io.leasefs.common.rpc.codec.MasterCodec;
+import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.common.rpc.codec.RebalanceCodec;
+import io.leasefs.common.rpc.table.MethodTable.Rpc;
+import io.leasefs.proto.v1.AdminServiceGrpc;
+import io.leasefs.proto.v1.CacheHoldersRequest;
+import io.leasefs.proto.v1.CacheHoldersResponse;
+import io.leasefs.proto.v1.CheckRequest;
+import io.leasefs.proto.v1.CheckResponse;
+import io.leasefs.proto.v1.ChunkRequest;
+import io.leasefs.proto.v1.DeleteQuarantinedRequest;
+import io.leasefs.proto.v1.DrainRequest;
+import io.leasefs.proto.v1.EventsRequest;
+import io.leasefs.proto.v1.EventsResponse;
+import io.leasefs.proto.v1.LeasesRequest;
+import io.leasefs.proto.v1.LeasesResponse;
+import io.leasefs.proto.v1.MoveLeaseRequest;
+import io.leasefs.proto.v1.NodesRequest;
+import io.leasefs.proto.v1.NodesResponse;
+import io.leasefs.proto.v1.QuarantinedRequest;
+import io.leasefs.proto.v1.QuarantinedResponse;
+import io.leasefs.proto.v1.RaiseGenerationRequest;
+import io.leasefs.proto.v1.RaiseGenerationResponse;
+import io.leasefs.proto.v1.RebalanceRequest;
+import io.leasefs.proto.v1.RemoveNodeRequest;
+import io.leasefs.proto.v1.StatusRequest;
+import io.leasefs.proto.v1.WhyRequest;
+import io.leasefs.proto.v1.WhyResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Both ends of each unary method of {@link AdminApi}; see {@link MethodTable}. */
+public interface AdminRpcs extends AdminApi {
+  MethodTable<AdminApi> TABLE =
+      new MethodTable<>(AdminServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
+
+  RemoteCalls calls();
+
+  @Override
+  default MastersApi masters() {
+    return new MastersRpcs(calls());
+  }
+
+  @Override
+  default IdentityApi identities() {
+    return new IdentityRpcs(calls());
+  }
+
+  Rpc<StatusRequest, ClusterStatus> STATUS =
+      TABLE.add(
+          AdminServiceGrpc.getStatusMethod(),
+          (admin, request) -> admin.status(),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<ClusterStatus> status() {
+    return STATUS.call(calls(), StatusRequest.getDefaultInstance());
+  }
+
+  Rpc<NodesRequest, List<NodeStatus>> NODES =
+      TABLE.add(
+          AdminServiceGrpc.getNodesMethod(),
+          (admin, request) -> admin.nodes(),
+          nodes ->
+              NodesResponse.newBuilder().addAllNodes(each(nodes, MasterCodec::toProto)).build(),
+          response -> each(response.getNodesList(), MasterCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<NodeStatus>> nodes() {
+    return NODES.call(calls(), NodesRequest.getDefaultInstance());
+  }
+
+  Rpc<DrainRequest, Void> DRAIN =
+      TABLE.add(
+          AdminServiceGrpc.getDrainMethod(),
+          (admin, request) -> admin.drain(new ServerId(request.getServer()), request.getUndo()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> drain(ServerId server, boolean undo) {
+    return DRAIN.call(
+        calls(), DrainRequest.newBuilder().setServer(server.name()).setUndo(undo).build());
+  }
+
+  Rpc<RemoveNodeRequest, Void> REMOVE_NODE =
+      TABLE.add(
+          AdminServiceGrpc.getRemoveNodeMethod(),
+          (admin, request) -> admin.removeNode(new ServerId(request.getServer())),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> removeNode(ServerId server) {
+    return REMOVE_NODE.call(
+        calls(), RemoveNodeRequest.newBuilder().setServer(server.name()).build());
+  }
+
+  @Override
+  default CompletableFuture<List<LeaseStatus>> leases(Optional<ServerId> server) {
+    return leases(server, LeasesRequest.newBuilder());
+  }
+
+  @Override
+  default CompletableFuture<List<LeaseStatus>> leases(
+      Optional<ServerId> server, ChunkHandle after, int limit) {
+    return leases(server, LeasesRequest.newBuilder().setAfter(after.value()).setLimit(limit));
+  }
+
+  Rpc<LeasesRequest, List<LeaseStatus>> LEASES =
+      TABLE.add(
+          AdminServiceGrpc.getLeasesMethod(),
+          (admin, request) -> {
+            Optional<ServerId> server =
+                request.hasServer()
+                    ? Optional.of(new ServerId(request.getServer()))
+                    : Optional.empty();
+            return request.hasLimit()
+                ? admin.leases(server, new ChunkHandle(request.getAfter()), request.getLimit())
+                : admin.leases(server);
+          },
+          leases ->
+              LeasesResponse.newBuilder().addAllLeases(each(leases, MasterCodec::toProto)).build(),
+          response -> each(response.getLeasesList(), MasterCodec::toModel));
+
+  private CompletableFuture<List<LeaseStatus>> leases(
+      Optional<ServerId> server, LeasesRequest.Builder request) {
+    server.ifPresent(value -> request.setServer(value.name()));
+    return LEASES.call(calls(), request.build());
+  }
+
+  Rpc<MoveLeaseRequest, Void> MOVE_LEASE =
+      TABLE.add(
+          AdminServiceGrpc.getMoveLeaseMethod(),
+          (admin, request) ->
+              admin.moveLease(
+                  new ChunkHandle(request.getChunk()),
+                  request.getVersion(),
+                  request.hasTo() ? Optional.of(new ServerId(request.getTo())) : Optional.empty()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> moveLease(
+      ChunkHandle chunk, long version, Optional<ServerId> to) {
+    MoveLeaseRequest.Builder request =
+        MoveLeaseRequest.newBuilder().setChunk(chunk.value()).setVersion(version);
+    to.ifPresent(server -> request.setTo(server.name()));
+    return MOVE_LEASE.call(calls(), request.build());
+  }
+
+  Rpc<ChunkRequest, ChunkStatus> CHUNK =
+      TABLE.add(
+          AdminServiceGrpc.getChunkMethod(),
+          (admin, request) -> admin.chunk(new ChunkHandle(request.getChunk())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<ChunkStatus> chunk(ChunkHandle chunk) {
+    return CHUNK.call(calls(), ChunkRequest.newBuilder().setChunk(chunk.value()).build());
+  }
+
+  Rpc<WhyRequest, List<Wait>> WHY =
+      TABLE.add(
+          AdminServiceGrpc.getWhyMethod(),
+          (admin, request) -> admin.why(new ChunkHandle(request.getChunk())),
+          waits -> WhyResponse.newBuilder().addAllWaits(each(waits, MasterCodec::toProto)).build(),
+          response -> each(response.getWaitsList(), MasterCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<Wait>> why(ChunkHandle chunk) {
+    return WHY.call(calls(), WhyRequest.newBuilder().setChunk(chunk.value()).build());
+  }
+
+  Rpc<EventsRequest, List<ClusterEvent>> EVENTS =
+      TABLE.add(
+          AdminServiceGrpc.getEventsMethod(),
+          (admin, request) ->
+              admin.events(request.getAfter(), request.getLimit(), request.getWaitNanos()),
+          events ->
+              EventsResponse.newBuilder().addAllEvents(each(events, ProtoCodec::toProto)).build(),
+          response -> each(response.getEventsList(), ProtoCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<ClusterEvent>> events(long after, int limit, long waitNanos) {
+    return EVENTS.call(
+        calls(),
+        EventsRequest.newBuilder().setAfter(after).setLimit(limit).setWaitNanos(waitNanos).build(),
+        waitNanos);
+  }
+
+  Rpc<CheckRequest, List<Finding>> CHECK =
+      TABLE.add(
+          AdminServiceGrpc.getCheckMethod(),
+          (admin, request) ->
+              admin.check(new FilePath(request.getPath()), request.getAfter(), request.getLimit()),
+          findings ->
+              CheckResponse.newBuilder()
+                  .addAllFindings(each(findings, MasterCodec::toProto))
+                  .build(),
+          response -> each(response.getFindingsList(), MasterCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<Finding>> check(FilePath path, String after, int limit) {
+    return CHECK.call(
+        calls(),
+        CheckRequest.newBuilder().setPath(path.text()).setAfter(after).setLimit(limit).build());
+  }
+
+  Rpc<RaiseGenerationRequest, Integer> RAISE_GENERATION =
+      TABLE.add(
+          AdminServiceGrpc.getRaiseGenerationMethod(),
+          (admin, request) -> admin.raiseGeneration(),
+          generation -> RaiseGenerationResponse.newBuilder().setGeneration(generation).build(),
+          RaiseGenerationResponse::getGeneration);
+
+  @Override
+  default CompletableFuture<Integer> raiseGeneration() {
+    return RAISE_GENERATION.call(calls(), RaiseGenerationRequest.getDefaultInstance());
+  }
+
+  Rpc<QuarantinedRequest, List<QuarantinedCopy>> QUARANTINED =
+      TABLE.add(
+          AdminServiceGrpc.getQuarantinedMethod(),
+          (admin, request) ->
+              admin.quarantined(
+                  request.getAfterServer().isEmpty()
+                      ? Optional.empty()
+                      : Optional.of(
+                          new AdminApi.CopyName(
+                              new ServerId(request.getAfterServer()),
+                              new ChunkHandle(request.getAfterChunk()))),
+                  request.getLimit()),
+          copies ->
+              QuarantinedResponse.newBuilder()
+                  .addAllCopies(each(copies, MasterCodec::toProto))
+                  .build(),
+          response -> each(response.getCopiesList(), MasterCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<QuarantinedCopy>> quarantined(
+      Optional<CopyName> after, int limit) {
+    QuarantinedRequest.Builder request = QuarantinedRequest.newBuilder().setLimit(limit);
+    after.ifPresent(
+        copy -> request.setAfterServer(copy.server().name()).setAfterChunk(copy.chunk().value()));
+    return QUARANTINED.call(calls(), request.build());
+  }
+
+  Rpc<DeleteQuarantinedRequest, Void> DELETE_QUARANTINED =
+      TABLE.add(
+          AdminServiceGrpc.getDeleteQuarantinedMethod(),
+          (admin, request) ->
+              admin.deleteQuarantined(
+                  new AdminApi.CopyName(
+                      new ServerId(request.getServer()), new ChunkHandle(request.getChunk())),
+                  new ReplicaId(request.getReplica())),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> deleteQuarantined(CopyName copy, ReplicaId replica) {
+    return DELETE_QUARANTINED.call(
+        calls(),
+        DeleteQuarantinedRequest.newBuilder()
+            .setServer(copy.server().name())
+            .setChunk(copy.chunk().value())
+            .setReplica(replica.value())
+            .build());
+  }
+
+  Rpc<CacheHoldersRequest, List<Caching.Holder>> CACHE_HOLDERS =
+      TABLE.add(
+          AdminServiceGrpc.getCacheHoldersMethod(),
+          (admin, request) -> admin.cacheHolders(new FilePath(request.getPath())),
+          holders ->
+              CacheHoldersResponse.newBuilder()
+                  .addAllHolders(each(holders, CachingCodec::toProto))
+                  .build(),
+          response -> each(response.getHoldersList(), CachingCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
+    return CACHE_HOLDERS.call(
+        calls(), CacheHoldersRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<RebalanceRequest, Rebalance.Report> REBALANCE =
+      TABLE.add(
+          AdminServiceGrpc.getRebalanceMethod(),
+          (admin, request) -> admin.rebalance(RebalanceCodec.toModel(request)),
+          RebalanceCodec::toProto,
+          RebalanceCodec::toModel);
+
+  @Override
+  default CompletableFuture<Rebalance.Report> rebalance(Rebalance.Request request) {
+    return REBALANCE.call(calls(), RebalanceCodec.toProto(request));
+  }
+}

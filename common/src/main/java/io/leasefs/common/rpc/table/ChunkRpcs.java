@@ -1,0 +1,134 @@
+package io.leasefs.common.rpc.table;
+
+import static io.leasefs.common.rpc.codec.ProtoCodec.each;
+
+import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.ChunkCodec;
+import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.common.rpc.codec.SmallFilesCodec;
+import io.leasefs.common.rpc.table.MethodTable.Rpc;
+import io.leasefs.proto.v1.ChunkServiceGrpc;
+import io.leasefs.proto.v1.EventsRequest;
+import io.leasefs.proto.v1.EventsResponse;
+import io.leasefs.proto.v1.FaultRequest;
+import io.leasefs.proto.v1.FaultResponse;
+import io.leasefs.proto.v1.InspectRequest;
+import io.leasefs.proto.v1.StoreChunksRequest;
+import io.leasefs.proto.v1.SyncRequest;
+import io.leasefs.proto.v1.SyncResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** Both ends of each unary method of {@link ChunkApi}; see {@link MethodTable}. */
+public interface ChunkRpcs extends ChunkApi {
+  MethodTable<ChunkApi> TABLE =
+      new MethodTable<>(ChunkServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ false);
+
+  RemoteCalls calls();
+
+  /** Returns the token sent with each call, or an empty string. */
+  String accessToken();
+
+  long VERIFY_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+  Rpc<SyncRequest, Void> SYNC =
+      TABLE.add(
+          ChunkServiceGrpc.getSyncMethod(),
+          (chunks, request) ->
+              chunks.sync(
+                  new ChunkHandle(request.getChunk()),
+                  request.getVersion(),
+                  request.hasSeal()
+                      ? Optional.of(ProtoCodec.toModel(request.getSeal()))
+                      : Optional.empty()),
+          done -> SyncResponse.getDefaultInstance(),
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    SyncRequest.Builder request =
+        SyncRequest.newBuilder()
+            .setAccessToken(accessToken())
+            .setChunk(chunk.value())
+            .setVersion(version);
+    seal.ifPresent(known -> request.setSeal(ProtoCodec.toProto(known)));
+    return SYNC.call(calls(), request.build());
+  }
+
+  Rpc<InspectRequest, ReplicaStatus> INSPECT =
+      TABLE.add(
+          ChunkServiceGrpc.getInspectMethod(),
+          (chunks, request) ->
+              chunks.inspect(new ChunkHandle(request.getChunk()), request.getVerify()),
+          ChunkCodec::toProto,
+          ChunkCodec::toModel);
+
+  @Override
+  default CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
+    return INSPECT.call(
+        calls(),
+        InspectRequest.newBuilder()
+            .setAccessToken(accessToken())
+            .setChunk(chunk.value())
+            .setVerify(verify)
+            .build(),
+        verify ? VERIFY_NANOS : 0);
+  }
+
+  Rpc<EventsRequest, List<ClusterEvent>> SERVER_EVENTS =
+      TABLE.add(
+          ChunkServiceGrpc.getServerEventsMethod(),
+          (chunks, request) -> chunks.events(request.getAfter(), request.getLimit()),
+          events ->
+              EventsResponse.newBuilder().addAllEvents(each(events, ProtoCodec::toProto)).build(),
+          response -> each(response.getEventsList(), ProtoCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<ClusterEvent>> events(long after, int limit) {
+    return SERVER_EVENTS.call(
+        calls(), EventsRequest.newBuilder().setAfter(after).setLimit(limit).build());
+  }
+
+  Rpc<FaultRequest, List<String>> FAULT =
+      TABLE.add(
+          ChunkServiceGrpc.getFaultMethod(),
+          (chunks, request) ->
+              chunks.fault(request.getCommand(), List.copyOf(request.getArgumentsList())),
+          on -> FaultResponse.newBuilder().addAllOn(on).build(),
+          response -> List.copyOf(response.getOnList()));
+
+  @Override
+  default CompletableFuture<List<String>> fault(String command, List<String> arguments) {
+    return FAULT.call(
+        calls(), FaultRequest.newBuilder().setCommand(command).addAllArguments(arguments).build());
+  }
+
+  Rpc<StoreChunksRequest, Void> STORE_CHUNKS =
+      TABLE.add(
+          ChunkServiceGrpc.getStoreChunksMethod(),
+          (chunks, request) ->
+              chunks.storeChunks(
+                  new DiskId(request.getDisk()),
+                  ProtoCodec.each(request.getChunksList(), SmallFilesCodec::toModel)),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {
+    return STORE_CHUNKS.call(
+        calls(),
+        StoreChunksRequest.newBuilder()
+            .setAccessToken(accessToken())
+            .setDisk(disk.text())
+            .addAllChunks(each(chunks, SmallFilesCodec::toProto))
+            .build());
+  }
+}

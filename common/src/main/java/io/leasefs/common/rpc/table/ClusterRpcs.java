@@ -1,0 +1,34 @@
+package io.leasefs.common.rpc.table;
+
+import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.Registration;
+import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.ClusterCodec;
+import io.leasefs.common.rpc.table.MethodTable.Rpc;
+import io.leasefs.common.security.Caller;
+import io.leasefs.proto.v1.ClusterServiceGrpc;
+import io.leasefs.proto.v1.RegisterRequest;
+import java.util.concurrent.CompletableFuture;
+
+/** Both ends of each unary method of {@link ClusterApi}; see {@link MethodTable}. */
+public interface ClusterRpcs extends ClusterApi {
+  MethodTable<ClusterApi> TABLE =
+      new MethodTable<>(ClusterServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ false);
+
+  RemoteCalls calls();
+
+  Rpc<RegisterRequest, Registration.Response> REGISTER =
+      TABLE.add(
+          ClusterServiceGrpc.getRegisterMethod(),
+          (cluster, request) -> {
+            Caller.checkSender(request.getServer());
+            return cluster.register(ClusterCodec.toModel(request));
+          },
+          ClusterCodec::toProto,
+          ClusterCodec::toModel);
+
+  @Override
+  default CompletableFuture<Registration.Response> register(Registration.Request request) {
+    return REGISTER.call(calls(), ClusterCodec.toProto(request));
+  }
+}

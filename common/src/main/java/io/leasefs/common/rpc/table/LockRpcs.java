@@ -1,0 +1,150 @@
+package io.leasefs.common.rpc.table;
+
+import io.leasefs.common.api.LockApi;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.LockCodec;
+import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.common.rpc.table.MethodTable.Rpc;
+import io.leasefs.proto.v1.AcquireLockRequest;
+import io.leasefs.proto.v1.AcquireLockResponse;
+import io.leasefs.proto.v1.GetLockRequest;
+import io.leasefs.proto.v1.ListLocksRequest;
+import io.leasefs.proto.v1.ListLocksResponse;
+import io.leasefs.proto.v1.LockServiceGrpc;
+import io.leasefs.proto.v1.LockSessionProto;
+import io.leasefs.proto.v1.OpenLockSessionRequest;
+import io.leasefs.proto.v1.ReleaseLockRequest;
+import io.leasefs.proto.v1.RenewLockSessionResponse;
+import io.leasefs.proto.v1.RevokeLockRequest;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Both ends of each method of {@link LockApi}; see {@link MethodTable}. */
+public interface LockRpcs extends LockApi {
+  MethodTable<LockApi> TABLE =
+      new MethodTable<>(LockServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
+
+  RemoteCalls calls();
+
+  Rpc<OpenLockSessionRequest, SessionId> OPEN_SESSION =
+      TABLE.add(
+          LockServiceGrpc.getOpenLockSessionMethod(),
+          (locks, request) ->
+              locks.openLockSession(
+                  request.getOwner(), request.getTtlNanos(), request.getDetached()),
+          LockCodec::toProto,
+          LockCodec::toModel);
+
+  @Override
+  default CompletableFuture<SessionId> openLockSession(
+      String owner, long ttlNanos, boolean detached) {
+    return OPEN_SESSION.call(calls(), LockCodec.open(owner, ttlNanos, detached));
+  }
+
+  Rpc<LockSessionProto, List<Long>> RENEW_SESSION =
+      TABLE.add(
+          LockServiceGrpc.getRenewLockSessionMethod(),
+          (locks, request) -> locks.renewLockSession(LockCodec.toModel(request)),
+          revoked -> RenewLockSessionResponse.newBuilder().addAllRevoked(revoked).build(),
+          RenewLockSessionResponse::getRevokedList);
+
+  @Override
+  default CompletableFuture<List<Long>> renewLockSession(SessionId session) {
+    return RENEW_SESSION.call(calls(), LockCodec.toProto(session));
+  }
+
+  Rpc<LockSessionProto, Void> CLOSE_SESSION =
+      TABLE.add(
+          LockServiceGrpc.getCloseLockSessionMethod(),
+          (locks, request) -> locks.closeLockSession(LockCodec.toModel(request)),
+          LockCodec::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> closeLockSession(SessionId session) {
+    return CLOSE_SESSION.call(calls(), LockCodec.toProto(session));
+  }
+
+  Rpc<AcquireLockRequest, Long> ACQUIRE =
+      TABLE.add(
+          LockServiceGrpc.getAcquireLockMethod(),
+          (locks, request) ->
+              locks.acquireLock(LockCodec.toModel(request.getRequest()), request.getWaitNanos()),
+          token -> AcquireLockResponse.newBuilder().setToken(token).build(),
+          AcquireLockResponse::getToken);
+
+  @Override
+  default CompletableFuture<Long> acquireLock(LockRequest request, long waitNanos) {
+    return ACQUIRE.call(
+        calls(),
+        AcquireLockRequest.newBuilder()
+            .setRequest(LockCodec.toProto(request))
+            .setWaitNanos(waitNanos)
+            .build(),
+        waitNanos);
+  }
+
+  Rpc<ReleaseLockRequest, Void> RELEASE =
+      TABLE.add(
+          LockServiceGrpc.getReleaseLockMethod(),
+          (locks, request) ->
+              locks.releaseLock(request.getName(), LockCodec.toModel(request.getClaim())),
+          LockCodec::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> releaseLock(String name, ClaimId claim) {
+    return RELEASE.call(calls(), LockCodec.release(name, claim));
+  }
+
+  Rpc<RevokeLockRequest, Void> REVOKE =
+      TABLE.add(
+          LockServiceGrpc.getRevokeLockMethod(),
+          (locks, request) -> locks.revokeLock(request.getName(), request.getToken()),
+          LockCodec::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> revokeLock(String name, long token) {
+    return REVOKE.call(calls(), LockCodec.revoke(name, token));
+  }
+
+  Rpc<GetLockRequest, Optional<LockStatus>> GET =
+      TABLE.add(
+          LockServiceGrpc.getGetLockMethod(),
+          (locks, request) ->
+              locks.getLock(request.getName(), request.getKnownToken(), request.getWaitNanos()),
+          LockCodec::toProto,
+          LockCodec::toModel);
+
+  @Override
+  default CompletableFuture<Optional<LockStatus>> getLock(
+      String name, long knownToken, long waitNanos) {
+    return GET.call(
+        calls(),
+        GetLockRequest.newBuilder()
+            .setName(name)
+            .setKnownToken(knownToken)
+            .setWaitNanos(waitNanos)
+            .build(),
+        waitNanos);
+  }
+
+  Rpc<ListLocksRequest, List<LockStatus>> LIST =
+      TABLE.add(
+          LockServiceGrpc.getListLocksMethod(),
+          (locks, request) -> locks.listLocks(request.getAfter(), request.getLimit()),
+          page ->
+              ListLocksResponse.newBuilder()
+                  .addAllLocks(ProtoCodec.each(page, LockCodec::toProto))
+                  .build(),
+          response -> ProtoCodec.each(response.getLocksList(), LockCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<LockStatus>> listLocks(String after, int limit) {
+    return LIST.call(
+        calls(), ListLocksRequest.newBuilder().setAfter(after).setLimit(limit).build());
+  }
+}

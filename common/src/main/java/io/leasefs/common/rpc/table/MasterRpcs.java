@@ -1,0 +1,890 @@
+package io.leasefs.common.rpc.table;
+
+import static io.leasefs.common.rpc.codec.ProtoCodec.each;
+
+import io.leasefs.common.api.Caching;
+import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.RenameMode;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SealedChunk;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.CachingCodec;
+import io.leasefs.common.rpc.codec.MasterCodec;
+import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.common.rpc.codec.SmallFilesCodec;
+import io.leasefs.common.rpc.codec.TokenCodec;
+import io.leasefs.common.rpc.table.MethodTable.Rpc;
+import io.leasefs.proto.v1.AddChunkRequest;
+import io.leasefs.proto.v1.CacheLookupRequest;
+import io.leasefs.proto.v1.CacheSessionProto;
+import io.leasefs.proto.v1.CheckAccessRequest;
+import io.leasefs.proto.v1.ChunkLayoutRequest;
+import io.leasefs.proto.v1.ChunkSealProto;
+import io.leasefs.proto.v1.ChunkTokenRequest;
+import io.leasefs.proto.v1.CloseRequest;
+import io.leasefs.proto.v1.ConcatRequest;
+import io.leasefs.proto.v1.CreateRequest;
+import io.leasefs.proto.v1.DeleteRequest;
+import io.leasefs.proto.v1.EmptyTrashRequest;
+import io.leasefs.proto.v1.EmptyTrashResponse;
+import io.leasefs.proto.v1.FileClosedResponse;
+import io.leasefs.proto.v1.GetOpeningRequest;
+import io.leasefs.proto.v1.GetQuotaRequest;
+import io.leasefs.proto.v1.GreetRequest;
+import io.leasefs.proto.v1.LayoutRequest;
+import io.leasefs.proto.v1.ListRequest;
+import io.leasefs.proto.v1.ListResponse;
+import io.leasefs.proto.v1.ListTrashRequest;
+import io.leasefs.proto.v1.ListTrashResponse;
+import io.leasefs.proto.v1.LocateWriteRequest;
+import io.leasefs.proto.v1.MasterServiceGrpc;
+import io.leasefs.proto.v1.MkdirRequest;
+import io.leasefs.proto.v1.MoveRequest;
+import io.leasefs.proto.v1.OpenCacheSessionRequest;
+import io.leasefs.proto.v1.OpenForWriteRequest;
+import io.leasefs.proto.v1.PathChangeRequest;
+import io.leasefs.proto.v1.QuotaUsageProto;
+import io.leasefs.proto.v1.RenameRequest;
+import io.leasefs.proto.v1.RenewCacheSessionRequest;
+import io.leasefs.proto.v1.RenewRequest;
+import io.leasefs.proto.v1.RenewResponse;
+import io.leasefs.proto.v1.ReportDamagedRequest;
+import io.leasefs.proto.v1.ReportSilentRequest;
+import io.leasefs.proto.v1.ReserveChunksRequest;
+import io.leasefs.proto.v1.RestoreRequest;
+import io.leasefs.proto.v1.SetAttributesRequest;
+import io.leasefs.proto.v1.SetOwnerRequest;
+import io.leasefs.proto.v1.SetQuotaRequest;
+import io.leasefs.proto.v1.StatRequest;
+import io.leasefs.proto.v1.TrashRequest;
+import io.leasefs.proto.v1.TrashResponse;
+import io.leasefs.proto.v1.TruncateRequest;
+import io.leasefs.proto.v1.UsageRequest;
+import io.leasefs.proto.v1.WriteFilesRequest;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Both ends of each unary method of {@link MasterApi}; see {@link MethodTable}. */
+public interface MasterRpcs extends MasterApi {
+  MethodTable<MasterApi> TABLE =
+      new MethodTable<>(MasterServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ true);
+
+  RemoteCalls calls();
+
+  Rpc<GreetRequest, Greeting> GREET =
+      TABLE.add(
+          MasterServiceGrpc.getGreetMethod(),
+          (master, request) -> master.greet(ProtoCodec.toModel(request.getClient())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<Greeting> greet(ClientId client) {
+    return GREET.call(
+        calls(), GreetRequest.newBuilder().setClient(ProtoCodec.toProto(client)).build());
+  }
+
+  Rpc<CreateRequest, OpenFile> CREATE =
+      TABLE.add(
+          MasterServiceGrpc.getCreateMethod(),
+          (master, request) ->
+              master.create(ProtoCodec.toModel(request.getId()), MasterCodec.toModel(request)),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
+    return CREATE.call(calls(), MasterCodec.toProto(request).setId(ProtoCodec.toProto(id)).build());
+  }
+
+  Rpc<ReserveChunksRequest, SmallFiles.Reservation> RESERVE_CHUNKS =
+      TABLE.add(
+          MasterServiceGrpc.getReserveChunksMethod(),
+          (master, request) ->
+              master.reserveChunks(
+                  ProtoCodec.toModel(request.getId()),
+                  request.getCount(),
+                  request.getReplication(),
+                  ProtoCodec.each(request.getAvoidList(), ServerId::new)),
+          SmallFilesCodec::toProto,
+          SmallFilesCodec::toModel);
+
+  @Override
+  default CompletableFuture<SmallFiles.Reservation> reserveChunks(
+      RequestId id, int count, int replication, List<ServerId> avoid) {
+    return RESERVE_CHUNKS.call(
+        calls(),
+        ReserveChunksRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setCount(count)
+            .setReplication(replication)
+            .addAllAvoid(ProtoCodec.each(avoid, ServerId::name))
+            .build());
+  }
+
+  Rpc<WriteFilesRequest, SmallFiles.BatchResult> WRITE_FILES =
+      TABLE.add(
+          MasterServiceGrpc.getWriteFilesMethod(),
+          (master, request) ->
+              master.writeFiles(
+                  ProtoCodec.toModel(request.getId()), SmallFilesCodec.toModel(request.getBatch())),
+          SmallFilesCodec::toProto,
+          SmallFilesCodec::toModel);
+
+  @Override
+  default CompletableFuture<SmallFiles.BatchResult> writeFiles(
+      RequestId id, SmallFiles.Batch batch) {
+    return WRITE_FILES.call(
+        calls(),
+        WriteFilesRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setBatch(SmallFilesCodec.toProto(batch))
+            .build());
+  }
+
+  Rpc<OpenForWriteRequest, OpenFile> OPEN_FOR_WRITE =
+      TABLE.add(
+          MasterServiceGrpc.getOpenForWriteMethod(),
+          (master, request) -> {
+            RequestId id = ProtoCodec.toModel(request.getId());
+            FilePath path = new FilePath(request.getPath());
+            return request.hasExpectedFile()
+                ? master.reopenForWrite(
+                    id, path, request.getToken(), new FileId(request.getExpectedFile()))
+                : master.openForWrite(id, path, request.getToken());
+          },
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<OpenFile> openForWrite(RequestId id, FilePath path, long token) {
+    return OPEN_FOR_WRITE.call(calls(), openRequest(id, path, token).build());
+  }
+
+  @Override
+  default CompletableFuture<OpenFile> reopenForWrite(
+      RequestId id, FilePath path, long token, FileId file) {
+    return OPEN_FOR_WRITE.call(
+        calls(), openRequest(id, path, token).setExpectedFile(file.value()).build());
+  }
+
+  private static OpenForWriteRequest.Builder openRequest(RequestId id, FilePath path, long token) {
+    return OpenForWriteRequest.newBuilder()
+        .setId(ProtoCodec.toProto(id))
+        .setPath(path.text())
+        .setToken(token);
+  }
+
+  Rpc<AddChunkRequest, AddedChunk> ADD_CHUNK =
+      TABLE.add(
+          MasterServiceGrpc.getAddChunkMethod(),
+          (master, request) ->
+              master.addChunk(
+                  ProtoCodec.toModel(request.getId()),
+                  new FileId(request.getFile()),
+                  request.getAfterIndex(),
+                  seal(request.hasSeal(), request.getSeal())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<AddedChunk> addChunk(
+      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
+    AddChunkRequest.Builder request =
+        AddChunkRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFile(file.value())
+            .setAfterIndex(afterIndex);
+    seal.ifPresent(value -> request.setSeal(ProtoCodec.toProto(value)));
+    return ADD_CHUNK.call(calls(), request.build());
+  }
+
+  Rpc<CloseRequest, FileStatus> CLOSE =
+      TABLE.add(
+          MasterServiceGrpc.getCloseMethod(),
+          (master, request) ->
+              master.close(
+                  ProtoCodec.toModel(request.getId()),
+                  new FileId(request.getFile()),
+                  request.getOpenNumber(),
+                  seal(request.hasSeal(), request.getSeal())
+                      .map(
+                          seal -> new SealedChunk(new ChunkHandle(request.getSealedChunk()), seal)),
+                  request.hasPublication()
+                      ? Optional.of(ProtoCodec.toModel(request.getPublication()))
+                      : Optional.empty(),
+                  request.getEndSession()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> close(
+      RequestId id,
+      FileId file,
+      long openNumber,
+      Optional<SealedChunk> sealed,
+      Optional<Publication> publication,
+      boolean endSession) {
+    CloseRequest.Builder request =
+        CloseRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFile(file.value())
+            .setOpenNumber(openNumber)
+            .setEndSession(endSession);
+    sealed.ifPresent(
+        it -> request.setSealedChunk(it.chunk().value()).setSeal(ProtoCodec.toProto(it.seal())));
+    publication.ifPresent(it -> request.setPublication(ProtoCodec.toProto(it)));
+    return CLOSE.call(calls(), request.build());
+  }
+
+  @Override
+  default CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit) {
+    return layout(LayoutRequest.newBuilder().setPath(path.text()), fromIndex, limit);
+  }
+
+  @Override
+  default CompletableFuture<FileLayout> layout(FileId file, int fromIndex, int limit) {
+    return layout(LayoutRequest.newBuilder().setFile(file.value()), fromIndex, limit);
+  }
+
+  Rpc<LayoutRequest, FileLayout> LAYOUT =
+      TABLE.add(
+          MasterServiceGrpc.getLayoutMethod(),
+          (master, request) ->
+              request.hasPath()
+                  ? master.layout(
+                      new FilePath(request.getPath()), request.getFromIndex(), request.getLimit())
+                  : master.layout(
+                      new FileId(request.getFile()), request.getFromIndex(), request.getLimit()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  private CompletableFuture<FileLayout> layout(
+      LayoutRequest.Builder request, int fromIndex, int limit) {
+    return LAYOUT.call(calls(), request.setFromIndex(fromIndex).setLimit(limit).build());
+  }
+
+  Rpc<ChunkLayoutRequest, ChunkLayout> CHUNK_LAYOUT =
+      TABLE.add(
+          MasterServiceGrpc.getChunkLayoutMethod(),
+          (master, request) ->
+              master.chunkLayout(
+                  new ChunkHandle(request.getChunk()),
+                  request.getKnownVersion(),
+                  request.getWaitNanos()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<ChunkLayout> chunkLayout(
+      ChunkHandle chunk, long knownVersion, long waitNanos) {
+    return CHUNK_LAYOUT.call(
+        calls(),
+        ChunkLayoutRequest.newBuilder()
+            .setChunk(chunk.value())
+            .setKnownVersion(knownVersion)
+            .setWaitNanos(waitNanos)
+            .build(),
+        waitNanos);
+  }
+
+  Rpc<ChunkTokenRequest, ChunkTokens.Token> GET_CHUNK_TOKEN =
+      TABLE.add(
+          MasterServiceGrpc.getGetChunkTokenMethod(),
+          (master, request) -> master.chunkToken(TokenCodec.toModel(request)),
+          TokenCodec::toProto,
+          TokenCodec::toModel);
+
+  @Override
+  default CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
+    return GET_CHUNK_TOKEN.call(calls(), TokenCodec.toProto(request));
+  }
+
+  Rpc<ReportSilentRequest, Void> REPORT_SILENT =
+      TABLE.add(
+          MasterServiceGrpc.getReportSilentMethod(),
+          (master, request) ->
+              master.reportSilent(
+                  new ChunkHandle(request.getChunk()),
+                  request.getVersion(),
+                  request.getConnectionReset()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> reportSilent(
+      ChunkHandle chunk, long version, boolean connectionReset) {
+    return REPORT_SILENT.call(
+        calls(),
+        ReportSilentRequest.newBuilder()
+            .setChunk(chunk.value())
+            .setVersion(version)
+            .setConnectionReset(connectionReset)
+            .build());
+  }
+
+  Rpc<ReportDamagedRequest, Void> REPORT_DAMAGED =
+      TABLE.add(
+          MasterServiceGrpc.getReportDamagedMethod(),
+          (master, request) ->
+              master.reportDamaged(
+                  new ChunkHandle(request.getChunk()),
+                  new ServerId(request.getServer()),
+                  request.getBlock()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block) {
+    return REPORT_DAMAGED.call(
+        calls(),
+        ReportDamagedRequest.newBuilder()
+            .setChunk(chunk.value())
+            .setServer(server.name())
+            .setBlock(block)
+            .build());
+  }
+
+  Rpc<RenewRequest, Long> RENEW =
+      TABLE.add(
+          MasterServiceGrpc.getRenewMethod(),
+          (master, request) ->
+              master.renew(
+                  ProtoCodec.toModel(request.getClient()), new SessionId(request.getSession())),
+          ttl -> RenewResponse.newBuilder().setTtlNanos(ttl).build(),
+          RenewResponse::getTtlNanos);
+
+  @Override
+  default CompletableFuture<Long> renew(ClientId client, SessionId session) {
+    return RENEW.call(
+        calls(),
+        RenewRequest.newBuilder()
+            .setClient(ProtoCodec.toProto(client))
+            .setSession(session.value())
+            .build());
+  }
+
+  Rpc<StatRequest, FileStatus> STAT =
+      TABLE.add(
+          MasterServiceGrpc.getStatMethod(),
+          (master, request) -> master.stat(new FilePath(request.getPath())),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> stat(FilePath path) {
+    return STAT.call(calls(), StatRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<ListRequest, List<FileStatus>> LIST =
+      TABLE.add(
+          MasterServiceGrpc.getListMethod(),
+          (master, request) ->
+              master.list(new FilePath(request.getPath()), request.getAfter(), request.getLimit()),
+          entries ->
+              ListResponse.newBuilder().addAllEntries(each(entries, ProtoCodec::toProto)).build(),
+          response -> each(response.getEntriesList(), ProtoCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
+    return LIST.call(
+        calls(),
+        ListRequest.newBuilder().setPath(path.text()).setAfter(after).setLimit(limit).build());
+  }
+
+  Rpc<MkdirRequest, FileStatus> MKDIR =
+      TABLE.add(
+          MasterServiceGrpc.getMkdirMethod(),
+          (master, request) ->
+              master.mkdir(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  request.getParents(),
+                  request.getMode()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> mkdir(
+      RequestId id, FilePath path, boolean parents, int mode) {
+    return MKDIR.call(
+        calls(),
+        MkdirRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setParents(parents)
+            .setMode(mode)
+            .build());
+  }
+
+  Rpc<RenameRequest, FileStatus> RENAME =
+      TABLE.add(
+          MasterServiceGrpc.getRenameMethod(),
+          (master, request) ->
+              master.rename(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getFrom()),
+                  new FilePath(request.getTo()),
+                  request.getReplace()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> rename(
+      RequestId id, FilePath from, FilePath to, boolean replace) {
+    return RENAME.call(
+        calls(),
+        RenameRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFrom(from.text())
+            .setTo(to.text())
+            .setReplace(replace)
+            .build());
+  }
+
+  Rpc<DeleteRequest, Void> DELETE =
+      TABLE.add(
+          MasterServiceGrpc.getDeleteMethod(),
+          (master, request) ->
+              master.delete(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  request.getRecursive(),
+                  request.getSkipTrash()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> delete(
+      RequestId id, FilePath path, boolean recursive, boolean skipTrash) {
+    return DELETE.call(
+        calls(),
+        DeleteRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setRecursive(recursive)
+            .setSkipTrash(skipTrash)
+            .build());
+  }
+
+  Rpc<RestoreRequest, FileStatus> RESTORE =
+      TABLE.add(
+          MasterServiceGrpc.getRestoreMethod(),
+          (master, request) ->
+              master.restore(ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> restore(RequestId id, FilePath path) {
+    return RESTORE.call(
+        calls(),
+        RestoreRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<SetAttributesRequest, FileStatus> SET_ATTRIBUTES =
+      TABLE.add(
+          MasterServiceGrpc.getSetAttributesMethod(),
+          (master, request) ->
+              master.setAttributes(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  MasterCodec.toModel(request)),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> setAttributes(
+      RequestId id, FilePath path, Attributes attributes) {
+    return SET_ATTRIBUTES.call(
+        calls(),
+        MasterCodec.toProto(attributes).setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<LocateWriteRequest, FileLayout> LOCATE_WRITE =
+      TABLE.add(
+          MasterServiceGrpc.getLocateWriteMethod(),
+          (master, request) ->
+              master.locateWrite(
+                  new FileId(request.getFile()), request.getOpenNumber(), request.getOffset()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
+    return LOCATE_WRITE.call(
+        calls(),
+        LocateWriteRequest.newBuilder()
+            .setFile(file.value())
+            .setOpenNumber(openNumber)
+            .setOffset(offset)
+            .build());
+  }
+
+  Rpc<TruncateRequest, Void> TRUNCATE =
+      TABLE.add(
+          MasterServiceGrpc.getTruncateMethod(),
+          (master, request) ->
+              master.truncate(
+                  ProtoCodec.toModel(request.getId()),
+                  new FileId(request.getFile()),
+                  request.getLengthBytes()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
+    return TRUNCATE.call(
+        calls(),
+        TruncateRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFile(file.value())
+            .setLengthBytes(lengthBytes)
+            .build());
+  }
+
+  Rpc<PathChangeRequest, OpenFile> OPEN_EXCLUSIVE =
+      TABLE.add(
+          MasterServiceGrpc.getOpenExclusiveMethod(),
+          (master, request) ->
+              master.openExclusive(
+                  ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<OpenFile> openExclusive(RequestId id, FilePath path) {
+    return OPEN_EXCLUSIVE.call(
+        calls(),
+        PathChangeRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<GetOpeningRequest, OpenFile> GET_OPENING =
+      TABLE.add(
+          MasterServiceGrpc.getGetOpeningMethod(),
+          (master, request) ->
+              master.getOpening(new FileId(request.getFile()), request.getOpenNumber()),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<OpenFile> getOpening(FileId file, long openNumber) {
+    return GET_OPENING.call(
+        calls(),
+        GetOpeningRequest.newBuilder().setFile(file.value()).setOpenNumber(openNumber).build());
+  }
+
+  Rpc<PathChangeRequest, Boolean> RECOVER_LEASE =
+      TABLE.add(
+          MasterServiceGrpc.getRecoverLeaseMethod(),
+          (master, request) ->
+              master.recoverLease(
+                  ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
+          closed -> FileClosedResponse.newBuilder().setClosed(closed).build(),
+          FileClosedResponse::getClosed);
+
+  @Override
+  default CompletableFuture<Boolean> recoverLease(RequestId id, FilePath path) {
+    return RECOVER_LEASE.call(
+        calls(),
+        PathChangeRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text()).build());
+  }
+
+  Rpc<StatRequest, Boolean> IS_FILE_CLOSED =
+      TABLE.add(
+          MasterServiceGrpc.getIsFileClosedMethod(),
+          (master, request) -> master.isFileClosed(new FilePath(request.getPath())),
+          closed -> FileClosedResponse.newBuilder().setClosed(closed).build(),
+          FileClosedResponse::getClosed);
+
+  @Override
+  default CompletableFuture<Boolean> isFileClosed(FilePath path) {
+    return IS_FILE_CLOSED.call(calls(), StatRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<ConcatRequest, FileStatus> CONCAT =
+      TABLE.add(
+          MasterServiceGrpc.getConcatMethod(),
+          (master, request) ->
+              master.concat(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getTarget()),
+                  request.getSourcesList().stream().map(FilePath::new).toList()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> concat(
+      RequestId id, FilePath target, List<FilePath> sources) {
+    return CONCAT.call(
+        calls(),
+        ConcatRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setTarget(target.text())
+            .addAllSources(sources.stream().map(FilePath::text).toList())
+            .build());
+  }
+
+  Rpc<MoveRequest, FileStatus> MOVE =
+      TABLE.add(
+          MasterServiceGrpc.getMoveMethod(),
+          (master, request) ->
+              master.move(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getFrom()),
+                  new FilePath(request.getTo()),
+                  ProtoCodec.toModel(request.getMode())),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> move(
+      RequestId id, FilePath from, FilePath to, RenameMode mode) {
+    return MOVE.call(
+        calls(),
+        MoveRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setFrom(from.text())
+            .setTo(to.text())
+            .setMode(ProtoCodec.toProto(mode))
+            .build());
+  }
+
+  Rpc<ListTrashRequest, TrashPage> LIST_TRASH =
+      TABLE.add(
+          MasterServiceGrpc.getListTrashMethod(),
+          (master, request) -> master.listTrash(request.getCursor()),
+          page ->
+              ListTrashResponse.newBuilder()
+                  .addAllEntries(each(page.entries(), MasterCodec::toProto))
+                  .setNextCursor(page.nextCursor())
+                  .build(),
+          response ->
+              new TrashPage(
+                  each(response.getEntriesList(), MasterCodec::toModel), response.getNextCursor()));
+
+  @Override
+  default CompletableFuture<TrashPage> listTrash(long cursor) {
+    return LIST_TRASH.call(calls(), ListTrashRequest.newBuilder().setCursor(cursor).build());
+  }
+
+  Rpc<TrashRequest, List<Trashed>> TRASH =
+      TABLE.add(
+          MasterServiceGrpc.getTrashMethod(),
+          (master, request) -> master.trash(),
+          entries ->
+              TrashResponse.newBuilder().addAllEntries(each(entries, MasterCodec::toProto)).build(),
+          response -> each(response.getEntriesList(), MasterCodec::toModel));
+
+  @Override
+  default CompletableFuture<List<Trashed>> trash() {
+    return TRASH.call(calls(), TrashRequest.getDefaultInstance());
+  }
+
+  Rpc<EmptyTrashRequest, Integer> EMPTY_TRASH =
+      TABLE.add(
+          MasterServiceGrpc.getEmptyTrashMethod(),
+          (master, request) ->
+              master.emptyTrash(ProtoCodec.toModel(request.getId()), request.getOlderThanMillis()),
+          count -> EmptyTrashResponse.newBuilder().setCount(count).build(),
+          EmptyTrashResponse::getCount);
+
+  @Override
+  default CompletableFuture<Integer> emptyTrash(RequestId id, long olderThanMillis) {
+    return EMPTY_TRASH.call(
+        calls(),
+        EmptyTrashRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setOlderThanMillis(olderThanMillis)
+            .build());
+  }
+
+  Rpc<SetOwnerRequest, FileStatus> SET_OWNER =
+      TABLE.add(
+          MasterServiceGrpc.getSetOwnerMethod(),
+          (master, request) ->
+              master.setOwner(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  request.hasOwner() ? Optional.of(request.getOwner()) : Optional.empty(),
+                  request.hasGroup() ? Optional.of(request.getGroup()) : Optional.empty()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> setOwner(
+      RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
+    SetOwnerRequest.Builder request =
+        SetOwnerRequest.newBuilder().setId(ProtoCodec.toProto(id)).setPath(path.text());
+    owner.ifPresent(request::setOwner);
+    group.ifPresent(request::setGroup);
+    return SET_OWNER.call(calls(), request.build());
+  }
+
+  Rpc<CheckAccessRequest, Void> CHECK_ACCESS =
+      TABLE.add(
+          MasterServiceGrpc.getCheckAccessMethod(),
+          (master, request) ->
+              master.checkAccess(new FilePath(request.getPath()), request.getAccess()),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> checkAccess(FilePath path, int access) {
+    return CHECK_ACCESS.call(
+        calls(), CheckAccessRequest.newBuilder().setPath(path.text()).setAccess(access).build());
+  }
+
+  Rpc<SetQuotaRequest, Void> SET_QUOTA =
+      TABLE.add(
+          MasterServiceGrpc.getSetQuotaMethod(),
+          (master, request) ->
+              master.setQuota(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  ProtoCodec.toModel(request.getQuota())),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
+    return SET_QUOTA.call(
+        calls(),
+        SetQuotaRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setQuota(ProtoCodec.toProto(quota))
+            .build());
+  }
+
+  Rpc<GetQuotaRequest, QuotaUsage> GET_QUOTA =
+      TABLE.add(
+          MasterServiceGrpc.getGetQuotaMethod(),
+          (master, request) -> master.quota(new FilePath(request.getPath())),
+          usage ->
+              QuotaUsageProto.newBuilder()
+                  .setQuota(ProtoCodec.toProto(usage.quota()))
+                  .setUsedBytes(usage.usedBytes())
+                  .setUsedFiles(usage.usedFiles())
+                  .build(),
+          reply ->
+              new QuotaUsage(
+                  ProtoCodec.toModel(reply.getQuota()),
+                  reply.getUsedBytes(),
+                  reply.getUsedFiles()));
+
+  @Override
+  default CompletableFuture<QuotaUsage> quota(FilePath path) {
+    return GET_QUOTA.call(calls(), GetQuotaRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<UsageRequest, Usage> USAGE =
+      TABLE.add(
+          MasterServiceGrpc.getUsageMethod(),
+          (master, request) -> master.usage(new FilePath(request.getPath())),
+          MasterCodec::toProto,
+          MasterCodec::toModel);
+
+  @Override
+  default CompletableFuture<Usage> usage(FilePath path) {
+    return USAGE.call(calls(), UsageRequest.newBuilder().setPath(path.text()).build());
+  }
+
+  Rpc<OpenCacheSessionRequest, Caching.Session> OPEN_CACHE_SESSION =
+      TABLE.add(
+          MasterServiceGrpc.getOpenCacheSessionMethod(),
+          (master, request) ->
+              master.openCacheSession(
+                  ProtoCodec.toModel(request.getClient()),
+                  request.getName(),
+                  request.getMaxLeases()),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Caching.Session> openCacheSession(
+      ClientId client, String name, int maxLeases) {
+    return OPEN_CACHE_SESSION.call(
+        calls(),
+        OpenCacheSessionRequest.newBuilder()
+            .setClient(ProtoCodec.toProto(client))
+            .setName(name)
+            .setMaxLeases(maxLeases)
+            .build());
+  }
+
+  Rpc<RenewCacheSessionRequest, Caching.Renewal> RENEW_CACHE_SESSION =
+      TABLE.add(
+          MasterServiceGrpc.getRenewCacheSessionMethod(),
+          (master, request) ->
+              master.renewCacheSession(
+                  CachingCodec.toModel(request.getSession()), request.getAcknowledged()),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Caching.Renewal> renewCacheSession(
+      Caching.Session session, long acknowledged) {
+    return RENEW_CACHE_SESSION.call(
+        calls(),
+        RenewCacheSessionRequest.newBuilder()
+            .setSession(CachingCodec.toProto(session))
+            .setAcknowledged(acknowledged)
+            .build(),
+        session.pollNanos());
+  }
+
+  Rpc<CacheSessionProto, Void> CLOSE_CACHE_SESSION =
+      TABLE.add(
+          MasterServiceGrpc.getCloseCacheSessionMethod(),
+          (master, request) -> master.closeCacheSession(CachingCodec.toModel(request)),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> closeCacheSession(Caching.Session session) {
+    return CLOSE_CACHE_SESSION.call(calls(), CachingCodec.toProto(session));
+  }
+
+  Rpc<CacheLookupRequest, Caching.Lookup> CACHE_LOOKUP =
+      TABLE.add(
+          MasterServiceGrpc.getCacheLookupMethod(),
+          (master, request) ->
+              master.cacheLookup(
+                  CachingCodec.toModel(request.getSession()),
+                  new FilePath(request.getPath()),
+                  request.getMaxChunks()),
+          CachingCodec::toProto,
+          CachingCodec::toModel);
+
+  @Override
+  default CompletableFuture<Caching.Lookup> cacheLookup(
+      Caching.Session session, FilePath path, int maxChunks) {
+    return CACHE_LOOKUP.call(
+        calls(),
+        CacheLookupRequest.newBuilder()
+            .setSession(CachingCodec.toProto(session))
+            .setPath(path.text())
+            .setMaxChunks(maxChunks)
+            .build());
+  }
+
+  private static Optional<ChunkSeal> seal(boolean present, ChunkSealProto seal) {
+    return present ? Optional.of(ProtoCodec.toModel(seal)) : Optional.empty();
+  }
+}

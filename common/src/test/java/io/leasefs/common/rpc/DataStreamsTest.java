@@ -1,9 +1,0 @@
-package io.leasefs.common.rpc;
-
-/** Runs the stream tests over the data protocol in plaintext. */
-class DataStreamsTest extends ChunkStreamsContract {
-  @Override
-  ChunkFixture createFixture() {
-    return new ChunkFixture("test", true, null, null);
-  }
-}

@@ -1,9 +1,0 @@
-package io.leasefs.common.rpc;
-
-/** Runs the stream tests over gRPC. */
-class GrpcStreamsTest extends ChunkStreamsContract {
-  @Override
-  ChunkFixture createFixture() {
-    return new ChunkFixture("test", false, null, null);
-  }
-}

@@ -1,0 +1,37 @@
+package io.leasefs.common.rpc.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import org.junit.jupiter.api.Test;
+
+class StatusMapperTest {
+  private static ErrorReason received(ErrorCode code, ErrorReason reason, String message) {
+    StatusMapper.Closing sent =
+        StatusMapper.toStatus(new LeaseFsException(code, reason, message), "Stat");
+    return StatusMapper.toModel(
+            sent.status(), sent.trailers(), ServerAddress.parse("m1:9000"), "Stat", 1)
+        .reason();
+  }
+
+  @Test
+  void reasonTravelsIndependentlyOfTheMessage() {
+    assertThat(received(ErrorCode.NOT_LEADER, ErrorReason.NO_QUORUM, "reworded"))
+        .isEqualTo(ErrorReason.NO_QUORUM);
+  }
+
+  @Test
+  void reasonIsDecodedFromTheMessageIfTheServerSendsNone() {
+    assertThat(received(ErrorCode.NOT_LEADER, ErrorReason.UNSPECIFIED, "no quorum: 1 of 3"))
+        .isEqualTo(ErrorReason.NO_QUORUM);
+  }
+
+  @Test
+  void serversOwnTimeoutIsNotTheClients() {
+    assertThat(received(ErrorCode.TIMED_OUT, ErrorReason.MASTER_UNANSWERED, "late"))
+        .isEqualTo(ErrorReason.UNSPECIFIED);
+  }
+}

@@ -1,0 +1,374 @@
+package io.leasefs.master.state.chunk;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.state.chunk.ChunkEntry.Learner;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.format.StateSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All chunks and their indexes. Chunks that are being written or repaired are objects; the rest are
+ * in {@link PackedChunks}.
+ */
+public final class ChunkTable {
+  private static final Usage NO_USAGE = new Usage(0, 0, 0, 0, 0);
+  private static final int SCAN_CHUNKS = 1024;
+
+  private final NavigableMap<ChunkHandle, ChunkEntry> active = new TreeMap<>();
+  private final PackedChunks packed = new PackedChunks();
+  private final SortedMap<ServerId, Integer> countByServer = new TreeMap<>();
+  private final SortedMap<ServerId, Long> bytesByServer = new TreeMap<>();
+  private final SortedMap<SessionId, NavigableSet<ChunkHandle>> bySession = new TreeMap<>();
+  private final NavigableSet<ChunkHandle> leased = new TreeSet<>();
+  private final NavigableSet<ChunkHandle> unsealed = new TreeSet<>();
+  private final NavigableSet<ChunkHandle> changing = new TreeSet<>();
+  private final NavigableSet<ChunkHandle> learning = new TreeSet<>();
+  private final NavigableSet<ChunkHandle> fixed = new TreeSet<>();
+
+  /** The length at which each reopened chunk was last sealed. Its file counts it meanwhile. */
+  private final SortedMap<ChunkHandle, Long> reopenedLengths = new TreeMap<>();
+
+  private BiConsumer<FileId, Usage> usageListener = (file, change) -> {};
+  private ObjLongConsumer<FileId> reservationListener = (file, change) -> {};
+  private long size;
+  private long members;
+
+  /** Reports by how much each later change alters the usage of the chunk's file. */
+  public void onUsageChange(BiConsumer<FileId, Usage> listener) {
+    usageListener = listener;
+  }
+
+  /** Reports each change of {@link #reservedBytes}, also while a checkpoint is read. */
+  public void onReservationChange(ObjLongConsumer<FileId> listener) {
+    reservationListener = listener;
+  }
+
+  public @Nullable ChunkEntry find(ChunkHandle handle) {
+    ChunkEntry entry = active.get(handle);
+    return entry != null ? entry : packed.find(handle.value());
+  }
+
+  public ChunkEntry get(ChunkHandle handle) {
+    return Objects.requireNonNull(find(handle), handle::toString);
+  }
+
+  /** Adds or replaces. The chunk's file must exist. */
+  public void put(ChunkEntry changed) {
+    ChunkEntry entry = changed.normalized();
+    ChunkEntry old = find(entry.handle());
+    Usage before = old == null ? NO_USAGE : usage(old);
+    if (old != null) {
+      count(old, -1);
+      index(old, false);
+    }
+    if (entry.loggedLength().isPresent() || before.lengthBytes() == 0) {
+      reopenedLengths.remove(entry.handle());
+    } else {
+      reopenedLengths.put(entry.handle(), before.lengthBytes());
+    }
+    if (PackedChunks.accepts(entry)) {
+      active.remove(entry.handle());
+      packed.put(entry);
+    } else {
+      if (active.put(entry.handle(), entry) == null && old != null) {
+        packed.remove(entry.handle().value());
+      }
+      index(entry, true);
+    }
+    count(entry, 1);
+    reportUsage(entry, before, usage(entry));
+  }
+
+  public void remove(ChunkHandle handle) {
+    ChunkEntry old = get(handle);
+    if (active.remove(handle) == null) {
+      packed.remove(handle.value());
+    }
+    count(old, -1);
+    index(old, false);
+    reportUsage(old, usage(old), NO_USAGE);
+    reopenedLengths.remove(handle);
+  }
+
+  private void reportUsage(ChunkEntry entry, Usage before, Usage after) {
+    if (!before.equals(after)) {
+      usageListener.accept(entry.spec().file(), sum(after, before, -1));
+    }
+  }
+
+  private void count(ChunkEntry entry, int sign) {
+    size += sign;
+    for (Member member : entry.active().members()) {
+      members += sign;
+      count(member.server(), entry, sign);
+    }
+    for (Learner learner : entry.learners()) {
+      if (entry.active().memberAt(learner.member().server()).isEmpty()) {
+        count(learner.member().server(), entry, sign);
+      }
+    }
+  }
+
+  private void count(ServerId server, ChunkEntry entry, int sign) {
+    addBytes(server, sign * entry.seal().map(ChunkSeal::lengthBytes).orElse(0L));
+    countByServer.merge(server, sign, (a, b) -> a + b == 0 ? null : a + b);
+  }
+
+  private void addBytes(ServerId server, long bytes) {
+    if (bytes != 0) {
+      bytesByServer.merge(server, bytes, (a, b) -> a + b == 0 ? null : a + b);
+    }
+  }
+
+  private void index(ChunkEntry entry, boolean add) {
+    ChunkHandle handle = entry.handle();
+    entry.lease().ifPresent(lease -> change(bySession, lease.session(), handle, add));
+    change(leased, handle, add && entry.lease().isPresent());
+    change(unsealed, handle, add && !entry.isSealed());
+    change(changing, handle, add && entry.pending().isPresent());
+    change(fixed, handle, add && entry.fixedLength() > 0);
+    change(learning, handle, add && !entry.learners().isEmpty());
+    long reserved = reservedBytes(entry);
+    if (reserved != 0) {
+      reservationListener.accept(entry.spec().file(), add ? reserved : -reserved);
+    }
+  }
+
+  private static void change(NavigableSet<ChunkHandle> set, ChunkHandle handle, boolean in) {
+    if (in) {
+      set.add(handle);
+    } else {
+      set.remove(handle);
+    }
+  }
+
+  private static <K> void change(
+      SortedMap<K, NavigableSet<ChunkHandle>> map, K key, ChunkHandle handle, boolean add) {
+    if (add) {
+      map.computeIfAbsent(key, k -> new TreeSet<>()).add(handle);
+      return;
+    }
+    NavigableSet<ChunkHandle> set = map.get(key);
+    if (set != null) {
+      set.remove(handle);
+      if (set.isEmpty()) {
+        map.remove(key);
+      }
+    }
+  }
+
+  // ---------------------------------------------------------------- reads
+
+  public long size() {
+    return size;
+  }
+
+  /** The number of chunks with a member or learner at the server. */
+  public int countAt(ServerId server) {
+    return countByServer.getOrDefault(server, 0);
+  }
+
+  /** The total length of the sealed chunks with a member or learner at the server. */
+  public long bytesAt(ServerId server) {
+    return bytesByServer.getOrDefault(server, 0L);
+  }
+
+  /** What the chunk adds to its file's usage; nothing if it is not in the table. */
+  public Usage usage(ChunkHandle handle) {
+    ChunkEntry entry = active.get(handle);
+    return entry != null
+        ? usage(entry)
+        : Objects.requireNonNullElse(packed.usage(handle.value()), NO_USAGE);
+  }
+
+  private Usage usage(ChunkEntry entry) {
+    return usage(knownLength(entry), entry.active().members().size());
+  }
+
+  public static Usage usage(long lengthBytes, long replicas) {
+    return new Usage(0, 0, lengthBytes, lengthBytes * replicas, 1);
+  }
+
+  /** The logged length, or else a lower bound: an open chunk only grows. */
+  private long knownLength(ChunkEntry entry) {
+    return entry.loggedLength().orElseGet(() -> reopenedLengths.getOrDefault(entry.handle(), 0L));
+  }
+
+  /** How far writers can extend the chunk beyond its known length without asking the master. */
+  public long reservedBytes(ChunkHandle handle) {
+    ChunkEntry entry = active.get(handle);
+    return entry == null ? 0 : reservedBytes(entry);
+  }
+
+  /** Whether only the chunk's replicas know its length. Packed chunks are all sealed. */
+  public boolean lacksLength(ChunkHandle handle) {
+    ChunkEntry entry = active.get(handle);
+    return entry != null && entry.loggedLength().isEmpty();
+  }
+
+  private long reservedBytes(ChunkEntry entry) {
+    boolean canGrow =
+        entry.fixedLength() == 0 && (!entry.isSealed() || entry.pending().isPresent());
+    return canGrow ? entry.spec().capacityBytes() - knownLength(entry) : 0;
+  }
+
+  public NavigableSet<ChunkHandle> leasesOf(SessionId session) {
+    return bySession.getOrDefault(session, Collections.emptyNavigableSet());
+  }
+
+  public NavigableSet<ChunkHandle> leased() {
+    return leased;
+  }
+
+  public NavigableSet<ChunkHandle> unsealed() {
+    return unsealed;
+  }
+
+  public NavigableSet<ChunkHandle> changing() {
+    return changing;
+  }
+
+  public NavigableSet<ChunkHandle> fixed() {
+    return fixed;
+  }
+
+  public NavigableSet<ChunkHandle> learning() {
+    return learning;
+  }
+
+  public long memberCount() {
+    return members;
+  }
+
+  public List<ChunkEntry> after(ChunkHandle handle, int limit) {
+    List<ChunkEntry> found = packed.after(handle.value(), limit);
+    int left = limit;
+    for (ChunkEntry entry : active.tailMap(handle, false).values()) {
+      if (left-- <= 0) {
+        break;
+      }
+      found.add(entry);
+    }
+    found.sort(Comparator.comparing(ChunkEntry::handle));
+    return found.size() > limit ? found.subList(0, limit) : found;
+  }
+
+  /** Visits all chunks in order. The visitor may replace the chunk it is given. */
+  public void forEach(Consumer<ChunkEntry> visitor) {
+    List<ChunkEntry> page = after(new ChunkHandle(0), SCAN_CHUNKS);
+    while (!page.isEmpty()) {
+      page.forEach(visitor);
+      page = after(page.getLast().handle(), SCAN_CHUNKS);
+    }
+  }
+
+  // ---------------------------------------------------------------- checkpoint and check
+
+  public void capture(StateSnapshot snapshot) {
+    snapshot.addList(
+        new ArrayList<>(new TreeMap<>(reopenedLengths).entrySet()),
+        (sink, reopened) -> {
+          sink.number(reopened.getKey().value());
+          sink.number(reopened.getValue());
+        });
+    snapshot.addList(new ArrayList<>(active.values()), ChunkEntryCodec::write);
+    packed.capture(snapshot);
+    snapshot.add(
+        sink -> {
+          sink.number(size);
+          sink.number(members);
+          sink.number(countByServer.size());
+          countByServer.forEach(
+              (server, count) -> {
+                sink.text(server.name());
+                sink.number(count);
+                sink.number(bytesAt(server));
+              });
+        });
+  }
+
+  /** Fills an empty table. The namespace must have been read. */
+  public void read(StateSource source) {
+    if (source.format() < 3) {
+      for (long left = source.number(); left > 0; left--) {
+        put(ChunkEntryCodec.read(source));
+      }
+      return;
+    }
+    for (long left = source.format() >= 6 ? source.number() : 0; left > 0; left--) {
+      reopenedLengths.put(new ChunkHandle(source.number()), source.number());
+    }
+    for (ChunkEntry entry : ChunkEntryCodec.readList(source, ChunkEntryCodec::read)) {
+      active.put(entry.handle(), entry);
+      index(entry, true);
+    }
+    packed.read(source);
+    size = source.number();
+    members = source.number();
+    for (long left = source.number(); left > 0; left--) {
+      ServerId server = new ServerId(source.text());
+      countByServer.put(server, (int) source.number());
+      addBytes(server, source.format() >= 4 ? source.number() : 0);
+    }
+    if (source.format() == 3) {
+      ChunkTable recounted = new ChunkTable();
+      forEach(entry -> recounted.count(entry, 1));
+      bytesByServer.putAll(recounted.bytesByServer);
+    }
+  }
+
+  /** Checks each entry, and compares the indexes with rebuilt ones. */
+  public void invariant() {
+    ChunkTable fresh = new ChunkTable();
+    forEach(
+        entry -> {
+          ChunkInvariants.check(entry);
+          fresh.count(entry, 1);
+          fresh.index(entry, true);
+        });
+    boolean equal =
+        fresh.countByServer.equals(countByServer)
+            && fresh.bytesByServer.equals(bytesByServer)
+            && fresh.size == size
+            && fresh.bySession.equals(bySession)
+            && fresh.leased.equals(leased)
+            && fresh.unsealed.equals(unsealed)
+            && fresh.changing.equals(changing)
+            && fresh.learning.equals(learning)
+            && fresh.fixed.equals(fixed)
+            && unsealed.containsAll(reopenedLengths.keySet())
+            && fresh.members == members;
+    if (!equal) {
+      throw new IllegalStateException("an index of the chunks differs from the chunks");
+    }
+  }
+
+  /** Returns {@code a + sign * b}. */
+  public static Usage sum(Usage a, Usage b, int sign) {
+    return new Usage(
+        a.files() + sign * b.files(),
+        a.folders() + sign * b.folders(),
+        a.lengthBytes() + sign * b.lengthBytes(),
+        a.storedBytes() + sign * b.storedBytes(),
+        a.chunks() + sign * b.chunks());
+  }
+}

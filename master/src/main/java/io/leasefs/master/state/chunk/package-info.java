@@ -1,0 +1,5 @@
+/** The logged state of chunks. */
+@NullMarked
+package io.leasefs.master.state.chunk;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,176 @@
+package io.leasefs.master.state.format;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A sorted map from numbers to short byte strings, packed into immutable pages of 1 to 2 KiB. An
+ * entry costs a few bytes and no object. A change replaces one page, so a snapshot only copies the
+ * references to the pages.
+ *
+ * <p>A page is a sequence of (key, value) in ascending order, encoded by {@link StateSink}.
+ */
+public final class RecordPages {
+  private static final int MAX_PAGE_BYTES = 2048;
+  private static final byte[] NOTHING = {};
+
+  /** By first key. */
+  private final NavigableMap<Long, byte[]> pages = new TreeMap<>();
+
+  /** Steps through the records of a page and reads the numbers in their values. */
+  public static final class Cursor {
+    private final byte[] page;
+    private long key;
+    private int start;
+    private int end;
+    private int at;
+
+    private Cursor(byte[] page) {
+      this.page = page;
+    }
+
+    public long key() {
+      return key;
+    }
+
+    public long number() {
+      long value = 0;
+      for (int shift = 0; ; shift += 7) {
+        if (at == page.length) {
+          throw new IllegalStateException("a page ends inside a number");
+        }
+        byte next = page[at++];
+        value |= (long) (next & 0x7f) << shift;
+        if (next >= 0) {
+          return (value >>> 1) ^ -(value & 1);
+        }
+      }
+    }
+
+    /** Reads a count of items that take at least one byte each. */
+    public int count() {
+      long count = number();
+      if (count < 0 || count > page.length - at) {
+        throw new IllegalStateException("a count of " + count + " exceeds its page");
+      }
+      return (int) count;
+    }
+
+    private boolean advance() {
+      start = end;
+      at = end;
+      if (at == page.length) {
+        return false;
+      }
+      key = number();
+      int length = count();
+      end = at + length;
+      return true;
+    }
+
+    /** Stops at the first record that is not below the key, or at the end; true on a match. */
+    private boolean seek(long wanted) {
+      while (advance()) {
+        if (key >= wanted) {
+          return key == wanted;
+        }
+      }
+      return false;
+    }
+  }
+
+  public @Nullable Cursor get(long key) {
+    Map.Entry<Long, byte[]> page = pages.floorEntry(key);
+    if (page == null) {
+      return null;
+    }
+    Cursor cursor = new Cursor(page.getValue());
+    return cursor.seek(key) ? cursor : null;
+  }
+
+  /** Visits the records above this key in order, while the visitor returns true. */
+  public void scan(long after, Predicate<Cursor> visitor) {
+    long first = Objects.requireNonNullElse(pages.floorKey(after), after);
+    for (byte[] page : pages.tailMap(first, true).values()) {
+      Cursor cursor = new Cursor(page);
+      while (cursor.advance()) {
+        if (cursor.key > after && !visitor.test(cursor)) {
+          return;
+        }
+      }
+    }
+  }
+
+  public void put(long key, byte[] value) {
+    StateSink record = new StateSink();
+    record.number(key);
+    record.bytes(value);
+    replace(key, record.drain());
+  }
+
+  public void remove(long key) {
+    replace(key, NOTHING);
+  }
+
+  private void replace(long key, byte[] record) {
+    Map.Entry<Long, byte[]> found = pages.floorEntry(key);
+    if (found == null) {
+      found = pages.firstEntry();
+    }
+    byte[] old = found == null ? NOTHING : found.getValue();
+    Cursor cursor = new Cursor(old);
+    int rest = cursor.seek(key) ? cursor.end : cursor.start;
+    byte[] page = Arrays.copyOf(old, cursor.start + record.length + old.length - rest);
+    System.arraycopy(record, 0, page, cursor.start, record.length);
+    System.arraycopy(old, rest, page, cursor.start + record.length, old.length - rest);
+    if (found != null && cursor.start == 0) {
+      pages.remove(found.getKey());
+    }
+    if (page.length <= MAX_PAGE_BYTES) {
+      store(page);
+    } else {
+      int middle = middleRecord(page);
+      store(Arrays.copyOf(page, middle));
+      store(Arrays.copyOfRange(page, middle, page.length));
+    }
+  }
+
+  /** The offset of the first record in the second half, or else of the last record. */
+  private static int middleRecord(byte[] page) {
+    Cursor cursor = new Cursor(page);
+    int start = 0;
+    while (start < page.length / 2 && cursor.advance()) {
+      start = cursor.start;
+    }
+    return start;
+  }
+
+  private void store(byte[] page) {
+    if (page.length > 0) {
+      pages.put(new Cursor(page).number(), page);
+    }
+  }
+
+  public void capture(StateSnapshot snapshot) {
+    snapshot.addList(new ArrayList<>(pages.values()), StateSink::bytes);
+  }
+
+  public void read(StateSource source) {
+    for (long left = source.number(); left > 0; left--) {
+      byte[] page = source.bytes();
+      Cursor cursor = new Cursor(page);
+      for (long previous = Long.MIN_VALUE; cursor.advance(); previous = cursor.key) {
+        if (cursor.key <= previous) {
+          throw new IllegalStateException("the keys of a page are out of order");
+        }
+      }
+      store(page);
+    }
+  }
+}

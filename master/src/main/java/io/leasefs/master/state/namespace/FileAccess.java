@@ -1,0 +1,218 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.state.namespace.FileEntry.Place;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evaluates owner, group and mode for one caller, and checks lookups. {@link OperationPermissions}
+ * builds the checks for changes on it. Superusers and callers without TLS pass every check.
+ *
+ * <p>A failed check throws PERMISSION. A path that does not exist passes if the caller may learn
+ * that, and the lookup itself then reports it.
+ */
+public final class FileAccess {
+  private static final int LIST = FileMode.READ | FileMode.EXECUTE;
+
+  private final Namespace namespace;
+  private final Function<SessionId, Optional<String>> sessionOwners;
+  private final boolean unrestricted;
+  private final String user;
+  private final List<String> groups;
+
+  public FileAccess(
+      Namespace namespace,
+      Optional<Identity> caller,
+      Function<SessionId, Optional<String>> sessionOwners) {
+    this.namespace = namespace;
+    this.sessionOwners = sessionOwners;
+    this.unrestricted = caller.map(Identity::isSuperuser).orElse(true);
+    this.user = caller.map(Identity::name).orElse("");
+    this.groups = caller.map(Identity::groups).orElse(List.of());
+  }
+
+  /** The user whose deletions the caller may list, restore and empty; empty for everyone's. */
+  public static Optional<String> trashOwner(Optional<Identity> caller) {
+    return caller.filter(identity -> !identity.isSuperuser()).map(Identity::name);
+  }
+
+  /** Requires search permission on every ancestor, and these {@link FileMode} bits on the path. */
+  public void check(FilePath path, int bits) {
+    Inode inode = unrestricted ? null : resolve(path).inode();
+    if (inode != null) {
+      require(path, inode, bits);
+    }
+  }
+
+  public void checkList(FilePath path) {
+    if (!unrestricted && resolve(path).inode() instanceof Inode.Directory directory) {
+      require(path, directory, LIST);
+    }
+  }
+
+  /** Totals are shown only to a caller who could add them up from listings. */
+  public void checkUsage(FilePath path) {
+    if (!unrestricted && resolve(path).inode() instanceof Inode.Directory top) {
+      forEachDirectory(top, directory -> require(path, directory, LIST));
+    }
+  }
+
+  /** Users who share a quota may see its use, even if they cannot list each other's directories. */
+  public void checkQuotaUsage(FilePath path) {
+    if (resolve(path).inode() instanceof Inode.Directory directory
+        && directory.quota.equals(Quota.NONE)) {
+      checkUsage(path);
+    } else {
+      checkList(path);
+    }
+  }
+
+  /** Whether the caller may read the file where it is now. */
+  public boolean mayRead(FileId file) {
+    return unrestricted || mayAccess(namespace.find(file), FileMode.READ);
+  }
+
+  /** Whether the caller has the file open for writing. Its mode was checked when it was opened. */
+  public boolean mayWrite(FileId file) {
+    return unrestricted
+        || namespace.writers().openings(file).stream()
+            .anyMatch(opening -> sessionOwners.apply(opening.session()).equals(Optional.of(user)));
+  }
+
+  /** Whether the caller has the file open or could open it, as the owner can after a chmod. */
+  public boolean mayOpenForWrite(FileId file) {
+    Inode inode = namespace.find(file);
+    return mayWrite(file) || (inode != null && mayAccess(inode, owns(inode) ? 0 : FileMode.WRITE));
+  }
+
+  public void checkOpenForWrite(FileId file) {
+    if (!mayOpenForWrite(file)) {
+      throw denied(file);
+    }
+  }
+
+  /** Readers and writers may locate a file's chunks and report their failures. */
+  public void checkLocate(FileId file) {
+    if (!mayRead(file) && !mayOpenForWrite(file)) {
+      throw denied(file);
+    }
+  }
+
+  /**
+   * @param inode null if the path does not exist
+   * @param directory the parent, or else the last ancestor that exists
+   */
+  record Resolved(@Nullable Inode inode, Inode.Directory directory) {}
+
+  /** Follows a path as far as it exists, requiring search permission on the way. */
+  Resolved resolve(FilePath path) {
+    Inode.Directory directory = namespace.root();
+    Inode inode = directory;
+    for (String name : path.names()) {
+      if (!(inode instanceof Inode.Directory next)) {
+        return new Resolved(null, directory);
+      }
+      directory = next;
+      require(path, directory, FileMode.EXECUTE);
+      inode = directory.children.get(Namespace.bytes(name));
+    }
+    return new Resolved(inode, directory);
+  }
+
+  /**
+   * Like {@link #check}, from the inode upwards. A deleted file has lost the ancestors that
+   * protected it, so only its owner and the user who deleted it still reach it.
+   */
+  boolean mayAccess(@Nullable Inode inode, int bits) {
+    if (inode == null || !permits(inode, bits)) {
+      return false;
+    }
+    Inode top = inode;
+    for (Inode.Directory at = inode.parent; at != null; at = at.parent) {
+      if (!permits(at, FileMode.EXECUTE)) {
+        return false;
+      }
+      top = at;
+    }
+    if (top == namespace.root() || owns(inode)) {
+      return true;
+    }
+    Trash.Entry deletion = namespace.trash().ofInode(top.id);
+    return deletion != null && deletion.user().equals(user);
+  }
+
+  /** Visits a directory before its subdirectories, and no files. */
+  static void forEachDirectory(Inode.Directory top, Consumer<Inode.Directory> visitor) {
+    Deque<Inode.Directory> todo = new ArrayDeque<>(List.of(top));
+    while (!todo.isEmpty()) {
+      Inode.Directory directory = todo.removeLast();
+      visitor.accept(directory);
+      directory.subdirectories().forEach(child -> todo.add((Inode.Directory) child));
+    }
+  }
+
+  boolean isUnrestricted() {
+    return unrestricted;
+  }
+
+  boolean is(String name) {
+    return user.equals(name);
+  }
+
+  boolean isIn(String group) {
+    return groups.contains(group);
+  }
+
+  boolean owns(Inode inode) {
+    return is(inode.attributes.owner());
+  }
+
+  /** Only the first class that matches counts: owner, then group, then others. */
+  private boolean permits(Inode inode, int bits) {
+    int shift = owns(inode) ? 6 : isIn(inode.attributes.group()) ? 3 : 0;
+    return unrestricted || ((inode.modeBits() >> shift) & bits) == bits;
+  }
+
+  void require(FilePath requested, Inode inode, int bits) {
+    if (!permits(inode, bits)) {
+      throw denied(requested, "needs " + FileMode.letters(bits) + " on " + describe(inode));
+    }
+  }
+
+  String describe(Inode inode) {
+    return "%s (%s %s:%s)"
+        .formatted(
+            namespace.pathOf(inode),
+            FileMode.format(inode.modeBits()),
+            FileStatus.displayName(inode.attributes.owner()),
+            FileStatus.displayName(inode.attributes.group()));
+  }
+
+  LeaseFsException denied(FilePath requested, String reason) {
+    return new LeaseFsException(
+        ErrorCode.PERMISSION, requested + ": permission denied: " + user + " " + reason);
+  }
+
+  /** Ids can be guessed, so this error does not reveal the path. */
+  LeaseFsException denied(FileId file) {
+    Inode inode = namespace.find(file);
+    return inode == null || namespace.placeOf(inode) != Place.VISIBLE
+        ? new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": no such file")
+        : new LeaseFsException(
+            ErrorCode.PERMISSION, "file " + file + ": permission denied for " + user);
+  }
+}

@@ -1,0 +1,252 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.api.MasterApi.OpenChunk;
+import io.leasefs.common.api.MasterApi.TrashPage;
+import io.leasefs.common.api.MasterApi.Trashed;
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkTable;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the immutable descriptions of files, directories and the trash that readers receive. */
+public final class FileReads {
+  private static final int TRASH_PAGE_BYTES = 64 << 10;
+  private static final int MESSAGE_BYTES = 16 << 20;
+
+  /** The least that a trash entry takes in a message, besides its path. */
+  private static final int TRASH_ENTRY_BYTES = 13;
+
+  private static final int OPEN_CHUNKS_BYTES = 8 << 20;
+
+  /** The most that an open chunk takes in a message, besides its path. */
+  private static final int OPEN_CHUNK_BYTES = 32;
+
+  private final Namespace namespace;
+  private final ChunkTable chunks;
+
+  public FileReads(Namespace namespace, ChunkTable chunks) {
+    this.namespace = namespace;
+    this.chunks = chunks;
+  }
+
+  public FileStatus status(FilePath path, Inode inode) {
+    FileId id = new FileId(inode.id);
+    return switch (inode) {
+      case Inode.Directory directory ->
+          new FileStatus(
+              path,
+              id,
+              true,
+              0,
+              0,
+              0,
+              Durability.REPLICATED,
+              inode.modeBits(),
+              inode.modifiedMillis,
+              inode.createdMillis,
+              0,
+              namespace.visibleChildren(directory),
+              inode.attributes.owner(),
+              inode.attributes.group());
+      case Inode.File file ->
+          new FileStatus(
+              path,
+              id,
+              false,
+              offset(file, file.chunks.length),
+              file.replication(),
+              file.chunkBytes(),
+              file.durability(),
+              inode.modeBits(),
+              inode.modifiedMillis,
+              inode.createdMillis,
+              (int)
+                  namespace.writers().openings(id).stream()
+                      .map(FileEntry.Opening::session)
+                      .distinct()
+                      .count(),
+              file.chunks.length,
+              inode.attributes.owner(),
+              inode.attributes.group(),
+              file.chunks.length > 0
+                  && chunks.lacksLength(new ChunkHandle(file.chunks[file.chunks.length - 1])));
+    };
+  }
+
+  public @Nullable Inode find(FilePath path) {
+    try {
+      return namespace.findOrNull(path);
+    } catch (LeaseFsException notADirectory) {
+      return null;
+    }
+  }
+
+  public boolean isCacheable(FilePath path) {
+    return switch (find(path)) {
+      case null -> true;
+      case Inode.Directory _ -> true;
+      case Inode.File file ->
+          !Namespace.startsHidden(file.name)
+              && namespace.writers().openings(new FileId(file.id)).isEmpty()
+              && Arrays.stream(file.chunks)
+                  .mapToObj(ChunkHandle::new)
+                  .noneMatch(
+                      chunk ->
+                          chunks.unsealed().contains(chunk) || chunks.changing().contains(chunk));
+    };
+  }
+
+  public long offset(Inode.File file, int index) {
+    long offset = 0;
+    for (int i = 0; i < index; i++) {
+      offset += chunks.usage(new ChunkHandle(file.chunks[i])).lengthBytes();
+    }
+    return offset;
+  }
+
+  public Optional<ChunkEntry> chunkAt(FileId id, long offset) {
+    if (!(namespace.find(id) instanceof Inode.File file) || file.chunks.length == 0) {
+      return Optional.empty();
+    }
+    int index = 0;
+    for (long end = 0; index < file.chunks.length - 1; index++) {
+      end += chunks.usage(new ChunkHandle(file.chunks[index])).lengthBytes();
+      if (offset < end) {
+        break;
+      }
+    }
+    return Optional.of(chunks.get(new ChunkHandle(file.chunks[index])));
+  }
+
+  public Optional<FileEntry> file(FileId id) {
+    if (!(namespace.find(id) instanceof Inode.File file)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new FileEntry(
+            id,
+            namespace.placeOf(file),
+            file.replication(),
+            file.chunkBytes(),
+            file.durability(),
+            new HandleList(file.chunks),
+            namespace.writers().openings(id),
+            namespace.writers().fenceFloor(id)));
+  }
+
+  public List<FileStatus> list(FilePath path, String after, int limit) {
+    return switch (namespace.require(path)) {
+      case Inode.File file -> after.isEmpty() ? List.of(status(path, file)) : List.of();
+      case Inode.Directory directory -> {
+        List<FileStatus> found = new ArrayList<>();
+        for (Inode child : namespace.list(directory, after, limit)) {
+          found.add(status(path.child(child.nameText()), child));
+        }
+        yield found;
+      }
+    };
+  }
+
+  /** The totals of a path, with the open chunks whose replicas know the rest. */
+  public Usage usageWithOpenChunks(FilePath path) {
+    Inode top = namespace.require(path);
+    Usage totals = namespace.usage(top);
+    List<OpenChunk> open = new ArrayList<>();
+    long bytes = 0;
+    for (ChunkHandle handle : openChunkCandidates(top)) {
+      if (!chunks.lacksLength(handle)) {
+        continue;
+      }
+      ChunkEntry chunk = chunks.get(handle);
+      Inode.File file = namespace.requireFile(chunk.spec().file());
+      if (!isWithin(file, top) || Namespace.startsHidden(file.name)) {
+        continue;
+      }
+      FilePath filePath = namespace.pathOf(file);
+      bytes += OPEN_CHUNK_BYTES + Namespace.bytes(filePath.text()).length;
+      if (bytes > OPEN_CHUNKS_BYTES) {
+        break;
+      }
+      open.add(
+          new OpenChunk(
+              filePath,
+              chunk.spec().file(),
+              offset(file, file.chunks.length),
+              chunk.active().members().size()));
+    }
+    return new Usage(
+        totals.files(),
+        totals.folders(),
+        totals.lengthBytes(),
+        totals.storedBytes(),
+        totals.chunks(),
+        open,
+        bytes > OPEN_CHUNKS_BYTES);
+  }
+
+  /** A chunk that can grow reserves bytes in its ancestors, so most directories need no search. */
+  private Collection<ChunkHandle> openChunkCandidates(Inode top) {
+    return switch (top) {
+      case Inode.Directory directory ->
+          directory.reservedBytes == 0 ? List.of() : chunks.unsealed();
+      case Inode.File file ->
+          file.chunks.length == 0
+              ? List.of()
+              : List.of(new ChunkHandle(file.chunks[file.chunks.length - 1]));
+    };
+  }
+
+  private static boolean isWithin(Inode inode, Inode top) {
+    Inode at = inode;
+    while (at != null && at != top) {
+      at = at.parent;
+    }
+    return at != null;
+  }
+
+  public List<Trashed> trash(Optional<String> user) {
+    TrashPage all = trashPage(0, user, MESSAGE_BYTES);
+    if (all.nextCursor() != 0) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "the trash has " + namespace.trash().size() + " entries, too many for one message",
+          "use a newer client, which lists the trash in pages");
+    }
+    return all.entries();
+  }
+
+  public TrashPage trash(long cursor, Optional<String> user) {
+    return trashPage(cursor, user, TRASH_PAGE_BYTES);
+  }
+
+  private TrashPage trashPage(long cursor, Optional<String> user, int maxBytes) {
+    List<Trashed> found = new ArrayList<>();
+    long bytes = 0;
+    for (Trash.Entry entry :
+        namespace.trash().before(cursor == 0 ? Long.MAX_VALUE : cursor, user)) {
+      bytes += TRASH_ENTRY_BYTES + entry.path().text().length();
+      if (bytes > maxBytes) {
+        return new TrashPage(found, entry.ordinal() + 1);
+      }
+      Inode inode = namespace.known(entry.inode());
+      boolean directory = inode instanceof Inode.Directory;
+      long length = directory ? 0 : namespace.usage(inode).lengthBytes();
+      found.add(
+          new Trashed(
+              entry.path(), new FileId(inode.id), directory, entry.deletedMillis(), length));
+    }
+    return new TrashPage(found, 0);
+  }
+}

@@ -1,0 +1,136 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Quota;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A file or directory in memory. There are millions, so an inode holds no path and no map; what few
+ * files have is in {@link WriterTable}. Call {@link Namespace#edit} before changing any field, and
+ * replace arrays instead of writing into them: a checkpoint may be in progress.
+ */
+public abstract sealed class Inode {
+  public final long id;
+  final long createdMillis;
+  public long modifiedMillis;
+  byte[] name;
+  public InodeAttributes attributes;
+  public @Nullable Directory parent;
+
+  private Inode(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
+    this.id = id;
+    this.name = name;
+    this.attributes = attributes;
+    this.modifiedMillis = wallMillis;
+    this.createdMillis = wallMillis;
+  }
+
+  String nameText() {
+    return new String(name, StandardCharsets.UTF_8);
+  }
+
+  int modeBits() {
+    return attributes.mode();
+  }
+
+  /** A copy of the fields that a checkpoint stores. */
+  Inode copy() {
+    Inode copy =
+        switch (this) {
+          case Directory directory -> {
+            Directory other = new Directory(id, name, attributes, createdMillis);
+            other.usage = directory.usage;
+            other.quota = directory.quota;
+            other.pathBytesBelow = directory.pathBytesBelow;
+            yield other;
+          }
+          case File file -> {
+            File other = new File(id, name, attributes, createdMillis);
+            other.chunks = file.chunks;
+            yield other;
+          }
+        };
+    copy.modifiedMillis = modifiedMillis;
+    copy.parent = parent;
+    return copy;
+  }
+
+  /** Holds children, ordered by name as unsigned bytes. */
+  public static final class Directory extends Inode {
+    static final Usage EMPTY = new Usage(0, 1, 0, 0, 0);
+
+    public final Children children = new Children();
+
+    /** Totals of the subtree, including this directory. */
+    Usage usage = EMPTY;
+
+    /** An upper bound on how much longer the path of a descendant is than this directory's. */
+    int pathBytesBelow;
+
+    public Quota quota = Quota.NONE;
+
+    /** How much the subtree's open chunks may still add to its length. Not in checkpoints. */
+    long reservedBytes;
+
+    /** Lets a recursive permission check skip the files. */
+    private @Nullable Children subdirectories;
+
+    Directory(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
+      super(id, name, attributes, wallMillis);
+    }
+
+    void add(Inode child) {
+      children.add(child);
+      if (child instanceof Directory) {
+        if (subdirectories == null) {
+          subdirectories = new Children();
+        }
+        subdirectories.add(child);
+      }
+    }
+
+    void remove(Inode child) {
+      children.remove(child);
+      if (child instanceof Directory && subdirectories != null) {
+        subdirectories.remove(child);
+      }
+    }
+
+    Iterable<Inode> subdirectories() {
+      return subdirectories == null ? List.of() : subdirectories;
+    }
+  }
+
+  /** Holds the handles of its chunks. */
+  public static final class File extends Inode {
+    private static final long[] NONE = {};
+
+    public long[] chunks = NONE;
+
+    File(long id, byte[] name, InodeAttributes attributes, long wallMillis) {
+      super(id, name, attributes, wallMillis);
+    }
+
+    public int replication() {
+      return attributes.replication();
+    }
+
+    public long chunkBytes() {
+      return attributes.chunkBytes();
+    }
+
+    public Durability durability() {
+      return attributes.durability();
+    }
+
+    public void addChunk(long handle) {
+      long[] longer = Arrays.copyOf(chunks, chunks.length + 1);
+      longer[chunks.length] = handle;
+      chunks = longer;
+    }
+  }
+}

@@ -1,0 +1,38 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.model.Durability;
+
+/**
+ * The attributes that many inodes have in common. Equal values share one instance.
+ *
+ * @param owner empty if not set
+ * @param group empty if not set
+ * @param replication 0 for a directory
+ * @param chunkBytes 0 for a directory
+ */
+public record InodeAttributes(
+    int mode, String owner, String group, int replication, Durability durability, long chunkBytes) {
+  public InodeAttributes {
+    mode &= 0xffff;
+  }
+
+  static InodeAttributes ofDirectory(int mode) {
+    return new InodeAttributes(mode, "", "", 0, Durability.REPLICATED, 0);
+  }
+
+  static InodeAttributes ofFile(int mode, int replication, Durability durability, long chunkBytes) {
+    return new InodeAttributes(mode, "", "", replication, durability, chunkBytes);
+  }
+
+  InodeAttributes withMode(int newMode) {
+    return new InodeAttributes(newMode, owner, group, replication, durability, chunkBytes);
+  }
+
+  InodeAttributes withReplication(int newReplication) {
+    return new InodeAttributes(mode, owner, group, newReplication, durability, chunkBytes);
+  }
+
+  InodeAttributes withOwner(String newOwner, String newGroup) {
+    return new InodeAttributes(mode, newOwner, newGroup, replication, durability, chunkBytes);
+  }
+}

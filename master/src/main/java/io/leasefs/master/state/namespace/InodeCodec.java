@@ -1,0 +1,204 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.Quota;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Writes or reads the inodes of one checkpoint. Ids, times and attributes are stored relative to
+ * the previous inode, so an instance serves one pass.
+ */
+final class InodeCodec {
+  private static final long NO_PARENT = -1;
+
+  private long id;
+  private long parentId;
+  private long createdMillis;
+  private InodeAttributes attributes = InodeAttributes.ofDirectory(0);
+
+  void write(StateSink sink, Inode inode) {
+    long parent = inode.parent == null ? NO_PARENT : inode.parent.id;
+    sink.number(inode.id - id);
+    sink.number(parent - parentId);
+    sink.bytes(inode.name);
+    sink.number(inode.createdMillis - createdMillis);
+    sink.number(inode.modifiedMillis - inode.createdMillis);
+    boolean newAttributes = !inode.attributes.equals(attributes);
+    id = inode.id;
+    parentId = parent;
+    createdMillis = inode.createdMillis;
+    attributes = inode.attributes;
+    sink.flag(newAttributes);
+    if (newAttributes) {
+      sink.number(attributes.mode());
+      sink.text(attributes.owner());
+      sink.text(attributes.group());
+      sink.number(attributes.replication());
+      sink.flag(attributes.durability() == Durability.SYNCED);
+      sink.number(attributes.chunkBytes());
+    }
+    sink.flag(inode instanceof Inode.Directory);
+    switch (inode) {
+      case Inode.Directory directory -> {
+        sink.number(directory.usage.files());
+        sink.number(directory.usage.folders());
+        sink.number(directory.usage.lengthBytes());
+        sink.number(directory.usage.storedBytes());
+        sink.number(directory.usage.chunks());
+        sink.number(directory.pathBytesBelow);
+        sink.number(directory.quota.maxBytes());
+        sink.number(directory.quota.maxFiles());
+      }
+      case Inode.File file -> {
+        sink.number(file.chunks.length);
+        for (long chunk : file.chunks) {
+          sink.number(chunk);
+        }
+      }
+    }
+  }
+
+  /** Reads all inodes, including the root, into an empty table and links them. */
+  void readAll(StateSource source, InodeTable inodes, InodeTree tree) {
+    if (source.format() < 3) {
+      readFormat2(source, inodes, tree);
+      return;
+    }
+    // An inode that was moved into a newer directory comes before its parent.
+    Map<Long, List<Inode>> early = new TreeMap<>();
+    Inode.Directory parent = null;
+    for (long left = source.number(); left > 0; left--) {
+      Inode inode = read(source, inodes);
+      inodes.add(inode);
+      if (parentId > id) {
+        early.computeIfAbsent(parentId, key -> new ArrayList<>()).add(inode);
+      } else if (parentId != NO_PARENT) {
+        if (parent == null || parent.id != parentId) {
+          parent = directory(inodes, parentId);
+        }
+        adopt(parent, inode);
+      }
+    }
+    early.forEach(
+        (key, children) -> children.forEach(child -> adopt(directory(inodes, key), child)));
+  }
+
+  /** Links without updating totals, which the checkpoint stores. */
+  private static void adopt(Inode.Directory parent, Inode child) {
+    parent.add(child);
+    child.parent = parent;
+  }
+
+  private Inode read(StateSource source, InodeTable inodes) {
+    id += source.number();
+    parentId += source.number();
+    byte[] name = source.bytes();
+    createdMillis += source.number();
+    long modified = createdMillis + source.number();
+    if (source.flag()) {
+      attributes =
+          inodes.share(
+              new InodeAttributes(
+                  (int) source.number(),
+                  source.text(),
+                  source.text(),
+                  (int) source.number(),
+                  readDurability(source),
+                  source.number()));
+    }
+    Inode inode;
+    if (source.flag()) {
+      Inode.Directory directory = new Inode.Directory(id, name, attributes, createdMillis);
+      directory.usage =
+          new Usage(
+              source.number(), source.number(), source.number(), source.number(), source.number());
+      directory.pathBytesBelow = (int) source.number();
+      if (source.format() >= 5) {
+        directory.quota = readQuota(source);
+      }
+      inode = directory;
+    } else {
+      inode = readChunks(source, new Inode.File(id, name, attributes, createdMillis));
+    }
+    inode.modifiedMillis = modified;
+    return inode;
+  }
+
+  /** Formats 1 and 2 store the root separately, parents before children, and no totals. */
+  private static void readFormat2(StateSource source, InodeTable inodes, InodeTree tree) {
+    long rootModified = source.number();
+    Inode root =
+        new Inode.Directory(0, new byte[0], InodeAttributes.ofDirectory((int) source.number()), 0);
+    root.modifiedMillis = rootModified;
+    inodes.add(root);
+    for (long left = source.number(); left > 0; left--) {
+      long id = source.number();
+      long parent = source.number();
+      byte[] name = source.bytes();
+      int mode = (int) source.number();
+      long created = source.number();
+      long modified = source.number();
+      Inode inode;
+      if (source.flag()) {
+        inode =
+            new Inode.Directory(id, name, inodes.share(InodeAttributes.ofDirectory(mode)), created);
+      } else {
+        InodeAttributes attributes =
+            InodeAttributes.ofFile(
+                mode, (int) source.number(), readDurability(source), source.number());
+        inode = readChunks(source, new Inode.File(id, name, inodes.share(attributes), created));
+      }
+      inode.modifiedMillis = modified;
+      if (parent == id) {
+        throw new IllegalStateException("inode " + id + " is its own parent");
+      }
+      inodes.add(inode);
+      if (parent != NO_PARENT) {
+        tree.link(directory(inodes, parent), inode);
+      }
+    }
+  }
+
+  private static Quota readQuota(StateSource source) {
+    long bytes = source.number();
+    long files = source.number();
+    if (Math.min(bytes, files) < Quota.UNLIMITED) {
+      throw new IllegalStateException("a negative quota");
+    }
+    Quota quota = new Quota(bytes, files);
+    return quota.equals(Quota.NONE) ? Quota.NONE : quota;
+  }
+
+  private static Durability readDurability(StateSource source) {
+    return source.flag() ? Durability.SYNCED : Durability.REPLICATED;
+  }
+
+  private static Inode.File readChunks(StateSource source, Inode.File file) {
+    int count = (int) source.number();
+    if (count > 0) {
+      // The array grows with the input, so a wrong count allocates little.
+      file.chunks = new long[Math.min(count, 1024)];
+      for (int i = 0; i < count; i++) {
+        if (i == file.chunks.length) {
+          file.chunks = Arrays.copyOf(file.chunks, (int) Math.min(count, 2L * i));
+        }
+        file.chunks[i] = source.number();
+      }
+    }
+    return file;
+  }
+
+  static Inode.Directory directory(InodeTable inodes, long id) {
+    if (inodes.get(id) instanceof Inode.Directory directory) {
+      return directory;
+    }
+    throw new IllegalStateException("no directory with id " + id);
+  }
+}

@@ -1,0 +1,137 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSnapshot;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Inodes by id, in immutable pages that each cover 64 ids. The table is never rehashed, and a
+ * snapshot copies one reference per page.
+ */
+final class InodeTable {
+  private static final int PAGE_BITS = 6;
+  private static final int MAX_SHARED_ATTRIBUTES = 4096;
+  private static final Page EMPTY = new Page(0, new Inode[0]);
+
+  private final NavigableMap<Long, Page> pages = new TreeMap<>();
+  private final Map<InodeAttributes, InodeAttributes> sharedAttributes = new HashMap<>();
+  private final List<Capture> captures = new ArrayList<>();
+  private long size;
+
+  /** A bit for each id that exists, and those inodes in order. */
+  private static final class Page {
+    final long present;
+    final Inode[] inodes;
+
+    Page(long present, Inode[] inodes) {
+      this.present = present;
+      this.inodes = inodes;
+    }
+
+    boolean has(long id) {
+      return (present & bit(id)) != 0;
+    }
+
+    int position(long id) {
+      return Long.bitCount(present & (bit(id) - 1));
+    }
+  }
+
+  /** The pages that an open snapshot has yet to encode, and the old values of inodes in them. */
+  private static final class Capture {
+    final Map<Long, Inode> originals = new HashMap<>();
+    long nextId;
+    long lastPage;
+  }
+
+  long size() {
+    return size;
+  }
+
+  @Nullable Inode get(long id) {
+    Page page = pageOf(id);
+    return page.has(id) ? page.inodes[page.position(id)] : null;
+  }
+
+  void add(Inode inode) {
+    Page page = pageOf(inode.id);
+    if (page.has(inode.id)) {
+      throw new IllegalStateException("two inodes with id " + inode.id);
+    }
+    int at = page.position(inode.id);
+    Inode[] inodes = Arrays.copyOf(page.inodes, page.inodes.length + 1);
+    System.arraycopy(page.inodes, at, inodes, at + 1, page.inodes.length - at);
+    inodes[at] = inode;
+    pages.put(inode.id >> PAGE_BITS, new Page(page.present | bit(inode.id), inodes));
+    size++;
+  }
+
+  void remove(long id) {
+    Page page = pageOf(id);
+    if (!page.has(id)) {
+      throw new IllegalStateException("no inode with id " + id);
+    }
+    int at = page.position(id);
+    Inode[] inodes = Arrays.copyOf(page.inodes, page.inodes.length - 1);
+    System.arraycopy(page.inodes, at + 1, inodes, at, inodes.length - at);
+    if (inodes.length == 0) {
+      pages.remove(id >> PAGE_BITS);
+    } else {
+      pages.put(id >> PAGE_BITS, new Page(page.present & ~bit(id), inodes));
+    }
+    size--;
+  }
+
+  /** The instance to store in an inode for these attributes. */
+  InodeAttributes share(InodeAttributes attributes) {
+    if (sharedAttributes.size() >= MAX_SHARED_ATTRIBUTES) {
+      sharedAttributes.clear();
+    }
+    return sharedAttributes.computeIfAbsent(attributes, same -> same);
+  }
+
+  /** Keeps the inode's current value for the open snapshots that still need it. */
+  <T extends Inode> T edit(T inode) {
+    for (Capture capture : captures) {
+      if (inode.id >= capture.nextId && (inode.id >> PAGE_BITS) <= capture.lastPage) {
+        capture.originals.computeIfAbsent(inode.id, id -> inode.copy());
+      }
+    }
+    return inode;
+  }
+
+  /** Adds the number of inodes to the snapshot, then each inode in id order. */
+  void capture(StateSnapshot snapshot, BiConsumer<StateSink, Inode> writer) {
+    Capture capture = new Capture();
+    capture.lastPage = pages.lastKey();
+    captures.add(capture);
+    snapshot.onClose(() -> captures.remove(capture));
+    snapshot.add(sink -> sink.number(size));
+    snapshot.addEach(
+        new ArrayList<>(pages.values()),
+        (sink, page) -> {
+          for (Inode inode : page.inodes) {
+            writer.accept(
+                sink, Objects.requireNonNullElse(capture.originals.remove(inode.id), inode));
+            capture.nextId = inode.id + 1;
+          }
+        });
+  }
+
+  private Page pageOf(long id) {
+    return pages.getOrDefault(id >> PAGE_BITS, EMPTY);
+  }
+
+  private static long bit(long id) {
+    return 1L << (id & (Long.SIZE - 1));
+  }
+}

@@ -1,0 +1,151 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.chunk.ChunkTable;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/** Links inodes to directories and keeps each directory's subtree totals current. */
+final class InodeTree {
+  private static final Usage EMPTY_FILE = new Usage(1, 0, 0, 0, 0);
+
+  private final InodeTable inodes;
+  private final ChunkTable chunks;
+
+  InodeTree(InodeTable inodes, ChunkTable chunks) {
+    this.inodes = inodes;
+    this.chunks = chunks;
+    chunks.onUsageChange(this::fileChanged);
+    chunks.onReservationChange((file, change) -> reserveInAncestors(fileOfChunk(file), change));
+  }
+
+  void link(Inode.Directory parent, Inode child) {
+    parent.add(child);
+    inodes.edit(child).parent = parent;
+    addToAncestors(child, usage(child), 1);
+    reserveInAncestors(child, reservedBytes(child));
+    int below = child instanceof Inode.Directory directory ? directory.pathBytesBelow : 0;
+    for (Inode at = child; at.parent != null; at = at.parent) {
+      below = Math.min(FilePath.MAX_PATH_BYTES, below + 1 + at.name.length);
+      if (below <= at.parent.pathBytesBelow) {
+        break;
+      }
+      inodes.edit(at.parent).pathBytesBelow = below;
+    }
+  }
+
+  /** Returns the former parent. */
+  Inode.Directory unlink(Inode child) {
+    Inode.Directory parent = Objects.requireNonNull(child.parent);
+    addToAncestors(child, usage(child), -1);
+    reserveInAncestors(child, -reservedBytes(child));
+    parent.remove(child);
+    inodes.edit(child).parent = null;
+    return parent;
+  }
+
+  Usage usage(Inode inode) {
+    return switch (inode) {
+      case Inode.Directory directory -> directory.usage;
+      case Inode.File file -> {
+        Usage total = EMPTY_FILE;
+        for (long handle : file.chunks) {
+          total = ChunkTable.sum(total, chunks.usage(new ChunkHandle(handle)), 1);
+        }
+        yield total;
+      }
+    };
+  }
+
+  /** Only a file's last chunk can grow. */
+  long reservedBytes(Inode inode) {
+    return switch (inode) {
+      case Inode.Directory directory -> directory.reservedBytes;
+      case Inode.File file ->
+          file.chunks.length == 0
+              ? 0
+              : chunks.reservedBytes(new ChunkHandle(file.chunks[file.chunks.length - 1]));
+    };
+  }
+
+  /** Whether all paths below the directory stay legal if its own path has this many bytes. */
+  static boolean pathsFit(Inode.Directory top, int pathBytes) {
+    record Below(Inode.Directory directory, int length) {}
+    Deque<Below> todo = new ArrayDeque<>(List.of(new Below(top, pathBytes)));
+    while (!todo.isEmpty()) {
+      Below below = todo.removeLast();
+      if (below.length + below.directory.pathBytesBelow <= FilePath.MAX_PATH_BYTES) {
+        continue;
+      }
+      for (Inode child : below.directory.children) {
+        int length = below.length + 1 + child.name.length;
+        if (length > FilePath.MAX_PATH_BYTES) {
+          return false;
+        }
+        if (child instanceof Inode.Directory next) {
+          todo.addLast(new Below(next, length));
+        }
+      }
+    }
+    return true;
+  }
+
+  private void fileChanged(FileId file, Usage change) {
+    addToAncestors(fileOfChunk(file), change, 1);
+  }
+
+  private Inode fileOfChunk(FileId file) {
+    Inode inode = inodes.get(file.value());
+    if (inode == null) {
+      throw new IllegalStateException("chunk of unknown file " + file);
+    }
+    return inode;
+  }
+
+  private static void reserveInAncestors(Inode inode, long bytes) {
+    for (Inode.Directory at = inode.parent; at != null && bytes != 0; at = at.parent) {
+      at.reservedBytes += bytes;
+    }
+  }
+
+  private void addToAncestors(Inode inode, Usage change, int sign) {
+    for (Inode.Directory at = inode.parent; at != null; at = at.parent) {
+      inodes.edit(at).usage = ChunkTable.sum(at.usage, change, sign);
+    }
+  }
+
+  /** Checks a subtree's links, order and totals, and passes each file to the visitor. */
+  void invariant(Inode top, Consumer<Inode.File> visitor) {
+    check(inodes.get(top.id) == top, "index entry", top);
+    if (top instanceof Inode.File file) {
+      visitor.accept(file);
+    } else if (top instanceof Inode.Directory directory) {
+      Usage total = Inode.Directory.EMPTY;
+      long reserved = 0;
+      byte[] previous = {};
+      for (Inode child : directory.children) {
+        check(child.parent == directory, "parent", child);
+        check(Arrays.compareUnsigned(previous, child.name) < 0, "order of names", directory);
+        previous = child.name;
+        invariant(child, visitor);
+        total = ChunkTable.sum(total, usage(child), 1);
+        reserved += reservedBytes(child);
+      }
+      check(total.equals(directory.usage), "totals", directory);
+      check(reserved == directory.reservedBytes, "reserved bytes", directory);
+    }
+  }
+
+  private static void check(boolean holds, String what, Inode inode) {
+    if (!holds) {
+      throw new IllegalStateException("inode " + inode.id + ": wrong " + what);
+    }
+  }
+}

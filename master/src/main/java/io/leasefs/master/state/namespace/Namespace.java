@@ -1,0 +1,641 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.RenameMode;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.chunk.RestoreTable;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.namespace.FileEntry.Place;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Operations by path on the directory tree, the trash and the subtrees pending deletion. A method
+ * that throws {@link LeaseFsException} has changed nothing.
+ */
+public final class Namespace {
+  static final FileId ROOT = new FileId(0);
+  private static final byte[] HIDDEN = FilePath.HIDDEN_PREFIX.getBytes(StandardCharsets.UTF_8);
+  private static final int DIRECTORY_MODE = 0755;
+
+  private final InodeTable inodes = new InodeTable();
+  private final Trash trash = new Trash();
+  private final WriterTable writers = new WriterTable();
+  private final RestoreTable restores = new RestoreTable();
+  private final NavigableSet<Inode> pendingDeletion =
+      new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
+  private final InodeTree tree;
+  private final Quotas quotas;
+  private final Inode.Directory root;
+  private long lastIndex;
+
+  /** An empty namespace. */
+  public Namespace(ChunkTable chunks) {
+    tree = new InodeTree(inodes, chunks);
+    quotas = new Quotas(tree, this::pathOf);
+    root =
+        new Inode.Directory(
+            ROOT.value(), new byte[0], InodeAttributes.ofDirectory(DIRECTORY_MODE), 0);
+    inodes.add(root);
+  }
+
+  /** Reads what {@link #capture} wrote. */
+  public Namespace(ChunkTable chunks, StateSource source) {
+    tree = new InodeTree(inodes, chunks);
+    quotas = new Quotas(tree, this::pathOf);
+    lastIndex = source.number();
+    new InodeCodec().readAll(source, inodes, tree);
+    root = InodeCodec.directory(inodes, ROOT.value());
+    trash.read(source);
+    for (long left = source.number(); left > 0; left--) {
+      pendingDeletion.add(known(source.number()));
+    }
+    writers.read(source);
+  }
+
+  // ---------------------------------------------------------------- looking up
+
+  public @Nullable Inode find(FileId file) {
+    return inodes.get(file.value());
+  }
+
+  Inode known(long id) {
+    Inode inode = inodes.get(id);
+    if (inode == null) {
+      throw new IllegalStateException("unknown inode " + id);
+    }
+    return inode;
+  }
+
+  public Inode require(FilePath path) {
+    Inode inode = findOrNull(path);
+    if (inode == null) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, ErrorReason.NO_SUCH_PATH, path + ErrorReason.NO_SUCH_PATH.text());
+    }
+    return inode;
+  }
+
+  /** The inode at this path, or null. Throws if an ancestor is a file. */
+  public @Nullable Inode findOrNull(FilePath path) {
+    Inode inode = root;
+    for (String name : path.names()) {
+      if (!(inode instanceof Inode.Directory directory)) {
+        throw notADirectory(pathOf(inode));
+      }
+      inode = directory.children.get(bytes(name));
+      if (inode == null) {
+        return null;
+      }
+    }
+    return inode;
+  }
+
+  public Inode.Directory requireDirectory(FilePath path) {
+    if (require(path) instanceof Inode.Directory directory) {
+      return directory;
+    }
+    throw notADirectory(path);
+  }
+
+  public Inode.File requireFile(FilePath path) {
+    return switch (require(path)) {
+      case Inode.File file -> file;
+      case Inode.Directory directory ->
+          throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
+    };
+  }
+
+  public Inode.File requireFile(FileId id) {
+    if (find(id) instanceof Inode.File file) {
+      return file;
+    }
+    throw new LeaseFsException(ErrorCode.NOT_FOUND, "file " + id + ": no such file");
+  }
+
+  public Place placeOf(Inode inode) {
+    Inode top = inode;
+    for (Inode.Directory parent = top.parent; parent != null; parent = parent.parent) {
+      top = parent;
+    }
+    if (top == root) {
+      return Place.VISIBLE;
+    }
+    return pendingDeletion.contains(top) ? Place.DOOMED : Place.TRASH;
+  }
+
+  /** The inode's path, or the path that it had before it was deleted. */
+  public FilePath pathOf(Inode inode) {
+    Deque<String> names = new ArrayDeque<>();
+    Inode top = inode;
+    for (Inode.Directory parent = top.parent; parent != null; parent = parent.parent) {
+      names.addFirst(top.nameText());
+      top = parent;
+    }
+    if (top != root) {
+      Trash.Entry deletion = trash.ofInode(top.id);
+      names.addFirst(deletion == null ? top.nameText() : deletion.path().text().substring(1));
+    }
+    return new FilePath("/" + String.join("/", names));
+  }
+
+  public Usage usage(Inode inode) {
+    return tree.usage(inode);
+  }
+
+  public WriterTable writers() {
+    return writers;
+  }
+
+  public RestoreTable restores() {
+    return restores;
+  }
+
+  Inode.Directory root() {
+    return root;
+  }
+
+  public Quotas quotas() {
+    return quotas;
+  }
+
+  public Trash trash() {
+    return trash;
+  }
+
+  /** Children that a listing shows. */
+  int visibleChildren(Inode.Directory directory) {
+    int count = directory.children.size();
+    for (long id : writers.unfinishedPuts()) {
+      Inode inode = inodes.get(id);
+      if (inode != null && inode.parent == directory) {
+        count--;
+      }
+    }
+    return count;
+  }
+
+  /** The children whose names sort after {@code after}, without unfinished puts. */
+  List<Inode> list(Inode.Directory directory, String after, int limit) {
+    List<Inode> found = new ArrayList<>();
+    byte[] from = bytes(after);
+    while (found.size() < limit) {
+      List<Inode> page = directory.children.above(from, limit - found.size());
+      if (page.isEmpty()) {
+        break;
+      }
+      for (Inode inode : page) {
+        if (!startsHidden(inode.name)) {
+          found.add(inode);
+        }
+      }
+      from = page.getLast().name;
+    }
+    return found;
+  }
+
+  /** Must be called before any field of an inode is changed. */
+  public <T extends Inode> T edit(T inode) {
+    return inodes.edit(inode);
+  }
+
+  public void setMode(Inode inode, int mode) {
+    edit(inode).attributes = inodes.share(inode.attributes.withMode(mode));
+  }
+
+  public void setOwner(Inode inode, String owner, String group) {
+    edit(inode).attributes = inodes.share(inode.attributes.withOwner(owner, group));
+  }
+
+  public void setReplication(Inode.File file, int replication) {
+    edit(file).attributes = inodes.share(file.attributes.withReplication(replication));
+  }
+
+  // ---------------------------------------------------------------- creating
+
+  /** The position of a new entry, once {@link #make} has created the missing directories. */
+  public record Slot(Inode.Directory existing, List<String> missing, String name) {}
+
+  /** Checks that an entry can be created at this path. */
+  public Slot slotFor(FilePath path, boolean parents) {
+    if (path.isRoot()) {
+      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, "/: exists already");
+    }
+    List<String> names = path.names();
+    Inode.Directory directory = root;
+    int at = 0;
+    while (at < names.size() - 1) {
+      Inode next = directory.children.get(bytes(names.get(at)));
+      if (next == null) {
+        break;
+      }
+      if (!(next instanceof Inode.Directory nextDirectory)) {
+        throw notADirectory(pathOf(next));
+      }
+      directory = nextDirectory;
+      at++;
+    }
+    List<String> missing = names.subList(at, names.size() - 1);
+    if (!missing.isEmpty() && !parents) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, ErrorReason.NO_PARENT, path + ErrorReason.NO_PARENT.text());
+    }
+    if (missing.isEmpty()) {
+      Inode existing = directory.children.get(bytes(path.name()));
+      if (existing != null) {
+        throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, path + ": exists already");
+      }
+    }
+    return new Slot(directory, List.copyOf(missing), path.name());
+  }
+
+  private Inode.Directory make(Slot slot, String user, long ordinal, long wallMillis) {
+    Inode.Directory directory = slot.existing();
+    slot.missing().forEach(Namespace::checkNotReserved);
+    for (String name : slot.missing()) {
+      directory = addDirectory(directory, name, DIRECTORY_MODE, user, ordinal, wallMillis);
+    }
+    return directory;
+  }
+
+  public Inode.Directory createDirectory(
+      Slot slot, int mode, String user, long ordinal, long wallMillis) {
+    checkNotReserved(slot.name());
+    checkQuota(slot, 0);
+    return addDirectory(
+        make(slot, user, ordinal, wallMillis), slot.name(), mode, user, ordinal, wallMillis);
+  }
+
+  /** Checks adding an entry of this length. Callers of {@link #createFile} do this first. */
+  public void checkQuota(Slot slot, long bytes) {
+    quotas.checkAdd(slot.existing(), bytes, slot.missing().size() + 1L, null);
+  }
+
+  /** A new inode belongs to its creator and to the group of its directory. */
+  private InodeAttributes owned(InodeAttributes attributes, String user, Inode.Directory parent) {
+    return inodes.share(attributes.withOwner(user, parent.attributes.group()));
+  }
+
+  private Inode.Directory addDirectory(
+      Inode.Directory parent, String name, int mode, String user, long ordinal, long wallMillis) {
+    InodeAttributes attributes = owned(InodeAttributes.ofDirectory(mode), user, parent);
+    Inode.Directory directory =
+        new Inode.Directory(reserveIds(1, ordinal), bytes(name), attributes, wallMillis);
+    inodes.add(directory);
+    attach(parent, directory, wallMillis);
+    return directory;
+  }
+
+  public Inode.File createFile(
+      Slot slot,
+      int mode,
+      int replication,
+      Durability durability,
+      long chunkBytes,
+      SessionId session,
+      String user,
+      long ordinal,
+      long wallMillis) {
+    Inode.Directory parent = make(slot, user, ordinal, wallMillis);
+    InodeAttributes attributes =
+        owned(InodeAttributes.ofFile(mode, replication, durability, chunkBytes), user, parent);
+    Inode.File file = addFile(parent, reserveIds(1, ordinal), slot.name(), attributes, wallMillis);
+    if (startsHidden(file.name)) {
+      writers.beginPut(file.id, session);
+    }
+    return file;
+  }
+
+  /** Creates a file with a reserved id. A replaced file goes to the trash under this ordinal. */
+  public Inode.File putFile(
+      long id,
+      FilePath path,
+      boolean parents,
+      boolean replace,
+      int mode,
+      int replication,
+      Durability durability,
+      long chunkBytes,
+      long lengthBytes,
+      String user,
+      long ordinal,
+      long wallMillis) {
+    checkNotReserved(path.name());
+    Inode existing = findOrNull(path);
+    if (existing instanceof Inode.Directory) {
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
+    }
+    if (existing != null && replace) {
+      writers.checkReplace(path, existing.id, id);
+      quotas.checkAdd(existing.parent, lengthBytes, 1, existing);
+      moveToTrash(existing, path, user, ordinal, wallMillis);
+    }
+    Slot slot = slotFor(path, parents);
+    if (existing == null) {
+      checkQuota(slot, lengthBytes);
+    }
+    Inode.Directory parent = make(slot, user, ordinal, wallMillis);
+    InodeAttributes attributes =
+        owned(InodeAttributes.ofFile(mode, replication, durability, chunkBytes), user, parent);
+    return addFile(parent, id, path.name(), attributes, wallMillis);
+  }
+
+  private Inode.File addFile(
+      Inode.Directory parent, long id, String name, InodeAttributes attributes, long wallMillis) {
+    Inode.File file = new Inode.File(id, bytes(name), attributes, wallMillis);
+    inodes.add(file);
+    attach(parent, file, wallMillis);
+    return file;
+  }
+
+  /** Allocates consecutive inode ids in the ordinal's generation and returns the first. */
+  public long reserveIds(int count, long ordinal) {
+    long first = Ordinal.of(Ordinal.generation(ordinal), lastIndex + 1);
+    lastIndex += count;
+    return first;
+  }
+
+  // ---------------------------------------------------------------- moving
+
+  /** Validates and renames. With {@code replace}, a file at the target moves to the trash. */
+  public Inode rename(
+      FilePath from, FilePath to, boolean replace, String user, long ordinal, long wallMillis) {
+    return rename(from, to, replace ? IfExists.TRASH : IfExists.FAIL, user, ordinal, wallMillis);
+  }
+
+  private Inode rename(
+      FilePath from, FilePath to, IfExists ifExists, String user, long ordinal, long wallMillis) {
+    Inode moved = require(from);
+    if (moved == root) {
+      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be moved");
+    }
+    checkNotReserved(to.name());
+    Inode existing = findOrNull(to);
+    if (existing == moved) {
+      return moved;
+    }
+    if (to.isWithin(from)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, from + ": cannot be moved into itself (" + to + ")");
+    }
+    if (existing != null) {
+      checkReplaceable(moved, existing, to, ifExists);
+    }
+    Inode.Directory target =
+        existing == null ? slotFor(to, false).existing() : Objects.requireNonNull(existing.parent);
+    if (moved instanceof Inode.Directory directory
+        && !InodeTree.pathsFit(directory, bytes(to.text()).length)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_PATH, to + ": a path below it would exceed 4096 bytes");
+    }
+    quotas.checkMove(moved, 0, target, existing);
+    if (existing != null) {
+      writers.checkReplace(to, existing.id, moved.id);
+      if (ifExists == IfExists.DELETE) {
+        deletePermanently(existing, wallMillis);
+      } else {
+        moveToTrash(existing, to, user, ordinal, wallMillis);
+      }
+    }
+    detach(moved, wallMillis);
+    edit(moved).name = bytes(to.name());
+    attach(target, moved, wallMillis);
+    writers.finishPut(moved.id);
+    return moved;
+  }
+
+  public Inode move(
+      FilePath from, FilePath to, RenameMode mode, String user, long ordinal, long wallMillis) {
+    IfExists ifExists = mode == RenameMode.OVERWRITE ? IfExists.DELETE : IfExists.FAIL;
+    return rename(from, moveTarget(from, to, mode), ifExists, user, ordinal, wallMillis);
+  }
+
+  /** The path that a {@link #move} gives its source. */
+  FilePath moveTarget(FilePath from, FilePath to, RenameMode mode) {
+    return mode == RenameMode.INTO_DIRECTORY
+            && !from.isRoot()
+            && findOrNull(to) instanceof Inode.Directory
+        ? to.child(from.name())
+        : to;
+  }
+
+  /** What happens to the existing target of a rename. */
+  private enum IfExists {
+    FAIL,
+    TRASH,
+    DELETE
+  }
+
+  private static void checkReplaceable(
+      Inode moved, Inode existing, FilePath to, IfExists ifExists) {
+    if (ifExists == IfExists.DELETE && moved instanceof Inode.Directory) {
+      if (!(existing instanceof Inode.Directory directory)) {
+        throw notADirectory(to);
+      }
+      if (directory.children.size() > 0) {
+        throw new LeaseFsException(ErrorCode.NOT_EMPTY, to + ": directory is not empty");
+      }
+    } else if (existing instanceof Inode.Directory) {
+      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, to + ": is a directory");
+    } else if (ifExists == IfExists.FAIL || moved instanceof Inode.Directory) {
+      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
+    }
+  }
+
+  // ---------------------------------------------------------------- deleting
+
+  public void delete(
+      FilePath path,
+      boolean recursive,
+      boolean skipTrash,
+      String user,
+      long ordinal,
+      long wallMillis) {
+    Inode inode = require(path);
+    if (inode == root) {
+      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be deleted");
+    }
+    if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {
+      throw new LeaseFsException(ErrorCode.NOT_EMPTY, path + ": directory is not empty");
+    }
+    if (skipTrash) {
+      deletePermanently(inode, wallMillis);
+    } else {
+      moveToTrash(inode, path, user, ordinal, wallMillis);
+    }
+  }
+
+  /** Permanently deletes the file at this path, if any. Creating a file there cannot fail then. */
+  public void deleteForOverwrite(FilePath path, long wallMillis) {
+    if (findOrNull(path) != null) {
+      checkNotReserved(path.name());
+      Inode.File existing = requireFile(path);
+      writers.checkReplaceWithToken(path, existing.id, 0);
+      deletePermanently(existing, wallMillis);
+    }
+  }
+
+  private void moveToTrash(Inode inode, FilePath path, String user, long ordinal, long wallMillis) {
+    detach(inode, wallMillis);
+    trash.add(new Trash.Entry(ordinal, inode.id, path, wallMillis, user));
+  }
+
+  private void deletePermanently(Inode inode, long wallMillis) {
+    detach(inode, wallMillis);
+    pendingDeletion.add(inode);
+  }
+
+  public Inode restore(FilePath path, Optional<String> deletedBy, long wallMillis) {
+    Trash.Entry entry = trash.newestAt(path, deletedBy);
+    if (entry == null) {
+      throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": not in the trash");
+    }
+    Slot slot = slotFor(path, false);
+    Inode inode = known(entry.inode());
+    quotas.checkMove(inode, 0, slot.existing(), null);
+    trash.remove(entry);
+    attach(slot.existing(), inode, wallMillis);
+    return inode;
+  }
+
+  /** Permanently deletes the trash entries older than this wall time; returns how many. */
+  public long emptyTrash(long deletedBeforeMillis, Optional<String> deletedBy) {
+    List<Trash.Entry> expired = trash.removeOlderThan(deletedBeforeMillis, deletedBy);
+    expired.forEach(entry -> pendingDeletion.add(known(entry.inode())));
+    return expired.size();
+  }
+
+  /** Removes a file or an empty directory that is pending deletion. */
+  public void purge(Inode inode) {
+    if (inode.parent != null) {
+      tree.unlink(inode);
+    } else {
+      pendingDeletion.remove(inode);
+    }
+    inodes.remove(inode.id);
+    writers.remove(inode);
+    restores.forget(inode.id);
+  }
+
+  /** Empty directories and free files that are pending deletion. Stops walking at the limit. */
+  public List<FileId> purgeable(int limit, Predicate<Inode.File> free) {
+    List<FileId> found = new ArrayList<>();
+    Deque<Iterator<Inode>> stack = new ArrayDeque<>(List.of(pendingDeletion.iterator()));
+    while (!stack.isEmpty() && found.size() < limit) {
+      if (!stack.getLast().hasNext()) {
+        stack.removeLast();
+        continue;
+      }
+      Inode inode = stack.getLast().next();
+      if (inode instanceof Inode.Directory directory && directory.children.size() > 0) {
+        stack.addLast(directory.children.iterator());
+      } else if (!(inode instanceof Inode.File file) || free.test(file)) {
+        found.add(new FileId(inode.id));
+      }
+    }
+    return found;
+  }
+
+  public long inodeCount() {
+    return inodes.size();
+  }
+
+  /** Closes the session's files and deletes its unfinished puts. */
+  public void endSession(SessionId session) {
+    for (long id : writers.endSession(session)) {
+      Inode inode = known(id);
+      if (inode.parent != null && placeOf(inode) != Place.DOOMED) {
+        // The put was never visible, so its directory keeps its time.
+        deletePermanently(inode, inode.parent.modifiedMillis);
+      }
+    }
+  }
+
+  // ---------------------------------------------------------------- links and names
+
+  private void attach(Inode.Directory parent, Inode child, long wallMillis) {
+    tree.link(parent, child);
+    edit(parent).modifiedMillis = wallMillis;
+  }
+
+  private void detach(Inode child, long wallMillis) {
+    edit(tree.unlink(child)).modifiedMillis = wallMillis;
+  }
+
+  /** Only an unfinished put may have such a name, because it is deleted with its session. */
+  private static void checkNotReserved(String name) {
+    if (name.startsWith(FilePath.HIDDEN_PREFIX)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_PATH,
+          name + ": names that begin with " + FilePath.HIDDEN_PREFIX + " are reserved");
+    }
+  }
+
+  static boolean startsHidden(byte[] name) {
+    return name.length >= HIDDEN.length
+        && Arrays.equals(name, 0, HIDDEN.length, HIDDEN, 0, HIDDEN.length);
+  }
+
+  static byte[] bytes(String name) {
+    return name.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static LeaseFsException notADirectory(FilePath path) {
+    return new LeaseFsException(ErrorCode.NOT_A_DIRECTORY, path + ": is a file, not a directory");
+  }
+
+  // ---------------------------------------------------------------- checkpoint
+
+  public void capture(StateSnapshot snapshot) {
+    snapshot.add(sink -> sink.number(lastIndex));
+    inodes.capture(snapshot, new InodeCodec()::write);
+    trash.capture(snapshot);
+    snapshot.addList(new ArrayList<>(pendingDeletion), (sink, inode) -> sink.number(inode.id));
+    snapshot.add(writers::write);
+  }
+
+  /** Walks everything and throws if a table disagrees with the tree. */
+  public void invariant(Consumer<Inode.File> eachFile) {
+    long found = check(root, Place.VISIBLE, eachFile);
+    for (Trash.Entry entry : trash.before(Long.MAX_VALUE, Optional.empty())) {
+      found += check(known(entry.inode()), Place.TRASH, eachFile);
+    }
+    for (Inode inode : pendingDeletion) {
+      found += check(inode, Place.DOOMED, eachFile);
+    }
+    if (found != inodes.size()) {
+      throw new IllegalStateException(inodes.size() + " inodes, of which " + found + " are linked");
+    }
+    writers.invariant(inodes);
+  }
+
+  private long check(Inode top, Place place, Consumer<Inode.File> eachFile) {
+    if (top.parent != null || placeOf(top) != place) {
+      throw new IllegalStateException("inode " + top.id + " is not a root in " + place);
+    }
+    tree.invariant(top, eachFile);
+    return usage(top).files() + usage(top).folders();
+  }
+}

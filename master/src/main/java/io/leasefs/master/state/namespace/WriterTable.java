@@ -1,0 +1,270 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.namespace.FileEntry.Opening;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongSupplier;
+
+/** The files that are open for writing, their fencing tokens, and the owners of unfinished puts. */
+public final class WriterTable {
+  private final NavigableMap<Long, List<Opening>> openings = new TreeMap<>();
+  private final NavigableMap<SessionId, NavigableSet<FileId>> openFiles = new TreeMap<>();
+  private final NavigableMap<Long, Long> fenceFloors = new TreeMap<>();
+  private final NavigableMap<Long, SessionId> hidden = new TreeMap<>();
+  private LongSupplier firstLockToken = () -> Long.MAX_VALUE;
+  private final NavigableSet<Long> truncated = new TreeSet<>();
+
+  /** Files with an open chunk whose seal must not change the modification time. */
+  private final NavigableSet<Long> finalTimes = new TreeSet<>();
+
+  public List<Opening> openings(FileId file) {
+    return openings.getOrDefault(file.value(), List.of());
+  }
+
+  public Optional<Opening> exclusiveOpening(FileId file) {
+    return openings(file).stream().findFirst().filter(Opening::exclusive);
+  }
+
+  public void checkNoWriter(FilePath path, FileId file) {
+    if (!openings(file).isEmpty()) {
+      throw new LeaseFsException(
+          ErrorCode.FILE_IN_USE, path + ": is open for writing; wait until its writer closes it");
+    }
+  }
+
+  public NavigableSet<FileId> openFiles(SessionId session) {
+    return openFiles.getOrDefault(session, Collections.emptyNavigableSet());
+  }
+
+  public long fenceFloor(FileId file) {
+    return fenceFloors.getOrDefault(file.value(), 0L);
+  }
+
+  /** Whether a truncation has ever removed a chunk of the file. */
+  public boolean wasTruncated(FileId file) {
+    return truncated.contains(file.value());
+  }
+
+  public void markTruncated(FileId file) {
+    truncated.add(file.value());
+  }
+
+  public boolean hasFinalTime(FileId file) {
+    return finalTimes.contains(file.value());
+  }
+
+  public void setFinalTime(FileId file, boolean isFinal) {
+    if (isFinal) {
+      finalTimes.add(file.value());
+    } else {
+      finalTimes.remove(file.value());
+    }
+  }
+
+  public void setFirstLockToken(LongSupplier source) {
+    firstLockToken = source;
+  }
+
+  /**
+   * Keeps a former lock holder from replacing a file that it can no longer write. Tokens below the
+   * first lock's are exempt, so that logs from before locks existed keep their meaning.
+   */
+  void checkReplace(FilePath path, long existing, long replacement) {
+    checkReplaceWithToken(path, existing, fenceFloor(new FileId(replacement)));
+  }
+
+  void checkReplaceWithToken(FilePath path, long existing, long token) {
+    long floor = fenceFloor(new FileId(existing));
+    if (floor >= firstLockToken.getAsLong() && token < floor) {
+      throw new LeaseFsException(
+          ErrorCode.FENCED, path + ": replacing it needs a fencing token of at least " + floor);
+    }
+  }
+
+  public void open(Inode.File file, Opening opening) {
+    FileId id = new FileId(file.id);
+    List<Opening> more = new ArrayList<>(openings(id));
+    more.add(opening);
+    openings.put(file.id, List.copyOf(more));
+    finalTimes.remove(file.id);
+    openFiles.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(id);
+    if (opening.token() > fenceFloor(id)) {
+      fenceFloors.put(file.id, opening.token());
+    }
+  }
+
+  /** Ends one opening. Returns false if it does not exist. */
+  public boolean close(FileId file, SessionId session, long openNumber) {
+    List<Opening> left = new ArrayList<>(openings(file));
+    if (!left.removeIf(o -> o.session().equals(session) && o.openNumber() == openNumber)) {
+      return false;
+    }
+    putOpenings(file, left);
+    if (left.stream().noneMatch(o -> o.session().equals(session))) {
+      forgetOpening(session, file);
+    }
+    return true;
+  }
+
+  /** Records that the file is deleted when the session ends, unless it is renamed first. */
+  void beginPut(long file, SessionId session) {
+    hidden.put(file, session);
+  }
+
+  void finishPut(long file) {
+    hidden.remove(file);
+  }
+
+  Iterable<Long> unfinishedPuts() {
+    return hidden.keySet();
+  }
+
+  /** Closes the session's files and returns its unfinished puts. */
+  List<Long> endSession(SessionId session) {
+    NavigableSet<FileId> files = openFiles.remove(session);
+    if (files != null) {
+      for (FileId file : files) {
+        List<Opening> left = new ArrayList<>(openings(file));
+        left.removeIf(o -> o.session().equals(session));
+        putOpenings(file, left);
+      }
+    }
+    List<Long> unfinished =
+        hidden.keySet().stream().filter(file -> session.equals(hidden.get(file))).toList();
+    unfinished.forEach(hidden::remove);
+    return unfinished;
+  }
+
+  /** Forgets an inode that no longer exists. */
+  void remove(Inode inode) {
+    for (Opening opening : openings(new FileId(inode.id))) {
+      forgetOpening(opening.session(), new FileId(inode.id));
+    }
+    openings.remove(inode.id);
+    fenceFloors.remove(inode.id);
+    hidden.remove(inode.id);
+    truncated.remove(inode.id);
+    finalTimes.remove(inode.id);
+  }
+
+  private void putOpenings(FileId file, List<Opening> left) {
+    if (left.isEmpty()) {
+      openings.remove(file.value());
+    } else {
+      openings.put(file.value(), List.copyOf(left));
+    }
+  }
+
+  private void forgetOpening(SessionId session, FileId file) {
+    NavigableSet<FileId> files = openFiles.get(session);
+    if (files != null) {
+      files.remove(file);
+      if (files.isEmpty()) {
+        openFiles.remove(session);
+      }
+    }
+  }
+
+  void write(StateSink sink) {
+    sink.number(openings.size());
+    openings.forEach(
+        (file, list) -> {
+          sink.number(file);
+          sink.number(list.size());
+          for (Opening opening : list) {
+            sink.number(opening.session().value());
+            sink.number(opening.openNumber());
+            sink.number(opening.token());
+            sink.flag(opening.exclusive());
+          }
+        });
+    sink.number(fenceFloors.size());
+    fenceFloors.forEach(
+        (file, floor) -> {
+          sink.number(file);
+          sink.number(floor);
+        });
+    sink.number(hidden.size());
+    hidden.forEach(
+        (file, session) -> {
+          sink.number(file);
+          sink.number(session.value());
+        });
+    sink.number(truncated.size());
+    truncated.forEach(sink::number);
+    sink.number(finalTimes.size());
+    finalTimes.forEach(sink::number);
+  }
+
+  void read(StateSource source) {
+    for (long left = source.number(); left > 0; left--) {
+      long file = source.number();
+      List<Opening> list = new ArrayList<>();
+      for (long count = source.number(); count > 0; count--) {
+        Opening opening =
+            new Opening(
+                new SessionId(source.number()),
+                source.number(),
+                source.number(),
+                source.format() >= 5 && source.flag());
+        list.add(opening);
+        openFiles.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
+      }
+      openings.put(file, List.copyOf(list));
+    }
+    for (long left = source.number(); left > 0; left--) {
+      fenceFloors.put(source.number(), source.number());
+    }
+    for (long left = source.number(); left > 0; left--) {
+      hidden.put(source.number(), new SessionId(source.number()));
+    }
+    for (long left = source.format() >= 4 ? source.number() : 0; left > 0; left--) {
+      truncated.add(source.number());
+    }
+    for (long left = source.format() >= 6 ? source.number() : 0; left > 0; left--) {
+      finalTimes.add(source.number());
+    }
+  }
+
+  void invariant(InodeTable inodes) {
+    NavigableMap<SessionId, NavigableSet<FileId>> expected = new TreeMap<>();
+    openings.forEach(
+        (file, list) -> {
+          require(inodes.get(file) instanceof Inode.File && !list.isEmpty(), "openings of " + file);
+          for (Opening opening : list) {
+            require(!opening.exclusive() || list.size() == 1, "exclusive opening of " + file);
+            expected.computeIfAbsent(opening.session(), s -> new TreeSet<>()).add(new FileId(file));
+          }
+        });
+    require(expected.equals(openFiles), "open files by session");
+    for (long file : fenceFloors.keySet()) {
+      require(inodes.get(file) != null, "fence floor of " + file);
+    }
+    for (long file : finalTimes) {
+      require(inodes.get(file) instanceof Inode.File, "final time of " + file);
+    }
+    for (long file : hidden.keySet()) {
+      Inode inode = inodes.get(file);
+      require(inode != null && Namespace.startsHidden(inode.name), "unfinished put " + file);
+    }
+  }
+
+  private static void require(boolean holds, String what) {
+    if (!holds) {
+      throw new IllegalStateException("writer table: " + what);
+    }
+  }
+}

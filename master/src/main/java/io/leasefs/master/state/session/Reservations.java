@@ -1,0 +1,165 @@
+package io.leasefs.master.state.session;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.log.OperationResult.Reserved;
+import io.leasefs.master.state.chunk.ChunkEntryCodec;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** The ranges of chunk handles that client sessions have reserved for small files. */
+public final class Reservations {
+  /** A session that reserves more loses its oldest reservation. */
+  public static final int MAX_PER_SESSION = 64;
+
+  /** Replicas left by older reservations wait in quarantine like any other unknown replica. */
+  static final int MAX_ENDED = 4096;
+
+  /** What the reservations say about a replica whose chunk is not in the chunk table. */
+  public enum Status {
+    /** The chunk may still be committed, so the replica must be kept. */
+    ACTIVE,
+    /** The chunk can never be committed, so the replica is garbage. */
+    ENDED,
+    /** No known reservation covers the replica. */
+    NONE
+  }
+
+  private final NavigableMap<Long, Reserved> active = new TreeMap<>();
+  private final NavigableMap<Long, Reserved> ended = new TreeMap<>();
+  private final Map<SessionId, TreeSet<Long>> bySession = new HashMap<>();
+
+  Reservations() {}
+
+  public void add(Reserved reservation) {
+    active.put(reservation.firstChunk(), reservation);
+    TreeSet<Long> owned = bySession.computeIfAbsent(reservation.session(), s -> new TreeSet<>());
+    owned.add(reservation.firstChunk());
+    if (owned.size() > MAX_PER_SESSION) {
+      release(reservation.session(), owned.first());
+    }
+  }
+
+  /** Ends a reservation; does nothing unless the session holds it. */
+  public void release(SessionId session, long firstChunk) {
+    TreeSet<Long> owned = bySession.get(session);
+    if (owned == null || !owned.remove(firstChunk)) {
+      return;
+    }
+    if (owned.isEmpty()) {
+      bySession.remove(session);
+    }
+    ended.put(firstChunk, Objects.requireNonNull(active.remove(firstChunk)));
+    if (ended.size() > MAX_ENDED) {
+      ended.pollFirstEntry();
+    }
+  }
+
+  void endSession(SessionId session) {
+    TreeSet<Long> owned = bySession.get(session);
+    if (owned != null) {
+      List.copyOf(owned).forEach(firstChunk -> release(session, firstChunk));
+    }
+  }
+
+  /**
+   * After a log rollback: the lost entries may have committed any reserved chunk, so none is known
+   * to be garbage.
+   */
+  public void clear() {
+    active.clear();
+    ended.clear();
+    bySession.clear();
+  }
+
+  public Optional<Reserved> findActive(ChunkHandle chunk) {
+    return find(active, chunk);
+  }
+
+  /**
+   * A reservation covers only its own servers. After an undetected log rollback, another server may
+   * hold a committed chunk with the same handle.
+   */
+  public Status status(ChunkHandle chunk, ServerId server) {
+    if (covers(active, chunk, server)) {
+      return Status.ACTIVE;
+    }
+    return covers(ended, chunk, server) ? Status.ENDED : Status.NONE;
+  }
+
+  Set<SessionId> owners() {
+    return bySession.keySet();
+  }
+
+  private static boolean covers(
+      NavigableMap<Long, Reserved> table, ChunkHandle chunk, ServerId server) {
+    for (Placement place : find(table, chunk).map(Reserved::placements).orElse(List.of())) {
+      if (place.server().equals(server)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static Optional<Reserved> find(NavigableMap<Long, Reserved> table, ChunkHandle chunk) {
+    Map.Entry<Long, Reserved> below = table.floorEntry(chunk.value());
+    return below != null && chunk.value() - below.getKey() < below.getValue().count()
+        ? Optional.of(below.getValue())
+        : Optional.empty();
+  }
+
+  void write(StateSink sink) {
+    ChunkEntryCodec.writeList(sink, List.copyOf(active.values()), one -> write(sink, one));
+    ChunkEntryCodec.writeList(sink, List.copyOf(ended.values()), one -> write(sink, one));
+  }
+
+  static void write(StateSink sink, Reserved reservation) {
+    sink.number(reservation.session().value());
+    sink.number(reservation.firstChunk());
+    sink.number(reservation.firstFile());
+    sink.number(reservation.count());
+    ChunkEntryCodec.writeList(
+        sink,
+        reservation.placements(),
+        place -> {
+          sink.text(place.server().name());
+          sink.text(place.disk().text());
+          sink.number(place.incarnation());
+          sink.number(place.session().value());
+        });
+  }
+
+  void readFrom(StateSource source) {
+    ChunkEntryCodec.readList(source, Reservations::readOne).forEach(this::add);
+    ChunkEntryCodec.readList(source, Reservations::readOne)
+        .forEach(one -> ended.put(one.firstChunk(), one));
+  }
+
+  static Reserved readOne(StateSource source) {
+    return new Reserved(
+        new SessionId(source.number()),
+        source.number(),
+        source.number(),
+        (int) source.number(),
+        ChunkEntryCodec.readList(
+            source,
+            from ->
+                new Placement(
+                    new ServerId(from.text()),
+                    new DiskId(from.text()),
+                    from.number(),
+                    new SessionId(from.number()))));
+  }
+}

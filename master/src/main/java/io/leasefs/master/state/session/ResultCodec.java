@@ -1,0 +1,176 @@
+package io.leasefs.master.state.session;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.log.OperationResult.Added;
+import io.leasefs.master.log.OperationResult.Applied;
+import io.leasefs.master.log.OperationResult.Counted;
+import io.leasefs.master.log.OperationResult.Done;
+import io.leasefs.master.log.OperationResult.FilesWritten;
+import io.leasefs.master.log.OperationResult.Opened;
+import io.leasefs.master.log.OperationResult.Ordered;
+import io.leasefs.master.log.OperationResult.Registered;
+import io.leasefs.master.log.OperationResult.Rejected;
+import io.leasefs.master.log.OperationResult.Reserved;
+import io.leasefs.master.log.OperationResult.Touched;
+import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.chunk.ChunkEntryCodec;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSource;
+import java.util.Optional;
+
+/** Writes and reads the stored results of requests in a checkpoint. */
+final class ResultCodec {
+  private ResultCodec() {}
+
+  static void write(StateSink sink, OperationResult result) {
+    switch (result) {
+      case Rejected rejected -> {
+        sink.number(0);
+        sink.text(rejected.code().name());
+        sink.text(rejected.message());
+      }
+      case Applied applied -> write(sink, applied.value());
+    }
+  }
+
+  private static void write(StateSink sink, Value value) {
+    switch (value) {
+      case Done done -> sink.number(1);
+      case Registered registered -> {
+        sink.number(2);
+        sink.number(registered.session().value());
+      }
+      case Opened opened -> {
+        sink.number(3);
+        sink.number(opened.file().value());
+        sink.number(opened.session().value());
+        sink.number(opened.openNumber());
+        ChunkEntryCodec.writeOptional(sink, opened.chunk(), chunk -> sink.number(chunk.value()));
+        sink.flag(opened.born());
+        writeStatus(sink, opened.created());
+      }
+      case Added added -> {
+        sink.number(4);
+        sink.number(added.chunk().value());
+        sink.number(added.index());
+        sink.flag(added.born());
+      }
+      case Touched touched -> {
+        sink.number(5);
+        sink.number(touched.file().value());
+        writeStatus(sink, touched.status());
+      }
+      case Counted counted -> {
+        sink.number(6);
+        sink.number(counted.count());
+      }
+      case Ordered ordered -> {
+        sink.number(7);
+        sink.number(ordered.replica().value());
+      }
+      case Reserved reserved -> {
+        sink.number(8);
+        Reservations.write(sink, reserved);
+      }
+      case FilesWritten written -> {
+        sink.number(9);
+        sink.number(written.session().value());
+        sink.number(written.openNumber());
+        ChunkEntryCodec.writeList(sink, written.results(), result -> write(sink, result));
+      }
+    }
+  }
+
+  static OperationResult read(StateSource source) {
+    return read(source, false);
+  }
+
+  private static OperationResult read(StateSource source, boolean inBatch) {
+    int kind = (int) source.number();
+    if (inBatch && kind == 9) {
+      throw new IllegalStateException("the result of a batch inside another");
+    }
+    return switch (kind) {
+      case 0 -> new Rejected(ErrorCode.valueOf(source.text()), source.text());
+      case 1 -> new Applied(Done.DONE);
+      case 2 -> new Applied(new Registered(new SessionId(source.number())));
+      case 3 ->
+          new Applied(
+              new Opened(
+                  new FileId(source.number()),
+                  new SessionId(source.number()),
+                  source.number(),
+                  ChunkEntryCodec.readOptional(source, from -> new ChunkHandle(from.number())),
+                  source.flag(),
+                  readStatus(source)));
+      case 4 ->
+          new Applied(
+              new Added(new ChunkHandle(source.number()), (int) source.number(), source.flag()));
+      case 5 -> new Applied(new Touched(new FileId(source.number()), readStatus(source)));
+      case 6 -> new Applied(new Counted(source.number()));
+      case 7 -> new Applied(new Ordered(new ReplicaId(source.number())));
+      case 8 -> new Applied(Reservations.readOne(source));
+      case 9 ->
+          new Applied(
+              new FilesWritten(
+                  new SessionId(source.number()),
+                  source.number(),
+                  ChunkEntryCodec.readList(source, from -> read(from, true))));
+      default -> throw new IllegalStateException("unknown kind of result " + kind);
+    };
+  }
+
+  private static void writeStatus(StateSink sink, Optional<FileStatus> stored) {
+    ChunkEntryCodec.writeOptional(
+        sink,
+        stored,
+        status -> {
+          sink.text(status.path().text());
+          sink.number(status.id().value());
+          sink.flag(status.folder());
+          sink.number(status.lengthBytes());
+          sink.number(status.replication());
+          sink.number(status.chunkBytes());
+          sink.flag(status.durability() == Durability.SYNCED);
+          sink.number(status.mode());
+          sink.number(status.modifiedMillis());
+          sink.number(status.createdMillis());
+          sink.number(status.openWriters());
+          sink.number(status.chunkCount());
+          sink.text(status.owner());
+          sink.text(status.group());
+          sink.flag(status.lengthIncomplete());
+        });
+  }
+
+  private static Optional<FileStatus> readStatus(StateSource source) {
+    if (source.format() < 6 || !source.flag()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new FileStatus(
+            new FilePath(source.text()),
+            new FileId(source.number()),
+            source.flag(),
+            source.number(),
+            (int) source.number(),
+            source.number(),
+            source.flag() ? Durability.SYNCED : Durability.REPLICATED,
+            (int) source.number(),
+            source.number(),
+            source.number(),
+            (int) source.number(),
+            (int) source.number(),
+            source.text(),
+            source.text(),
+            source.flag()));
+  }
+}

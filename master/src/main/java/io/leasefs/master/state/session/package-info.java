@@ -1,0 +1,5 @@
+/** The logged state of servers, clients and their sessions. */
+@NullMarked
+package io.leasefs.master.state.session;
+
+import org.jspecify.annotations.NullMarked;

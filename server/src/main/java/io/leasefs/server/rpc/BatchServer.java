@@ -1,0 +1,216 @@
+package io.leasefs.server.rpc;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import io.grpc.Attributes;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.grpc.protobuf.StatusProto;
+import io.leasefs.common.rpc.channel.BatchSender;
+import io.leasefs.common.rpc.codec.Methods;
+import io.leasefs.proto.v1.BatchServiceGrpc;
+import io.leasefs.proto.v1.CallBatch;
+import io.leasefs.proto.v1.CallProto;
+import io.leasefs.proto.v1.ReplyBatch;
+import io.leasefs.proto.v1.ReplyProto;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The server's end of a stream of batched calls. Each call goes to its ordinary handler with the
+ * stream's headers and attributes, so interceptors of the given service apply to it. Those of the
+ * listener see only the stream.
+ */
+final class BatchServer implements ServerStream.Inbound<CallBatch> {
+
+  /** Leaves room for the envelope in the 16 MiB that a client accepts. */
+  private static final int MAX_RESPONSE_BYTES = (16 << 20) - 64;
+
+  private final Map<String, ServerMethodDefinition<?, ?>> methods;
+  private final List<ServerStreamTracer.Factory> tracers;
+  private final Attributes attributes;
+  private final Metadata headers;
+  private final BatchSender<ReplyProto> replies;
+  private final Map<Long, Call<?, ?>> running = new ConcurrentHashMap<>();
+
+  private BatchServer(
+      Map<String, ServerMethodDefinition<?, ?>> methods,
+      List<ServerStreamTracer.Factory> tracers,
+      Attributes attributes,
+      Metadata headers,
+      ServerStream<CallBatch, ReplyBatch> stream) {
+    this.methods = methods;
+    this.tracers = tracers;
+    this.attributes = attributes;
+    this.headers = headers;
+    this.replies =
+        new BatchSender<>(
+            Runnable::run,
+            batch -> stream.send(ReplyBatch.newBuilder().addAllReplies(batch).build()));
+  }
+
+  /** Returns a batch service for the methods that may be batched, if there are any. */
+  static Optional<ServerServiceDefinition> of(
+      List<ServerServiceDefinition> services, List<ServerStreamTracer.Factory> tracers) {
+    Map<String, ServerMethodDefinition<?, ?>> methods =
+        services.stream()
+            .flatMap(service -> service.getMethods().stream())
+            .filter(method -> Methods.isBatched(method.getMethodDescriptor()))
+            .collect(
+                Collectors.toMap(
+                    method -> Methods.name(method.getMethodDescriptor()), method -> method));
+    if (methods.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ServerServiceDefinition.builder(BatchServiceGrpc.getServiceDescriptor())
+            .addMethod(
+                BatchServiceGrpc.getCallsMethod(),
+                (call, headers) ->
+                    new ServerStream.Handler<CallBatch, ReplyBatch>(
+                            "Calls",
+                            stream ->
+                                new BatchServer(
+                                    methods, tracers, call.getAttributes(), headers, stream))
+                        .startCall(call, headers))
+            .build());
+  }
+
+  @Override
+  public void accept(CallBatch batch) {
+    if (batch.getCallsCount() > 2 * Methods.MAX_BATCHED_CALLS) {
+      throw new IllegalArgumentException(
+          "a batch of " + batch.getCallsCount() + " calls is too large");
+    }
+    for (CallProto call : batch.getCallsList()) {
+      ServerMethodDefinition<?, ?> method = methods.get(call.getMethod());
+      if (call.getCancel()) {
+        cancel(call.getId());
+      } else if (method == null) {
+        fail(call.getId(), Status.UNIMPLEMENTED, new Metadata());
+      } else if (running.size() >= Methods.MAX_BATCHED_CALLS || running.containsKey(call.getId())) {
+        throw new IllegalArgumentException("too many unanswered calls, or a repeated call id");
+      } else {
+        new Call<>(call.getId(), method).start(call.getRequest());
+      }
+    }
+  }
+
+  private void cancel(long id) {
+    Call<?, ?> call = running.remove(id);
+    if (call != null) {
+      call.cancel();
+    }
+  }
+
+  private void fail(long id, Status status, Metadata trailers) {
+    ByteString error = StatusProto.fromStatusAndTrailers(status, trailers).toByteString();
+    replies.add(ReplyProto.newBuilder().setId(id).setError(error).build());
+  }
+
+  @Override
+  public boolean isReady() {
+    return true;
+  }
+
+  @Override
+  public void close() {
+    running.keySet().forEach(this::cancel);
+  }
+
+  private final class Call<Q, R> extends ServerCall<Q, R> {
+    private final long id;
+    private final ServerMethodDefinition<Q, R> method;
+    private final List<ServerStreamTracer> traces = new ArrayList<>(1);
+    private @Nullable Listener<Q> listener;
+    private ByteString response = ByteString.EMPTY;
+    private volatile boolean cancelled;
+
+    Call(long id, ServerMethodDefinition<Q, R> method) {
+      this.id = id;
+      this.method = method;
+    }
+
+    void start(ByteString bytes) {
+      for (ServerStreamTracer.Factory factory : tracers) {
+        ServerStreamTracer trace =
+            factory.newServerStreamTracer(getMethodDescriptor().getFullMethodName(), headers);
+        trace.inboundWireSize(bytes.size());
+        traces.add(trace);
+      }
+      running.put(id, this);
+      try {
+        Q request = Methods.parse(getMethodDescriptor().getRequestMarshaller(), bytes);
+        listener = method.getServerCallHandler().startCall(this, headers);
+        listener.onMessage(request);
+        listener.onHalfClose();
+      } catch (InvalidProtocolBufferException e) {
+        close(Status.INVALID_ARGUMENT.withDescription("malformed request"), new Metadata());
+      }
+    }
+
+    void cancel() {
+      cancelled = true;
+      traces.forEach(trace -> trace.streamClosed(Status.CANCELLED));
+      if (listener != null) {
+        listener.onCancel();
+      }
+    }
+
+    @Override
+    public void sendMessage(R message) {
+      response = ((MessageLite) message).toByteString();
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (!running.remove(id, this)) {
+        return;
+      }
+      for (ServerStreamTracer trace : traces) {
+        trace.outboundWireSize(response.size());
+        trace.streamClosed(status);
+      }
+      if (!status.isOk()) {
+        fail(id, status, trailers);
+      } else if (response.size() > MAX_RESPONSE_BYTES) {
+        fail(
+            id, Status.RESOURCE_EXHAUSTED.withDescription("the response exceeds 16 MiB"), trailers);
+      } else {
+        replies.add(ReplyProto.newBuilder().setId(id).setResponse(response).build());
+      }
+    }
+
+    @Override
+    public void request(int messages) {}
+
+    @Override
+    public void sendHeaders(Metadata unused) {}
+
+    @Override
+    public boolean isCancelled() {
+      return cancelled;
+    }
+
+    @Override
+    public Attributes getAttributes() {
+      return attributes;
+    }
+
+    @Override
+    public MethodDescriptor<Q, R> getMethodDescriptor() {
+      return method.getMethodDescriptor();
+    }
+  }
+}

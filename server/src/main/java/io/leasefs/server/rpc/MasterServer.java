@@ -1,0 +1,81 @@
+package io.leasefs.server.rpc;
+
+import io.grpc.ServerServiceDefinition;
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.ClusterApi;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.rpc.codec.ClusterCodec;
+import io.leasefs.common.rpc.table.AdminRpcs;
+import io.leasefs.common.rpc.table.ClusterRpcs;
+import io.leasefs.common.rpc.table.LockRpcs;
+import io.leasefs.common.rpc.table.MasterRpcs;
+import io.leasefs.common.security.Caller;
+import io.leasefs.proto.v1.ClusterServiceGrpc;
+import io.leasefs.proto.v1.HeartbeatRequest;
+import io.leasefs.proto.v1.HeartbeatResponse;
+import java.util.List;
+
+/**
+ * A master's three services on one listener. Each listener has its own instance, so that its {@link
+ * MasterApi} knows which of the two advertised addresses its clients can reach.
+ *
+ * <p>The APIs are called on network threads and must not block. They may reply on any thread.
+ */
+public final class MasterServer extends RpcService {
+  private static final int MAX_MESSAGE_BYTES = 16 << 20;
+
+  private final MasterApi master;
+  private final AdminApi admin;
+  private final ClusterApi cluster;
+
+  public MasterServer(MasterApi master, AdminApi admin, ClusterApi cluster) {
+    this.master = master;
+    this.admin = admin;
+    this.cluster = cluster;
+  }
+
+  @Override
+  public int maxMessageBytes() {
+    return MAX_MESSAGE_BYTES;
+  }
+
+  @Override
+  public List<ServerServiceDefinition> services() {
+    ServerServiceDefinition clusterService =
+        ClusterRpcs.TABLE
+            .bind(cluster)
+            .addMethod(
+                ClusterServiceGrpc.getHeartbeatMethod(),
+                new ServerStream.Handler<HeartbeatRequest, HeartbeatResponse>(
+                    "Heartbeat", this::heartbeat))
+            .build();
+    return List.of(
+        MasterRpcs.TABLE.bind(master).build(),
+        LockRpcs.TABLE.bind(master).build(),
+        AdminRpcs.TABLE.bind(admin).build(),
+        clusterService);
+  }
+
+  private ServerStream.Inbound<HeartbeatRequest> heartbeat(
+      ServerStream<HeartbeatRequest, HeartbeatResponse> stream) {
+    ClusterApi.HeartbeatStream requests =
+        cluster.heartbeat(response -> stream.send(ClusterCodec.toProto(response)), stream::end);
+    return new ServerStream.Inbound<>() {
+      @Override
+      public void accept(HeartbeatRequest request) {
+        Caller.checkSender(request.getServer());
+        requests.send(ClusterCodec.toModel(request));
+      }
+
+      @Override
+      public boolean isReady() {
+        return true;
+      }
+
+      @Override
+      public void close() {
+        requests.close();
+      }
+    };
+  }
+}

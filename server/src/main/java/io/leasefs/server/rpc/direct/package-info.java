@@ -1,0 +1,5 @@
+/** Accepts connections on a chunkserver's direct port and serves direct reads. */
+@NullMarked
+package io.leasefs.server.rpc.direct;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,1 +1,0 @@
-../../../../../../../../common/src/test/java/io/leasefs/common/rpc/ChunkFixture.java

@@ -1,0 +1,258 @@
+package io.leasefs.tools.bench;
+
+import static java.util.Objects.requireNonNull;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.AdminApi.ClusterStatus;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.common.rpc.channel.Channels;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.MiniConfig;
+import io.leasefs.testkit.ServerChild;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Measures a real master process at a scale for which one machine has too few disks. {@link
+ * SyntheticServer}s connect to it over gRPC, and every chunk belongs to a file that is created
+ * through the client protocol. The master is then killed and has to recover.
+ */
+public final class SyntheticCluster {
+  private static final int REPLICATION = 3;
+  private static final int WRITERS = 4;
+  private static final int SERVERS_PER_CONNECTION = 100;
+  private static final Duration IDLE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
+  private static final long RETRY_SECONDS = 60;
+  private static final long POLL_MILLIS = 200;
+  private static final long BASE_HEAP_BYTES = 256L << 20;
+  private static final long HEAP_BYTES_PER_CHUNK = 500;
+
+  private final int serverCount;
+  private final long chunks;
+  private final BiConsumer<Map<String, Object>, String> results;
+  private final Map<ServerId, SyntheticServer> servers = new HashMap<>();
+  private final SyntheticServer.Counters counters = new SyntheticServer.Counters();
+  private final AtomicLong nextFile = new AtomicLong();
+
+  /** {@code results} receives each measurement as JSON fields and as a line of text. */
+  public SyntheticCluster(
+      int servers, long chunks, BiConsumer<Map<String, Object>, String> results) {
+    if (servers < REPLICATION || chunks < 1) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "a synthetic cluster needs at least " + REPLICATION + " servers and 1 chunk");
+    }
+    this.serverCount = servers;
+    this.chunks = chunks;
+    this.results = results;
+  }
+
+  /** Runs the benchmark once, in a temporary directory. */
+  public void run() throws IOException, InterruptedException {
+    long heapMebibytes = (BASE_HEAP_BYTES + chunks * HEAP_BYTES_PER_CHUNK) >> 20;
+    MiniConfig config =
+        MiniConfig.inNewFolder("leasefs-synthetic-", false, 1, List.of(), List.of())
+            .withJvmFlags("-Xmx" + heapMebibytes + "m", "-XX:-UseSerialGC", "-XX:+UseG1GC");
+    var thread = new ScheduledThreadPoolExecutor(1, new ThreadPoolExecutor.DiscardPolicy());
+    thread.setRemoveOnCancelPolicy(true);
+    List<Channels> connections = new ArrayList<>();
+    try (MiniCluster cluster = MiniCluster.startMasterOnly(config);
+        Channels clients = new Channels("synthetic-clients", 1)) {
+      for (int i = 0; i < serverCount; i++) {
+        if (i % SERVERS_PER_CONNECTION == 0) {
+          connections.add(new Channels("synthetic-servers", 1));
+        }
+        SyntheticServer server =
+            new SyntheticServer(i, connect(connections.getLast(), cluster), thread, counters);
+        servers.put(server.id(), server);
+        server.start();
+      }
+      measure(cluster, connect(clients, cluster));
+      cluster.master().kill();
+    } finally {
+      thread.shutdownNow();
+      connections.forEach(Channels::close);
+    }
+  }
+
+  private static RemoteMaster connect(Channels channels, MiniCluster cluster) {
+    return new RemoteMaster(channels, cluster.masterAddress(), TIMEOUT.toNanos());
+  }
+
+  private void measure(MiniCluster cluster, RemoteMaster master)
+      throws IOException, InterruptedException {
+    ServerChild process = cluster.master();
+    awaitHealthy(master, 0);
+    long emptyHeap = ProcessMeters.liveHeapBytes(process);
+
+    counters.slowestHeartbeatNanos.set(0);
+    long start = System.nanoTime();
+    fill(master);
+    report("filesPerSecond", chunks / secondsSince(start), "files created per second");
+    awaitHealthy(master, chunks);
+    report(
+        "slowestHeartbeatMillis",
+        counters.slowestHeartbeatNanos.get() / 1e6,
+        "ms for the slowest heartbeat during the fill");
+
+    process.kill();
+    counters.pagedReplicas.set(0);
+    start = System.nanoTime();
+    cluster.startMaster();
+    report("restartSeconds", secondsSince(start), "s from kill -9 until the master is ready");
+    awaitHealthy(master, chunks);
+    report("healthySeconds", secondsSince(start), "s from kill -9 until healthy");
+    report(
+        "recoveryCpuSeconds",
+        ProcessMeters.cpuTime(process).toMillis() / 1e3,
+        "s of master CPU for that");
+    report("replicasReported", counters.pagedReplicas.get(), "replicas sent in full reports");
+
+    Thread.sleep(IDLE); // let the JIT compiler and the collector finish
+    Duration before = ProcessMeters.cpuTime(process);
+    Thread.sleep(IDLE);
+    report(
+        "idleCpuPercent",
+        100.0 * ProcessMeters.cpuTime(process).minus(before).toNanos() / IDLE.toNanos(),
+        "% of a core for the idle master");
+    report("sessionsLost", counters.sessions.get() - serverCount, "chunkserver sessions lost");
+    report("commands", counters.commands.get(), "repair or delete commands (none is needed)");
+    report(
+        "heapBytesPerFile",
+        (ProcessMeters.liveHeapBytes(process) - emptyHeap) / chunks,
+        "B of master heap per file, with its chunk and locations");
+  }
+
+  private void fill(RemoteMaster master) {
+    try (ExecutorService pool = Executors.newFixedThreadPool(WRITERS)) {
+      List<CompletableFuture<Void>> writers = new ArrayList<>();
+      for (int i = 1; i <= WRITERS; i++) {
+        ClientId client = new ClientId(1, i);
+        writers.add(CompletableFuture.runAsync(() -> write(master, client), pool));
+      }
+      writers.forEach(LeaseFs::join);
+    }
+  }
+
+  /** Writes one directory per batch until all files exist. */
+  private void write(RemoteMaster master, ClientId client) {
+    long sequence = 0;
+    for (long first; (first = nextFile.getAndAdd(SmallFiles.MAX_BATCH)) < chunks; ) {
+      int count = (int) Math.min(SmallFiles.MAX_BATCH, chunks - first);
+      RequestId reserve = requestId(client, ++sequence);
+      SmallFiles.Reservation reservation =
+          call(() -> master.reserveChunks(reserve, count, REPLICATION, List.of()));
+      for (SmallFiles.Target target : reservation.targets()) {
+        requireNonNull(servers.get(target.server())).store(reservation).join();
+      }
+      List<SmallFiles.Change> files = new ArrayList<>();
+      for (int i = 0; i < count; i++) {
+        FilePath path = new FilePath("/d" + first + "/file-" + (first + i));
+        files.add(
+            new SmallFiles.Put(
+                new SmallFiles.Create(
+                    path,
+                    true,
+                    REPLICATION,
+                    SyntheticServer.CHUNK_BYTES,
+                    Durability.REPLICATED,
+                    0644),
+                Optional.of(SyntheticServer.content(reservation, i)),
+                false,
+                Optional.empty()));
+      }
+      RequestId commit = requestId(client, ++sequence);
+      var batch = new SmallFiles.Batch(files, List.of(reservation.firstChunk()), false);
+      for (SmallFiles.Outcome outcome : call(() -> master.writeFiles(commit, batch)).outcomes()) {
+        if (outcome instanceof SmallFiles.Failed failed) {
+          throw new LeaseFsException(failed.code(), failed.message());
+        }
+      }
+    }
+  }
+
+  private static RequestId requestId(ClientId client, long sequence) {
+    return new RequestId(client, sequence, sequence, 0);
+  }
+
+  /** Retries while the master is starting or applies back-pressure. */
+  private static <T> T call(Supplier<CompletableFuture<T>> request) {
+    long start = System.nanoTime();
+    while (true) {
+      try {
+        return LeaseFs.join(request.get());
+      } catch (LeaseFsException e) {
+        boolean temporary =
+            switch (e.code()) {
+              case BUSY, STARTING, NOT_LEADER, UNREACHABLE, TOO_FEW_SERVERS -> true;
+              default -> false;
+            };
+        if (!temporary || secondsSince(start) > RETRY_SECONDS) {
+          throw e;
+        }
+        LockSupport.parkNanos(POLL_MILLIS * 1_000_000);
+      }
+    }
+  }
+
+  private void awaitHealthy(RemoteMaster master, long expectedChunks) throws InterruptedException {
+    long start = System.nanoTime();
+    while (true) {
+      ClusterStatus status = call(master::status);
+      if (status.reportsIn()
+          && status.nodesLive() == serverCount
+          && status.chunks() == expectedChunks
+          && status.underReplicated() + status.damaged() + status.unavailable() == 0) {
+        return;
+      }
+      if (secondsSince(start) > TIMEOUT.toSeconds()) {
+        throw new LeaseFsException(
+            ErrorCode.TIMED_OUT, "the synthetic cluster did not become healthy: " + status);
+      }
+      Thread.sleep(POLL_MILLIS);
+    }
+  }
+
+  private static double secondsSince(long startNanos) {
+    return (System.nanoTime() - startNanos) / 1e9;
+  }
+
+  private void report(String key, Number value, String meaning) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("servers", serverCount);
+    fields.put("chunks", chunks);
+    fields.put(key, value);
+    results.accept(
+        fields,
+        String.format(
+            Locale.ROOT,
+            value instanceof Double ? "%,12.1f %s" : "%,12.0f %s",
+            value.doubleValue(),
+            meaning));
+  }
+}

@@ -1,0 +1,218 @@
+package io.leasefs.tools.cli;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.MiniConfig;
+import io.leasefs.tools.bench.Bench;
+import io.leasefs.tools.bench.MastersBench;
+import io.leasefs.tools.bench.ScaleBench;
+import io.leasefs.tools.bench.SyntheticCluster;
+import io.leasefs.tools.bench.TlsBench;
+import io.leasefs.tools.bench.TtlTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs bench}. */
+@Command(
+    description = "Measure throughput, latency, CPU time and scale.",
+    subcommands = {LockBenchCommand.class, CacheBenchCommand.class},
+    footer = {
+      "",
+      "Workloads: w1 w2 (write, 1 and 4 writers), r1 r2 (read), r3 (64 KiB positional reads),",
+      "a1 a4 (1 KiB append and flush), a16 (1 KiB records from 16 clients to one file),",
+      "s1 (4 KiB files), m1 (metadata). Default: all of these.",
+      "They use a new directory on the current cluster and remove it at the end.",
+      "cpu is the whole machine's busy time: client, servers and kernel.",
+      "heap is the bytes allocated per payload byte; chunkservers report it with --mini only.",
+      "",
+      "These workloads run alone, on temporary clusters: masters (warm stat and create rates of one",
+      "master and of three), tls (streaming with TLS, as ratios to plaintext), ttl (lease renewals",
+      "and failover gaps for each of --ttls) and scale (memory, write rate, idle CPU and restart",
+      "time with --files files of 4 KiB, then one master with synthetic chunkservers). The defaults",
+      "of scale need 14 GB of disk and 8 GB of RAM.",
+      "",
+      "Examples:",
+      "  leasefs bench w1 r1",
+      "  leasefs bench --mini --warm-up w1 r1  # on a cluster of its own",
+      "  leasefs bench ttl                     # renewals and gaps for four T: some minutes",
+      "  leasefs bench a1 --operations 2000 --json"
+    })
+public final class BenchCommand extends BaseCommand {
+  private static final String TTL = "ttl";
+  private static final String SCALE = "scale";
+  private static final String MASTERS = "masters";
+  private static final String TLS = "tls";
+  private static final List<String> ALONE = List.of(TTL, SCALE, MASTERS, TLS);
+  private static final int NODES = 4;
+
+  @Option(
+      names = "--size",
+      paramLabel = "SIZE",
+      defaultValue = "1GiB",
+      description = "Total of sequential writes and reads. Default: 1GiB.")
+  private String size = "1GiB";
+
+  @Option(
+      names = "--operations",
+      paramLabel = "N",
+      defaultValue = "5000",
+      description = "Positional reads and appends. Default: 5000.")
+  private int operations = 5000;
+
+  @Option(
+      names = "--files",
+      paramLabel = "N",
+      description = "Small and empty files. Default: 10000, or 1000000 for 'scale'.")
+  private Optional<Integer> files = Optional.empty();
+
+  @Option(
+      names = "--servers",
+      paramLabel = "N",
+      description = "Synthetic chunkservers for 'scale'. Default: 1000.")
+  private int servers = 1000;
+
+  @Option(
+      names = "--chunks",
+      paramLabel = "N",
+      description = "Synthetic chunks for 'scale'; 0 skips that part. Default: 10000000.")
+  private long chunks = 10_000_000;
+
+  @Option(
+      names = "--replication",
+      paramLabel = "N",
+      defaultValue = "0",
+      description = "Replicas. Default: the cluster's.")
+  private int replication;
+
+  @Option(names = "--warm-up", description = "Run each once before, not counted.")
+  private boolean warmUp;
+
+  @Option(names = "--mini", description = "On a mini-cluster of its own, removed at the end.")
+  private boolean mini;
+
+  @Option(
+      names = "--ttls",
+      paramLabel = "T",
+      split = ",",
+      defaultValue = "1s,3s,10s,30s",
+      description = "Lease times for 'ttl'. Default: 1s,3s,10s,30s.")
+  private List<String> ttls = new ArrayList<>();
+
+  @Parameters(paramLabel = "WORKLOAD", arity = "0..*", description = "Workloads to run.")
+  private List<String> workloads = new ArrayList<>();
+
+  @Override
+  protected int run() throws Exception {
+    for (String workload : workloads) {
+      boolean alone = ALONE.contains(workload);
+      if (alone && workloads.size() > 1) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "'" + workload + "' cannot be combined with other workloads",
+            "run it alone");
+      }
+      if (!alone && !Bench.ALL.contains(workload)) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "no workload named '" + workload + "'",
+            "one of: " + String.join(" ", Bench.ALL) + " " + String.join(" ", ALONE));
+      }
+    }
+    atLeastOne("--operations", operations);
+    files.ifPresent(count -> atLeastOne("--files", count));
+    atLeastOne("--size in MiB", Quantities.parseSize(size) >> 20);
+    if (replication < 0 || replication > 16) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "--replication: 1 to 16, not " + replication);
+    }
+    if (workloads.contains(TTL)) {
+      return ttlTable();
+    }
+    if (workloads.contains(MASTERS)) {
+      new MastersBench(files.orElse(10_000), out()::event).run();
+      return ExitCode.DONE;
+    }
+    if (workloads.contains(TLS)) {
+      TlsBench.run((int) (Quantities.parseSize(size) >> 20), replication, out()::event);
+      return ExitCode.DONE;
+    }
+    if (workloads.contains(SCALE)) {
+      return scale();
+    }
+    if (!mini) {
+      return measure(settings().clientConfig(), () -> -1);
+    }
+    try (MiniCluster own =
+        MiniCluster.start(
+            MiniConfig.inNewFolder("leasefs-bench-", false, NODES, List.of(), List.of()))) {
+      return measure(own.clientConfig(), Bench.ServerHeap.of(own));
+    }
+  }
+
+  private static void atLeastOne(String option, long value) {
+    if (value < 1 || value > Integer.MAX_VALUE) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          option + ": " + value + " is out of range",
+          "use 1 to " + Integer.MAX_VALUE);
+    }
+  }
+
+  private int scale() throws IOException, InterruptedException {
+    ScaleBench real = new ScaleBench(files.orElse(1_000_000), out()::event);
+    SyntheticCluster synthetic =
+        chunks == 0 ? null : new SyntheticCluster(servers, chunks, out()::event);
+    real.run();
+    if (synthetic != null) {
+      synthetic.run();
+    }
+    return ExitCode.DONE;
+  }
+
+  private int ttlTable() throws IOException, InterruptedException {
+    List<Long> times = ttls.stream().map(ttl -> LeaseTimes.parse("--ttls", ttl)).toList();
+    TtlTable table = new TtlTable(this::note);
+    if (!out().isJson()) {
+      TtlTable.heading().forEach(line -> out().line(line));
+      out().flush();
+    }
+    boolean passed = true;
+    for (long ttl : times) {
+      TtlTable.Row row = table.row(ttl);
+      out().event(row.json(), row.markdown());
+      passed &= row.failover().passed();
+    }
+    return passed ? ExitCode.DONE : ExitCode.CHECK_FAILED;
+  }
+
+  private int measure(LeaseFsConfig config, Bench.ServerHeap serverHeap)
+      throws InterruptedException {
+    int mebibytes = (int) (Quantities.parseSize(size) >> 20);
+    try (LeaseFs cluster = LeaseFs.connect(config)) {
+      new Bench(
+              cluster,
+              () -> LeaseFs.connect(config),
+              mebibytes,
+              operations,
+              files.orElse(10_000),
+              replication,
+              serverHeap)
+          .runAll(
+              workloads.isEmpty() ? Bench.ALL : workloads,
+              warmUp,
+              (json, line) -> out().event(json, line));
+    }
+    return ExitCode.DONE;
+  }
+}

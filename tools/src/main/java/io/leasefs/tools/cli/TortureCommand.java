@@ -1,0 +1,260 @@
+package io.leasefs.tools.cli;
+
+import com.google.common.base.Splitter;
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.demo.HistoryCheck;
+import io.leasefs.tools.demo.Torture;
+import io.leasefs.tools.demo.TortureVerdict;
+import io.leasefs.tools.torture.MixReport;
+import io.leasefs.tools.torture.ResourceLevels;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs torture}. */
+@Command(
+    description = "Inject random faults under load and check consistency.",
+    footer =
+        """
+
+        Starts its own master and five chunkservers. Faults: kill, freeze, cut, delay,
+        slow-disk, full-disk, master-kill, master-freeze and wrong-clocks (drift up to the
+        bound that leases allow, and wall clocks off by up to a day). The seed selects the
+        faults, but the processes are real, so runs differ. Runs longer than ten minutes are
+        throttled to about 1,200,000 records.
+
+        Beside record appends it runs streams, small files, overwrites, truncates, concats,
+        renames, the trash, quotas, locks, cached stat, replication changes, drains and
+        rebalancing, and with --secure permission checks. A short run is extended until every
+        fault and operation has run.
+
+        Exit 0: no record was lost, duplicated or reordered, reads were consistent, no two
+        primaries overlapped, replicas match, all replies, files and totals match a model, every
+        fault and operation ran, the cluster recovered, and no server leaked memory or
+        descriptors. Otherwise the exit code is 10. A run that does not reach 50 appends a second
+        in its first minute injects nothing, reports VOID and also exits with 10. A run that does
+        not pass keeps the cluster's directory, with the logs, and prints its path.
+
+        Examples:
+          leasefs torture 2m
+          leasefs torture 10m --masters 3
+          leasefs torture 10m --seed 7 --faults kill,cut --ttl 2s
+        """)
+public final class TortureCommand extends BaseCommand {
+  private static final long MIN_NANOS = 1_000_000_000L;
+
+  @Parameters(paramLabel = "DURATION", description = "How long to inject faults.")
+  private String duration = "";
+
+  @Option(names = "--seed", paramLabel = "N", description = "Random seed. Default: 1.")
+  private long seed = 1;
+
+  @Option(
+      names = "--masters",
+      paramLabel = "N",
+      description = "Masters, 1 to 5. Several add the fault master-cut. Default: 1.")
+  private int masters = 1;
+
+  @Option(
+      names = "--ttl",
+      paramLabel = "DURATION",
+      defaultValue = "3s",
+      description = "Lease duration. Default: 3s.")
+  private String ttl = "3s";
+
+  @Option(
+      names = "--faults",
+      paramLabel = "FAULT[,FAULT...]",
+      description = "Faults to inject. Default: all.")
+  private @Nullable String faults;
+
+  @Option(names = "--keep", description = "Keep the cluster's directory even if the run passes.")
+  private boolean keep;
+
+  @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")
+  private boolean secure;
+
+  @Option(names = "--grpc", description = "Disable the direct port, so that all data uses gRPC.")
+  private boolean grpc;
+
+  @Override
+  protected int run() throws Exception {
+    List<String> chosen =
+        faults == null ? List.of() : Splitter.on(',').trimResults().splitToList(faults);
+    for (String fault : chosen) {
+      if (fault.isEmpty()) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "--faults '" + faults + "' contains an empty name",
+            "use one or more of " + String.join(", ", Torture.faults()));
+      }
+      if (!Torture.faults().contains(fault)) {
+        throw new LeaseFsException(
+            ErrorCode.INVALID_ARGUMENT,
+            "--faults: there is no fault '" + fault + "'",
+            "known: " + String.join(", ", Torture.faults()));
+      }
+    }
+    if (masters == 1 && chosen.contains("master-cut")) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "master-cut needs several masters", "add --masters 3");
+    }
+    long durationNanos = Quantities.parseDuration(duration);
+    if (durationNanos < MIN_NANOS) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "DURATION: " + duration + " is too short",
+          "use at least 1s, such as 2m");
+    }
+    Torture torture =
+        new Torture(
+            durationNanos,
+            LeaseTimes.parse("--ttl", ttl),
+            seed,
+            masters,
+            chosen,
+            (seconds, line) -> {
+              if (!out().isJson()) {
+                out().line(String.format(Locale.ROOT, "[%5.1fs] %s", seconds, line));
+                out().flush();
+              } else if (!quiet()) {
+                streams().err().println(line);
+              }
+            });
+    TortureVerdict verdict = torture.run(keep, secure, !grpc);
+    out().event(json(verdict), text(verdict));
+    return verdict.passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
+  }
+
+  private Map<String, Object> json(TortureVerdict v) {
+    return Json.object(
+        "passed", v.passed(),
+        "void", v.isVoid(),
+        "seed", seed,
+        "acknowledged", v.acknowledged(),
+        "lost", v.lost(),
+        "doubled", v.doubled(),
+        "outOfOrder", v.outOfOrder(),
+        "clientsEnded", v.clientsEnded(),
+        "chunks", v.chunks(),
+        "tenures", v.tenures(),
+        "earlyGrants", v.earlyGrants(),
+        "overlapMillis", v.overlapMillis(),
+        "closestMillis", v.closestMillis() < 0 ? null : v.closestMillis(),
+        "lateRefusals", v.lateRefusals(),
+        "reads", v.history().reads(),
+        "readsFailed", v.history().failedReads(),
+        "readsStale", v.history().staleReads(),
+        "histories", v.history().histories(),
+        "historiesUndecided", v.history().undecided(),
+        "perSecondBefore", v.perSecond(),
+        "faults", v.faults(),
+        "operations", v.mix().operations(),
+        "operationsInterrupted", v.mix().interrupted(),
+        "resources", json(v.mix().resources()),
+        "differing", v.differing(),
+        "failures", v.failures());
+  }
+
+  private static Map<String, Object> json(Map<String, ResourceLevels> resources) {
+    Map<String, Object> servers = new LinkedHashMap<>();
+    resources.forEach(
+        (server, levels) ->
+            servers.put(
+                server,
+                Json.object(
+                    "residentMibBefore", levels.residentMibBefore(),
+                    "residentMibAfter", levels.residentMibAfter(),
+                    "uploadGrowthMib", levels.uploadGrowthMib(),
+                    "payloadBuffers", levels.payloadBuffers(),
+                    "descriptorsBefore", levels.descriptorsBefore(),
+                    "descriptorsAfter", levels.descriptorsAfter())));
+    return servers;
+  }
+
+  private static String text(MixReport mix) {
+    StringBuilder text = new StringBuilder();
+    mix.resources()
+        .forEach(
+            (server, levels) ->
+                text.append(
+                    String.format(
+                        "%s: resident outside the heap %d -> %d MiB   growth per upload %d MiB"
+                            + "   descriptors %d -> %d%n",
+                        server,
+                        levels.residentMibBefore(),
+                        levels.residentMibAfter(),
+                        levels.uploadGrowthMib(),
+                        levels.descriptorsBefore(),
+                        levels.descriptorsAfter())));
+    if (mix.resources().isEmpty()) {
+      text.append(String.format("memory and descriptors were not measured%n"));
+    }
+    text.append("operations:");
+    mix.operations()
+        .forEach((name, count) -> text.append(' ').append(name).append('=').append(count));
+    return text.append(String.format("   interrupted and resolved %d%n", mix.interrupted()))
+        .toString();
+  }
+
+  private String text(TortureVerdict v) {
+    StringBuilder text = new StringBuilder();
+    text.append(
+        String.format(
+            "records acknowledged %d   lost %d   doubled %d   out of order %d   clients ended %d%n",
+            v.acknowledged(), v.lost(), v.doubled(), v.outOfOrder(), v.clientsEnded()));
+    HistoryCheck history = v.history();
+    text.append(
+        String.format(
+            "reads %d   without an answer %d   stale as they may be %d   pieces of histories"
+                + " checked %d   undecided %d%n",
+            history.reads(),
+            history.failedReads(),
+            history.staleReads(),
+            history.histories(),
+            history.undecided()));
+    text.append(
+        String.format(
+            "chunks %d   tenures %d   two primaries %d ms   early grants %d   closest hand-over %s"
+                + "   late mutations refused %d   replicas %s%n",
+            v.chunks(),
+            v.tenures(),
+            v.overlapMillis(),
+            v.earlyGrants(),
+            v.closestMillis() < 0 ? "none" : v.closestMillis() + " ms",
+            v.lateRefusals(),
+            v.differing().isEmpty() ? "equal" : "DIFFER " + v.differing()));
+    text.append(text(v.mix()));
+    text.append("faults:");
+    v.faults().forEach((kind, count) -> text.append(' ').append(kind).append('=').append(count));
+    text.append("   seed ").append(seed).append("   ");
+    text.append(v.passed() ? "PASS" : v.failures().isEmpty() ? "VOID" : "FAIL");
+    if (v.isVoid()) {
+      text.append(System.lineSeparator()).append("  ").append(whyVoid(v));
+    }
+    for (String failure : v.failures()) {
+      text.append(System.lineSeparator()).append("  ").append(failure);
+    }
+    return text.toString();
+  }
+
+  private static String whyVoid(TortureVerdict v) {
+    String why =
+        v.perSecond() < TortureVerdict.LEAST_PER_SECOND
+            ? v.perSecond()
+                + " appends a second within a minute of the start, fewer than "
+                + TortureVerdict.LEAST_PER_SECOND
+            : v.faults().isEmpty() ? "no fault was injected" : "no read completed";
+    return why + ": this proves nothing";
+  }
+}

@@ -1,0 +1,71 @@
+package io.leasefs.tools.demo;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.MiniConfig;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+
+/** A demo's own mini-cluster, its clients and its narration. Thread-safe. */
+public final class DemoStage implements AutoCloseable {
+  private static final int NODES = 4;
+
+  private final LeaseTerms terms;
+  private final Consumer<String> narrator;
+  private final MiniCluster cluster;
+  private final List<LeaseFs> clients = new CopyOnWriteArrayList<>();
+
+  /** Starts the cluster. */
+  public DemoStage(MiniConfig config, long ttlNanos, Consumer<String> narrator)
+      throws IOException, InterruptedException {
+    this.terms = LeaseTerms.ofTtl(ttlNanos);
+    this.narrator = narrator;
+    say(
+        "Starting a cluster with "
+            + config.chunkServers()
+            + " chunkservers in "
+            + config.folder()
+            + ".");
+    this.cluster = MiniCluster.start(config);
+  }
+
+  /** One master and four chunkservers that allow faults, in a new temporary directory. */
+  public static MiniConfig config(long ttlNanos, boolean keep) throws IOException {
+    List<String> masterFlags = new ArrayList<>(MiniConfig.leaseTtl(ttlNanos));
+    masterFlags.add("--allow-faults");
+    return MiniConfig.inNewFolder(
+            "leasefs-demo-", keep, NODES, masterFlags, List.of("--allow-faults"))
+        .withJvmFlags("-XX:TieredStopAtLevel=1");
+  }
+
+  public MiniCluster cluster() {
+    return cluster;
+  }
+
+  public LeaseTerms terms() {
+    return terms;
+  }
+
+  /** A new client, which is closed with the stage. */
+  public LeaseFs connect() {
+    LeaseFs client = cluster.connect();
+    clients.add(client);
+    return client;
+  }
+
+  /** Prints a sentence with the elapsed time. */
+  public void say(String sentence) {
+    narrator.accept(sentence);
+  }
+
+  @Override
+  public void close() {
+    try (cluster) {
+      clients.forEach(LeaseFs::close);
+    }
+  }
+}

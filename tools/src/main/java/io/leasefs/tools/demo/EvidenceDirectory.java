@@ -1,0 +1,124 @@
+package io.leasefs.tools.demo;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.gson.Gson;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.server.events.EventLines;
+import io.leasefs.tools.demo.Evidence.Acknowledged;
+import io.leasefs.tools.demo.Evidence.Copy;
+import io.leasefs.tools.demo.Evidence.Facts;
+import io.leasefs.tools.demo.Evidence.Found;
+import io.leasefs.tools.demo.Evidence.Refused;
+import java.io.BufferedWriter;
+import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Stores evidence in a directory: {@code facts.json}, and JSON lines in {@code acknowledged.jsonl},
+ * {@code refused.jsonl}, {@code found.jsonl}, {@code copies.jsonl} and {@code events.jsonl}.
+ */
+final class EvidenceDirectory {
+  private static final Gson GSON = new Gson();
+
+  private final Path directory;
+
+  EvidenceDirectory(Path directory) {
+    this.directory = directory;
+  }
+
+  void write(Evidence evidence) throws IOException {
+    Files.createDirectories(directory);
+    Files.writeString(directory.resolve("facts.json"), GSON.toJson(evidence.facts()) + "\n");
+    lines("acknowledged.jsonl", evidence.acknowledged(), GSON::toJson);
+    lines("refused.jsonl", evidence.refused(), GSON::toJson);
+    lines("found.jsonl", evidence.found(), GSON::toJson);
+    lines("copies.jsonl", evidence.copies(), GSON::toJson);
+    lines("events.jsonl", evidence.events(), EventLines::toJson);
+  }
+
+  private <T> void lines(String name, List<T> values, Function<T, String> toJson)
+      throws IOException {
+    try (BufferedWriter out = Files.newBufferedWriter(directory.resolve(name))) {
+      for (T value : values) {
+        out.write(toJson.apply(value));
+        out.newLine();
+      }
+    }
+  }
+
+  /**
+   * Reads the evidence.
+   *
+   * @throws LeaseFsException if a file is missing or a line is malformed
+   */
+  Evidence read() throws IOException {
+    List<Facts> facts = parse("facts.json", text -> of(text, Facts.class));
+    if (facts.size() != 1) {
+      throw unreadable(directory.resolve("facts.json"), 1, facts.size() + " lines, not one");
+    }
+    try {
+      Bounds _ = Bounds.of(facts.getFirst());
+    } catch (IllegalArgumentException e) {
+      throw unreadable(directory.resolve("facts.json"), 1, String.valueOf(e.getMessage()));
+    }
+    return new Evidence(
+        facts.getFirst(),
+        parse("acknowledged.jsonl", text -> of(text, Acknowledged.class)),
+        parse("refused.jsonl", text -> of(text, Refused.class)),
+        parse("found.jsonl", text -> of(text, Found.class)),
+        parse("copies.jsonl", text -> of(text, Copy.class)),
+        parse("events.jsonl", EventLines::fromJson));
+  }
+
+  private static <T> T of(String text, Class<T> type) {
+    return requireNonNull(GSON.fromJson(text, type), "an empty line");
+  }
+
+  private <T> List<T> parse(String name, Function<String, T> fromJson) throws IOException {
+    Path file = directory.resolve(name);
+    List<String> lines;
+    try {
+      lines = Files.readAllLines(file);
+    } catch (NoSuchFileException e) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND,
+          directory + ": no " + name + ", so this is not the evidence of a demo",
+          "create it with 'leasefs demo failover --evidence " + directory + "'");
+    } catch (CharacterCodingException e) {
+      throw unreadable(file, 1, "not UTF-8 text");
+    }
+    List<T> values = new ArrayList<>();
+    for (String line : lines) {
+      try {
+        values.add(fromJson.apply(line));
+      } catch (RuntimeException e) { // Thrown by the JSON parser or by a validating constructor.
+        Throwable cause = e.getCause() == null ? e : e.getCause();
+        throw unreadable(file, values.size() + 1, String.valueOf(cause.getMessage()));
+      }
+    }
+    return values;
+  }
+
+  private static LeaseFsException unreadable(Path file, int line, String why) {
+    return new LeaseFsException(
+        ErrorCode.INVALID_ARGUMENT, file + ":" + line + ": cannot be read: " + why);
+  }
+
+  /** Reads one server's {@code events.jsonl}, skipping a torn last line. */
+  static List<ClusterEvent> readEvents(Path file) throws IOException {
+    List<ClusterEvent> events = new ArrayList<>();
+    for (String line : Files.readAllLines(file)) {
+      EventLines.parse(line).ifPresent(events::add);
+    }
+    return events;
+  }
+}

@@ -1,0 +1,169 @@
+package io.leasefs.tools.demo;
+
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FencedLock;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LockOptions;
+import io.leasefs.client.RecordAppender;
+import io.leasefs.common.api.LockApi.LockStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Freezes a lock holder in another process past its TTL, and checks that it is fenced. */
+public final class LockDemo {
+  private static final String HOLDER_MAIN = "io.leasefs.tools.demo.LockHolderMain";
+  private static final String LOCK = "ledger";
+  private static final String FILE = "/ledger";
+
+  private final DemoStage stage;
+  private final Duration ttl;
+  private final List<String> failures = new ArrayList<>();
+
+  public LockDemo(DemoStage stage) {
+    this.stage = stage;
+    this.ttl = Duration.ofNanos(stage.terms().ttlNanos());
+  }
+
+  public DemoResult run() throws IOException, InterruptedException {
+    LeaseFs bob = stage.connect();
+    var _ = bob.touch(FILE, CreateOptions.DEFAULT, System.currentTimeMillis());
+    Process alice = startHolder();
+    // A frozen process would not notice that its input has ended.
+    Thread cleanup = new Thread(alice::destroyForcibly);
+    Runtime.getRuntime().addShutdownHook(cleanup);
+    try {
+      return play(alice, bob);
+    } finally {
+      alice.destroyForcibly();
+    }
+  }
+
+  private DemoResult play(Process alice, LeaseFs bob) throws IOException, InterruptedException {
+    long firstToken = Long.parseLong(reply(alice));
+    check(append(alice, "alice 1").equals("OK"), "Alice could not write while she held the lock.");
+    stage.say("Alice holds the lock with token " + firstToken + " and appends to " + FILE + ".");
+    signal(alice, "STOP");
+    long frozenNanos = System.nanoTime();
+    long promisedNanos = bob.locks().get(LOCK).map(LockStatus::remainingNanos).orElse(0L);
+    check(promisedNanos > 0, "Alice lost the lock before she was frozen.");
+    stage.say(
+        "Alice is frozen with SIGSTOP. Bob waits for the lock, whose TTL is "
+            + Quantities.duration(ttl.toNanos())
+            + ".");
+
+    Optional<FencedLock> granted =
+        bob.locks().tryAcquire(LOCK, LockOptions.DEFAULT, ttl.multipliedBy(2).plusSeconds(5));
+    long waitedNanos = System.nanoTime() - frozenNanos;
+    if (granted.isEmpty()) {
+      return new DemoResult(
+          "Bob did not get the lock.", Map.of(), List.of("Alice's lock did not expire."));
+    }
+    long secondToken = granted.get().token();
+    check(waitedNanos >= promisedNanos, "Bob got the lock before Alice's had expired.");
+    check(secondToken > firstToken, "Bob's token is not larger than Alice's.");
+    String lateWrite;
+    try (RecordAppender file = bob.recordAppender(FILE, secondToken)) {
+      var _ = file.append(StandardCharsets.UTF_8.encode("bob 1\n"));
+      stage.say(
+          "Alice's lock has expired. Bob holds it with token " + secondToken + " and appends.");
+      signal(alice, "CONT");
+      lateWrite = append(alice, "alice 2");
+      stage.say("Alice resumes and appends with her old token. The result is " + lateWrite + ".");
+      var _ = file.append(StandardCharsets.UTF_8.encode("bob 2\n"));
+    }
+    check(lateWrite.equals(ErrorCode.FENCED.name()), "Alice's late write was not fenced.");
+    alice.outputWriter().close();
+    check(reply(alice).equals("false"), "Alice's client still reports the lock as held.");
+    List<String> lines = readLines(bob);
+    check(lines.equals(List.of("alice 1", "bob 1", "bob 2")), "The file has the wrong content.");
+    return new DemoResult(
+        "Bob waited "
+            + Quantities.duration(waitedNanos)
+            + ". The file contains: "
+            + String.join(", ", lines)
+            + ".",
+        Json.object(
+            "firstToken",
+            firstToken,
+            "secondToken",
+            secondToken,
+            "waitedMillis",
+            waitedNanos / 1_000_000,
+            "lateWrite",
+            lateWrite,
+            "lines",
+            lines),
+        failures);
+  }
+
+  private static List<String> readLines(LeaseFs client) throws IOException {
+    try (InputStream in = client.newInputStream(FILE)) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
+    }
+  }
+
+  private Process startHolder() throws IOException {
+    return new ProcessBuilder(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-Xlog:disable",
+            "--enable-native-access=ALL-UNNAMED",
+            "-cp",
+            System.getProperty("java.class.path"),
+            HOLDER_MAIN,
+            stage.cluster().masterAddress().toString(),
+            LOCK,
+            FILE,
+            ttl.toString(),
+            stage
+                .cluster()
+                .clientConfig()
+                .credentials()
+                .map(files -> String.valueOf(files.ca().getParent()))
+                .orElse(""))
+        .redirectError(stage.cluster().folder().resolve("log/holder.log").toFile())
+        .start();
+  }
+
+  private static String append(Process holder, String line) throws IOException {
+    holder.outputWriter().append(line).append('\n').flush();
+    return reply(holder);
+  }
+
+  private static String reply(Process holder) throws IOException {
+    String line = holder.inputReader().readLine();
+    if (line == null) {
+      throw new LeaseFsException(
+          ErrorCode.INTERNAL,
+          "the lock holder's process ended early",
+          "run with --keep and see log/holder.log");
+    }
+    return line;
+  }
+
+  private static void signal(Process process, String signal)
+      throws IOException, InterruptedException {
+    if (new ProcessBuilder("sh", "-c", "kill -" + signal + " " + process.pid()).start().waitFor()
+        != 0) {
+      throw new IOException("cannot send SIG" + signal + " to the lock holder");
+    }
+  }
+
+  private void check(boolean holds, String failure) {
+    if (!holds) {
+      failures.add(failure);
+    }
+  }
+}

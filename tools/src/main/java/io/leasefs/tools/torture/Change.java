@@ -1,0 +1,131 @@
+package io.leasefs.tools.torture;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Quota;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The specification of one operation. All changes but {@link Write} are atomic. */
+sealed interface Change {
+  /**
+   * Returns the state after this change, without regard to quotas.
+   *
+   * @throws LeaseFsException with the code that the cluster must answer
+   */
+  Tree apply(Tree tree);
+
+  /** What happens to an existing target. */
+  enum IfExists {
+    FAIL,
+    TRASH,
+    DELETE
+  }
+
+  record Put(String name, Content content, IfExists ifExists) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return clear(tree, name, ifExists).with(name, content);
+    }
+  }
+
+  /** An append or overwrite. If it fails, any prefix of the data may have been written. */
+  record Write(String name, int offset, Content data) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return tree.with(name, requireLength(tree, name, offset).write(offset, data));
+    }
+  }
+
+  record Truncate(String name, int length) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return tree.with(name, requireLength(tree, name, length).truncate(length));
+    }
+  }
+
+  record Concat(String target, List<String> sources) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      Content joined = require(tree.files(), target);
+      Tree result = tree;
+      for (String source : sources) {
+        joined = joined.write(joined.length(), require(tree.files(), source));
+        result = result.without(source);
+      }
+      return result.with(target, joined);
+    }
+  }
+
+  record Rename(String from, String to, IfExists ifExists) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      Content content = require(tree.files(), from);
+      return clear(tree.without(from), to, ifExists).with(to, content);
+    }
+  }
+
+  record Delete(String name, boolean skipTrash) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      var _ = require(tree.files(), name);
+      return skipTrash ? tree.without(name) : tree.moveToTrash(name);
+    }
+  }
+
+  record Restore(String name) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      SortedMap<String, Content> trash = new TreeMap<>(tree.trash());
+      Content content = require(trash, name);
+      trash.remove(name);
+      return clear(tree, name, IfExists.FAIL).with(name, content).withTrash(trash);
+    }
+  }
+
+  record EmptyTrash() implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return tree.withTrash(new TreeMap<>());
+    }
+  }
+
+  record SetQuota(Quota quota) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return new Tree(tree.files(), tree.trash(), quota);
+    }
+  }
+
+  /** A request that must fail for a reason that the tree does not hold, such as a mode. */
+  record Refused(String what, ErrorCode code) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      throw new LeaseFsException(code, what);
+    }
+  }
+
+  private static Tree clear(Tree tree, String name, IfExists ifExists) {
+    if (ifExists == IfExists.FAIL && tree.files().containsKey(name)) {
+      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, name);
+    }
+    return ifExists == IfExists.TRASH ? tree.moveToTrash(name) : tree;
+  }
+
+  private static Content require(SortedMap<String, Content> files, String name) {
+    Content content = files.get(name);
+    if (content == null) {
+      throw new LeaseFsException(ErrorCode.NOT_FOUND, name);
+    }
+    return content;
+  }
+
+  private static Content requireLength(Tree tree, String name, int length) {
+    Content content = require(tree.files(), name);
+    if (content.length() < length) {
+      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, name);
+    }
+    return content;
+  }
+}

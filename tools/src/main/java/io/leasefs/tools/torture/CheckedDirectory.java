@@ -1,0 +1,260 @@
+package io.leasefs.tools.torture;
+
+import io.leasefs.client.AtomicPut;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileWriter;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.torture.Change.IfExists;
+import io.leasefs.tools.torture.Reply.Outcome;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.random.RandomGenerator;
+
+/**
+ * A directory that one workload changes and compares with a {@link Model}. A change that fails
+ * because of a fault throws its error, and only {@link #resolve} may follow. Not thread-safe.
+ */
+final class CheckedDirectory {
+  static final int MIB = 1 << 20;
+  static final CreateOptions OPTIONS = CreateOptions.DEFAULT.withChunkBytes(MIB);
+
+  private static final int RESOLVE_ATTEMPTS = 3;
+
+  /** A call of the client library. */
+  interface Request {
+    void send() throws IOException;
+  }
+
+  private final LeaseFs client;
+  private final String root;
+  private final RandomGenerator random;
+  private final Model model = new Model();
+  private final Set<String> knownNames = new TreeSet<>();
+  private int lastNumber;
+
+  CheckedDirectory(LeaseFs client, String root, RandomGenerator random) {
+    this.client = client;
+    this.root = root;
+    this.random = random;
+  }
+
+  /** A client of the directory's owner. */
+  LeaseFs client() {
+    return client;
+  }
+
+  RandomGenerator random() {
+    return random;
+  }
+
+  String path(String name) {
+    return root + "/" + name;
+  }
+
+  /** An unused name. */
+  String newName() {
+    return "f" + ++lastNumber;
+  }
+
+  /** An unused name in the subdirectory. */
+  String newSubdirectoryName() {
+    return Tree.SUBDIRECTORY + "/" + newName();
+  }
+
+  /** Between 1 and {@code maxBytes} random bytes. */
+  Content randomContent(int maxBytes) {
+    return Content.random(random, 1 + random.nextInt(maxBytes));
+  }
+
+  Tree expected() {
+    return model.tree();
+  }
+
+  Content content(String name) {
+    return Objects.requireNonNull(expected().files().get(name), name);
+  }
+
+  int length(String name) {
+    return content(name).length();
+  }
+
+  /** Puts a new file of up to {@code maxBytes} and returns its name. */
+  String newFile(int maxBytes) {
+    String name = newName();
+    put(new Change.Put(name, randomContent(maxBytes), IfExists.FAIL));
+    return name;
+  }
+
+  void put(Change.Put put) {
+    record(List.of(sendPut(client, put)));
+  }
+
+  /** Sends a put without recording it. Any thread may call this. */
+  Reply sendPut(LeaseFs sender, Change.Put put) {
+    return send(
+        put,
+        () -> {
+          try (AtomicPut upload =
+              sender.put(path(put.name()), OPTIONS, put.ifExists() != IfExists.FAIL)) {
+            try {
+              upload.writer().write(put.content().buffer());
+            } catch (LeaseFsException e) {
+              throw upload.notPut(e);
+            }
+            var _ = upload.commit();
+          }
+        });
+  }
+
+  /** Appends and flushes. */
+  void append(String name, FileWriter writer, Content data) {
+    change(
+        new Change.Write(name, length(name), data),
+        () -> {
+          writer.write(data.buffer());
+          writer.flush();
+        });
+  }
+
+  void concat(String target, List<String> sources) {
+    change(
+        new Change.Concat(target, sources),
+        () -> client.concat(path(target), sources.stream().map(this::path).toList()));
+  }
+
+  void delete(String name, boolean skipTrash) {
+    change(new Change.Delete(name, skipTrash), () -> client.delete(path(name), false, skipTrash));
+  }
+
+  /** Sends a request that must fail with this code and change nothing. */
+  void expectRefusal(String what, ErrorCode code, Request request) {
+    change(new Change.Refused(what, code), request);
+  }
+
+  /** Sends a request and checks its reply, which may be an error that the model predicts. */
+  void change(Change change, Request request) {
+    record(List.of(send(change, request)));
+  }
+
+  /** Sends a request without recording it. */
+  static Reply send(Change change, Request request) {
+    try {
+      request.send();
+      return new Reply(change, Optional.empty());
+    } catch (LeaseFsException e) {
+      return new Reply(change, Optional.of(e));
+    } catch (IOException e) {
+      return new Reply(change, Optional.of(causeOf(e)));
+    }
+  }
+
+  /** The error behind a failure of a stream or channel. */
+  static LeaseFsException causeOf(IOException failure) {
+    if (failure.getCause() instanceof LeaseFsException cause) {
+      return cause;
+    }
+    throw new UncheckedIOException(failure);
+  }
+
+  /** Checks the replies to changes that ran at the same time. */
+  void record(List<Reply> concurrent) {
+    model.record(concurrent);
+    throwTemporaryError(concurrent);
+  }
+
+  /** Checks the replies to changes whose order does not matter. */
+  void recordIndependent(List<Reply> replies) {
+    replies.forEach(reply -> model.record(List.of(reply)));
+    throwTemporaryError(replies);
+  }
+
+  private static void throwTemporaryError(List<Reply> replies) {
+    for (Outcome outcome : List.of(Outcome.UNKNOWN, Outcome.REJECTED)) {
+      for (Reply reply : replies) {
+        if (reply.outcome() == outcome) {
+          throw reply.error().orElseThrow();
+        }
+      }
+    }
+  }
+
+  Observer observer(LeaseFs reader) {
+    return new Observer(reader, root);
+  }
+
+  /** Checks names, bytes, lengths, totals and the trash. */
+  void verify() throws InterruptedException {
+    verifyWith(client);
+  }
+
+  void verifyWith(LeaseFs reader) throws InterruptedException {
+    checkFiles(reader).checkTotals();
+  }
+
+  /** Checks a directory that has not been changed for some time. */
+  void verifyAgain() throws InterruptedException {
+    model.trashMayBeEmptied();
+    verify();
+  }
+
+  /**
+   * Checks that the directory is in one of the states that a failed change allows. That change may
+   * take effect during an observation, so a bad one is repeated. Totals are left out, because they
+   * include a failed put until its session ends.
+   */
+  void resolve() throws InterruptedException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        var _ = checkFiles(client);
+        return;
+      } catch (Violation violation) {
+        if (attempt == RESOLVE_ATTEMPTS) {
+          throw violation;
+        }
+      }
+    }
+  }
+
+  private Observation checkFiles(LeaseFs reader) throws InterruptedException {
+    Observation observed = Waiting.retry(() -> observer(reader).observe(knownNames));
+    observed.checkLengths();
+    model.check(observed);
+    knownNames.clear();
+    knownNames.addAll(observed.contents().keySet());
+    return observed;
+  }
+
+  /** Creates the directory and its subdirectory. */
+  void create() throws InterruptedException {
+    var _ = Waiting.retry(() -> client.mkdirs(path(Tree.SUBDIRECTORY)));
+  }
+
+  /** Deletes the directory permanently. */
+  void remove() throws InterruptedException {
+    var _ =
+        Waiting.retry(
+            () -> {
+              try {
+                client.delete(root, true, true);
+              } catch (LeaseFsException e) {
+                // An earlier attempt with an unknown outcome may have deleted it.
+                if (e.code() != ErrorCode.NOT_FOUND) {
+                  throw e;
+                }
+              }
+              return root;
+            });
+  }
+
+  @Override
+  public String toString() {
+    return root;
+  }
+}

@@ -1,0 +1,67 @@
+package io.leasefs.tools.torture;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.random.RandomGenerator;
+
+/** The immutable bytes of a file. */
+final class Content {
+  static final Content EMPTY = new Content(new byte[0]);
+
+  private final byte[] bytes;
+
+  /** Takes ownership of the array. */
+  Content(byte[] bytes) {
+    this.bytes = bytes;
+  }
+
+  static Content random(RandomGenerator random, int length) {
+    byte[] bytes = new byte[length];
+    random.nextBytes(bytes);
+    return new Content(bytes);
+  }
+
+  int length() {
+    return bytes.length;
+  }
+
+  ByteBuffer buffer() {
+    return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
+  }
+
+  /** Overwrites or extends this content; the offset is at most its length. */
+  Content write(int offset, Content data) {
+    byte[] result = Arrays.copyOf(bytes, Math.max(length(), offset + data.length()));
+    System.arraycopy(data.bytes, 0, result, offset, data.length());
+    return new Content(result);
+  }
+
+  Content truncate(int length) {
+    return new Content(Arrays.copyOf(bytes, length));
+  }
+
+  /** The length of the longest prefix of {@code data} that this content has at the offset. */
+  int matchingPrefix(int offset, Content data) {
+    if (offset >= length()) {
+      return 0;
+    }
+    int mismatch = Arrays.mismatch(bytes, offset, length(), data.bytes, 0, data.length());
+    return mismatch < 0 ? data.length() : mismatch;
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Content content && Arrays.equals(bytes, content.bytes);
+  }
+
+  /** Only the length, because hashing megabytes for every candidate state would be slow. */
+  @Override
+  public int hashCode() {
+    return bytes.length;
+  }
+
+  @Override
+  public String toString() {
+    return bytes.length + " bytes";
+  }
+}

@@ -1,0 +1,88 @@
+package io.leasefs.tools.torture;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.AdminApi.NodeState;
+import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.Rebalance;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerId;
+import java.time.Duration;
+import java.util.List;
+
+/** Drains servers and rebalances, which moves the replicas that the other workloads check. */
+final class MaintenanceWorkload implements Workload {
+  private static final Duration DRAIN_LIMIT = Duration.ofSeconds(30);
+  private static final Duration REBALANCE_LIMIT = Duration.ofSeconds(15);
+
+  /** How long a rebalance continues after its first move. */
+  private static final Duration REBALANCE_TIME = Duration.ofSeconds(5);
+
+  private static final Rebalance.Request START =
+      new Rebalance.Request(Rebalance.Action.START, 1, 4 << 20);
+
+  private final LeaseFs admin;
+
+  MaintenanceWorkload(Clients clients) {
+    this.admin = clients.admin();
+  }
+
+  @Override
+  public String name() {
+    return "maintenance";
+  }
+
+  @Override
+  public List<Step> steps() {
+    return List.of(new Step("drain", this::drain), new Step("rebalance", _ -> rebalance()));
+  }
+
+  private void drain(CheckedDirectory directory) throws InterruptedException {
+    List<NodeStatus> nodes = nodes();
+    ServerId server = nodes.get(directory.random().nextInt(nodes.size())).server();
+    try {
+      LeaseFs.join(admin.admin().drain(server, false));
+      if (!Waiting.until(DRAIN_LIMIT, () -> isDrained(server))) {
+        throw new LeaseFsException(ErrorCode.TIMED_OUT, server + " is not drained yet");
+      }
+    } finally {
+      var _ =
+          Waiting.retry(
+              () -> LeaseFs.join(admin.admin().drain(server, true).thenApply(_ -> server)));
+    }
+  }
+
+  private boolean isDrained(ServerId server) {
+    return nodes().stream()
+        .anyMatch(node -> node.server().equals(server) && node.state() == NodeState.DRAINED);
+  }
+
+  private List<NodeStatus> nodes() {
+    return LeaseFs.join(admin.admin().nodes());
+  }
+
+  private void rebalance() throws InterruptedException {
+    try {
+      var _ = send(START);
+      if (!Waiting.until(REBALANCE_LIMIT, this::hasMovedReplicas)) {
+        throw new LeaseFsException(ErrorCode.TIMED_OUT, "the rebalance has moved nothing yet");
+      }
+      Thread.sleep(REBALANCE_TIME);
+    } finally {
+      var _ = Waiting.retry(() -> send(Rebalance.Request.STOP));
+    }
+  }
+
+  /** Starts another run if the last one ended without a move, as it does with its leader. */
+  private boolean hasMovedReplicas() {
+    Rebalance.Report report = send(Rebalance.Request.STATUS);
+    if (report.movedReplicas() == 0 && !report.state().isActive()) {
+      report = send(START);
+    }
+    return report.movedReplicas() > 0;
+  }
+
+  private Rebalance.Report send(Rebalance.Request request) {
+    return LeaseFs.join(admin.admin().rebalance(request));
+  }
+}

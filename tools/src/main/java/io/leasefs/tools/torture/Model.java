@@ -1,0 +1,150 @@
+package io.leasefs.tools.torture;
+
+import static com.google.common.base.Preconditions.checkState;
+
+import com.google.common.collect.Collections2;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.torture.Reply.Outcome;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the states that a directory can have, given the replies to its changes. There is one until
+ * an outcome is unknown. Not thread-safe.
+ */
+final class Model {
+  private Set<Tree> candidates = Set.of(Tree.EMPTY);
+  private Change.@Nullable Write partialWrite;
+  private List<Reply> lastReplies = List.of();
+
+  /** The state, which must be certain. */
+  Tree tree() {
+    checkState(candidates.size() == 1 && partialWrite == null, "uncertain after %s", lastReplies);
+    return candidates.iterator().next();
+  }
+
+  /**
+   * Applies changes that ran at the same time. The cost is factorial in their number.
+   *
+   * @throws Violation if no order of them explains their replies
+   */
+  void record(List<Reply> concurrent) {
+    checkState(partialWrite == null, "no change may follow %s", lastReplies);
+    Set<Tree> next = new LinkedHashSet<>();
+    for (List<Reply> order : Collections2.permutations(concurrent)) {
+      Set<Tree> states = candidates;
+      for (Reply reply : order) {
+        states = successors(states, reply);
+      }
+      next.addAll(states);
+    }
+    if (next.isEmpty()) {
+      throw new Violation("the replies " + concurrent + " are impossible in " + candidates);
+    }
+    candidates = next;
+    lastReplies = concurrent;
+    for (Reply reply : concurrent) {
+      if (reply.change() instanceof Change.Write write && reply.outcome().isTemporary()) {
+        partialWrite = write;
+      }
+    }
+  }
+
+  private static Set<Tree> successors(Set<Tree> states, Reply reply) {
+    Set<Tree> next = new LinkedHashSet<>();
+    Outcome outcome = reply.outcome();
+    for (Tree before : states) {
+      if (outcome.isTemporary()) {
+        next.add(before);
+      }
+      try {
+        Tree after = applyWithinQuota(reply.change(), before);
+        if (outcome == Outcome.APPLIED || outcome == Outcome.UNKNOWN) {
+          next.add(after);
+        }
+      } catch (LeaseFsException expected) {
+        if (reply.error().filter(error -> error.code() == expected.code()).isPresent()) {
+          next.add(before);
+        }
+      }
+    }
+    return next;
+  }
+
+  private static Tree applyWithinQuota(Change change, Tree before) {
+    Tree after = change.apply(before);
+    if (after.exceedsQuotaSince(before)) {
+      throw new LeaseFsException(ErrorCode.QUOTA_EXCEEDED, Tree.SUBDIRECTORY);
+    }
+    return after;
+  }
+
+  /** Allows for the trash having been emptied on behalf of another directory. */
+  void trashMayBeEmptied() {
+    Set<Tree> next = new LinkedHashSet<>(candidates);
+    candidates.forEach(tree -> next.add(new Change.EmptyTrash().apply(tree)));
+    candidates = next;
+  }
+
+  /**
+   * Checks that the observed state is a possible one.
+   *
+   * @throws Violation with the differences from the closest possible state
+   */
+  void check(Observation observed) {
+    List<String> closest =
+        candidates.stream()
+            .map(tree -> differences(withPartialWrite(tree, observed), observed))
+            .min(Comparator.comparingInt(List::size))
+            .orElseThrow();
+    if (!closest.isEmpty()) {
+      throw new Violation(String.join("; ", closest) + ", after " + lastReplies);
+    }
+  }
+
+  /** Applies as much of a failed write as was observed. */
+  private Tree withPartialWrite(Tree tree, Observation observed) {
+    Change.Write write = partialWrite;
+    if (write == null) {
+      return tree;
+    }
+    Content actual = observed.contents().getOrDefault(write.name(), Content.EMPTY);
+    Content prefix = write.data().truncate(actual.matchingPrefix(write.offset(), write.data()));
+    return new Change.Write(write.name(), write.offset(), prefix).apply(tree);
+  }
+
+  private static List<String> differences(Tree expected, Observation observed) {
+    List<String> found = new ArrayList<>();
+    Map<String, Content> contents = observed.contents();
+    for (String name : new TreeSet<>(Sets.union(expected.files().keySet(), contents.keySet()))) {
+      Content wanted = expected.files().get(name);
+      Content actual = contents.get(name);
+      if (wanted == null) {
+        found.add(name + " exists but should not");
+      } else if (actual == null) {
+        found.add(name + " is missing");
+      } else if (!wanted.equals(actual)) {
+        found.add(
+            "%s has %s, expected %s, and differs from byte %d on"
+                .formatted(name, actual, wanted, actual.matchingPrefix(0, wanted)));
+      }
+    }
+    Map<String, Long> trash = Maps.transformValues(expected.trash(), c -> (long) c.length());
+    if (!trash.equals(observed.trash())) {
+      found.add("the trash has " + observed.trash() + ", expected " + trash);
+    }
+    if (!expected.quota().equals(observed.quota())) {
+      found.add("the quota is " + observed.quota() + ", expected " + expected.quota());
+    }
+    return found;
+  }
+}

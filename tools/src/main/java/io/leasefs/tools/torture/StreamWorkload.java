@@ -1,0 +1,43 @@
+package io.leasefs.tools.torture;
+
+import static io.leasefs.tools.torture.CheckedDirectory.MIB;
+
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileWriter;
+import io.leasefs.tools.torture.Change.IfExists;
+import java.util.List;
+
+/** Writes streams whose frames are large enough for {@code O_DIRECT}, and reopens files. */
+final class StreamWorkload implements Workload {
+  private static final CreateOptions OPTIONS = CreateOptions.DEFAULT.withChunkBytes(4 * MIB);
+
+  @Override
+  public String name() {
+    return "streams";
+  }
+
+  @Override
+  public List<Step> steps() {
+    return List.of(new Step("stream", this::stream), new Step("reopen", this::reopen));
+  }
+
+  private void stream(CheckedDirectory directory) {
+    String name = directory.newName();
+    String path = directory.path(name);
+    directory.change(
+        new Change.Put(name, Content.EMPTY, IfExists.FAIL),
+        () -> directory.client().create(path, OPTIONS).close());
+    int length = directory.random().nextInt(5 * MIB, 7 * MIB);
+    try (FileWriter writer = directory.client().append(path)) {
+      directory.append(name, writer, Content.random(directory.random(), length));
+    }
+  }
+
+  private void reopen(CheckedDirectory directory) throws InterruptedException {
+    String name = directory.newFile(MIB);
+    try (FileWriter writer = directory.client().append(directory.path(name))) {
+      directory.append(name, writer, directory.randomContent(MIB));
+      directory.verify();
+    }
+  }
+}

@@ -1,0 +1,47 @@
+package io.leasefs.tools.torture;
+
+import io.leasefs.tools.torture.Change.IfExists;
+import java.util.List;
+
+/** Deletes, replaces, restores and purges. No other workload may use the shared trash. */
+final class TrashWorkload implements Workload {
+  private static final int FILE_BYTES = 512 << 10;
+
+  @Override
+  public String name() {
+    return "trash";
+  }
+
+  @Override
+  public List<Step> steps() {
+    return List.of(
+        new Step("trash-restore", this::deleteAndRestore),
+        new Step("put-replace", this::replace),
+        new Step("trash-purge", this::purge));
+  }
+
+  private void deleteAndRestore(CheckedDirectory directory) throws InterruptedException {
+    String name = directory.newFile(FILE_BYTES);
+    directory.delete(name, false);
+    directory.verify();
+    restore(directory, name);
+  }
+
+  private void replace(CheckedDirectory directory) {
+    String name = directory.newFile(FILE_BYTES);
+    directory.put(new Change.Put(name, directory.randomContent(FILE_BYTES), IfExists.TRASH));
+    restore(directory, name);
+  }
+
+  private void purge(CheckedDirectory directory) {
+    String name = directory.newFile(FILE_BYTES);
+    directory.delete(name, false);
+    directory.change(new Change.EmptyTrash(), () -> directory.client().emptyTrash(0));
+    restore(directory, name);
+  }
+
+  private static void restore(CheckedDirectory directory, String name) {
+    directory.change(
+        new Change.Restore(name), () -> directory.client().restore(directory.path(name)));
+  }
+}

@@ -1,0 +1,76 @@
+package io.leasefs.tools.torture;
+
+import com.google.common.collect.ImmutableSortedMap;
+import io.leasefs.common.model.Quota;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * One state of a workload's directory, which has a single subdirectory, {@link #SUBDIRECTORY}.
+ *
+ * @param files by path relative to the directory
+ * @param trash by former path; a workload moves each path to the trash at most once at a time
+ * @param quota that of the subdirectory
+ */
+record Tree(SortedMap<String, Content> files, SortedMap<String, Content> trash, Quota quota) {
+  static final String SUBDIRECTORY = "sub";
+  static final Tree EMPTY = new Tree(new TreeMap<>(), new TreeMap<>(), Quota.NONE);
+
+  Tree {
+    files = ImmutableSortedMap.copyOfSorted(files);
+    trash = ImmutableSortedMap.copyOfSorted(trash);
+  }
+
+  static boolean isInSubdirectory(String name) {
+    return name.startsWith(SUBDIRECTORY + "/");
+  }
+
+  Tree with(String name, Content content) {
+    SortedMap<String, Content> changed = new TreeMap<>(files);
+    changed.put(name, content);
+    return new Tree(changed, trash, quota);
+  }
+
+  Tree without(String name) {
+    SortedMap<String, Content> changed = new TreeMap<>(files);
+    changed.remove(name);
+    return new Tree(changed, trash, quota);
+  }
+
+  Tree withTrash(SortedMap<String, Content> entries) {
+    return new Tree(files, entries, quota);
+  }
+
+  /** Moves the file to the trash if it exists. */
+  Tree moveToTrash(String name) {
+    SortedMap<String, Content> entries = new TreeMap<>(trash);
+    Content content = files.get(name);
+    if (content != null) {
+      entries.put(name, content);
+    }
+    return without(name).withTrash(entries);
+  }
+
+  long subdirectoryFiles() {
+    return files.keySet().stream().filter(Tree::isInSubdirectory).count();
+  }
+
+  long subdirectoryBytes() {
+    long bytes = 0;
+    for (Map.Entry<String, Content> file : files.entrySet()) {
+      bytes += isInSubdirectory(file.getKey()) ? file.getValue().length() : 0;
+    }
+    return bytes;
+  }
+
+  /** Whether a change from {@code before} adds to a total and leaves it above its limit. */
+  boolean exceedsQuotaSince(Tree before) {
+    return exceeds(quota.maxBytes(), before.subdirectoryBytes(), subdirectoryBytes())
+        || exceeds(quota.maxFiles(), before.subdirectoryFiles(), subdirectoryFiles());
+  }
+
+  private static boolean exceeds(long limit, long before, long after) {
+    return limit != Quota.UNLIMITED && after > before && after > limit;
+  }
+}

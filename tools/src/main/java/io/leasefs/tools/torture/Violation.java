@@ -1,0 +1,16 @@
+package io.leasefs.tools.torture;
+
+/** The cluster did something that it promises not to do. */
+final class Violation extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  Violation(String message) {
+    super(message);
+  }
+
+  static void unless(boolean holds, String message) {
+    if (!holds) {
+      throw new Violation(message);
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package io.leasefs.tools.torture;
+
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.torture.Reply.Outcome;
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Bounded waits for a cluster that may have faults. */
+final class Waiting {
+  private static final Duration POLL = Duration.ofMillis(200);
+  private static final Duration RETRY_LIMIT = Duration.ofSeconds(90);
+
+  private Waiting() {}
+
+  /** Returns whether the condition became true within the limit. */
+  static boolean until(Duration limit, BooleanSupplier condition) throws InterruptedException {
+    long deadline = System.nanoTime() + limit.toNanos();
+    while (!condition.getAsBoolean()) {
+      if (System.nanoTime() - deadline > 0) {
+        return false;
+      }
+      Thread.sleep(POLL);
+    }
+    return true;
+  }
+
+  /**
+   * Repeats an idempotent request while it fails with temporary errors.
+   *
+   * @throws Violation if it does not succeed in time, or fails with another error
+   */
+  static <T> T retry(Supplier<T> request) throws InterruptedException {
+    long deadline = System.nanoTime() + RETRY_LIMIT.toNanos();
+    while (true) {
+      try {
+        return request.get();
+      } catch (LeaseFsException e) {
+        String error = e.code() + " (" + e.getMessage() + ")";
+        Violation.unless(Outcome.of(e.code()).isTemporary(), "unexpected " + error);
+        Violation.unless(
+            System.nanoTime() - deadline < 0,
+            "still " + error + " after " + RETRY_LIMIT.toSeconds() + " s");
+      }
+      Thread.sleep(POLL);
+    }
+  }
+}

@@ -1,0 +1,25 @@
+package io.leasefs.tools.torture;
+
+import java.io.IOException;
+import java.util.List;
+
+/** A group of related operations, which one thread runs in shuffled rounds. */
+interface Workload {
+  /** Also the name of its user and of its directory. */
+  String name();
+
+  /** The steps of a round. They share a directory and may run in any order. */
+  List<Step> steps();
+
+  /**
+   * One operation. It counts when its action has returned and the directory has been verified.
+   *
+   * @param operation the name in the report
+   */
+  record Step(String operation, Action action) {}
+
+  /** The body of a step. If it throws a temporary error, it is repeated later in the round. */
+  interface Action {
+    void run(CheckedDirectory directory) throws IOException, InterruptedException;
+  }
+}

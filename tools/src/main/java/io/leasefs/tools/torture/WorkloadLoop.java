@@ -1,0 +1,131 @@
+package io.leasefs.tools.torture;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.torture.Reply.Outcome;
+import io.leasefs.tools.torture.Workload.Step;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+
+/**
+ * Runs one workload until it is stopped or a check fails.
+ *
+ * <p>Each round gets a new directory. The latest ones are kept through further faults, and are
+ * verified again before they are deleted and at the end. A directory is also replaced after an
+ * interrupted step, because a change with an unknown outcome can take effect at any later time.
+ */
+final class WorkloadLoop implements Runnable {
+  private static final int KEPT_DIRECTORIES = 2;
+
+  /** A workload also pauses for as long as its last step took, so that it yields on a busy CPU. */
+  private static final Duration MAX_EXTRA_PAUSE = Duration.ofSeconds(4);
+
+  private final String root;
+  private final LeaseFs client;
+  private final RandomGenerator random;
+  private final Duration pause;
+  private final CountDownLatch stopping;
+  private final Tally tally;
+  private final Rounds<Step> rounds;
+  private final Deque<CheckedDirectory> kept = new ArrayDeque<>();
+  private int lastNumber;
+  private long extraPauseNanos;
+  private String activity = "start";
+
+  WorkloadLoop(
+      Workload workload,
+      String root,
+      LeaseFs client,
+      RandomGenerator random,
+      Duration pause,
+      CountDownLatch stopping,
+      Tally tally) {
+    this.root = root;
+    this.client = client;
+    this.random = random;
+    this.pause = pause;
+    this.stopping = stopping;
+    this.tally = tally;
+    this.rounds = new Rounds<>(workload.steps(), random);
+    workload.steps().forEach(step -> tally.add(step.operation(), 0));
+  }
+
+  @Override
+  public void run() {
+    try {
+      while (stopping.getCount() > 0) {
+        CheckedDirectory directory =
+            new CheckedDirectory(client, root + "/" + ++lastNumber, random);
+        activity = "mkdir " + directory;
+        directory.create();
+        if (runRound(directory)) {
+          keep(directory);
+        } else {
+          directory.remove();
+        }
+      }
+      for (CheckedDirectory directory : kept) {
+        verifyAgain(directory);
+      }
+    } catch (Violation violation) {
+      tally.fail(activity + ": " + violation.getMessage());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException | Error e) {
+      tally.fail(activity + ": " + e);
+    }
+  }
+
+  /** Returns false if a step was interrupted. */
+  private boolean runRound(CheckedDirectory directory) throws InterruptedException {
+    while (!stopping.await(pause.toNanos() + extraPauseNanos, TimeUnit.NANOSECONDS)) {
+      long startNanos = System.nanoTime();
+      Step step = rounds.remaining().getFirst();
+      activity = step.operation() + " in " + directory;
+      try {
+        runStep(step, directory);
+      } catch (LeaseFsException e) {
+        String error = e.code() + " (" + e.getMessage() + ")";
+        Violation.unless(Outcome.of(e.code()).isTemporary(), "unexpected " + error);
+        directory.resolve();
+        tally.interrupted(step.operation(), error);
+        rounds.postpone(step);
+        return false;
+      }
+      directory.verify();
+      extraPauseNanos = Math.min(System.nanoTime() - startNanos, MAX_EXTRA_PAUSE.toNanos());
+      tally.add(step.operation(), 1);
+      if (rounds.done(step)) {
+        break;
+      }
+    }
+    return true;
+  }
+
+  private static void runStep(Step step, CheckedDirectory directory) throws InterruptedException {
+    try {
+      step.action().run(directory);
+    } catch (IOException e) {
+      throw CheckedDirectory.causeOf(e);
+    }
+  }
+
+  private void keep(CheckedDirectory directory) throws InterruptedException {
+    kept.addLast(directory);
+    if (kept.size() > KEPT_DIRECTORIES) {
+      CheckedDirectory oldest = kept.removeFirst();
+      verifyAgain(oldest);
+      oldest.remove();
+    }
+  }
+
+  private void verifyAgain(CheckedDirectory directory) throws InterruptedException {
+    activity = "later check of " + directory;
+    directory.verifyAgain();
+  }
+}

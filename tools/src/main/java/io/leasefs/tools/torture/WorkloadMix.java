@@ -1,0 +1,155 @@
+package io.leasefs.tools.torture;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.testkit.MiniCluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** Runs all workloads at once on a cluster. One thread calls its methods. */
+public final class WorkloadMix implements AutoCloseable {
+  /** Keeps a leader whose wall clock is days ahead from expiring the trash. */
+  public static final List<String> MASTER_FLAGS = List.of("--trash-expiry", "365d");
+
+  private static final Duration POLL = Duration.ofSeconds(3);
+  private static final Duration FIRST_ROUND_LIMIT = Duration.ofMinutes(2);
+  private static final Duration STOP_LIMIT = Duration.ofMinutes(3);
+  private static final Duration HEALTH_LIMIT = Duration.ofSeconds(90);
+
+  private final MiniCluster cluster;
+  private final String root;
+  private final Tally tally;
+  private final Clients clients;
+  private final MetricsClient metrics;
+  private final CountDownLatch stopping = new CountDownLatch(1);
+  private final List<Thread> threads = new ArrayList<>();
+  private Optional<ResourceProbe> probe = Optional.empty();
+
+  /**
+   * Creates a mix that has not started.
+   *
+   * @param root a directory for the workloads' files
+   * @param log receives failures and interrupted steps, from any thread
+   */
+  public WorkloadMix(MiniCluster cluster, String root, Consumer<String> log) {
+    this.cluster = cluster;
+    this.root = root;
+    this.tally = new Tally(log);
+    this.clients = new Clients(cluster);
+    this.metrics = new MetricsClient(cluster.clientConfig().credentials());
+  }
+
+  private List<Workload> workloads() {
+    List<Workload> workloads =
+        new ArrayList<>(
+            List.of(
+                new StreamWorkload(),
+                new SmallFileWorkload(),
+                new EditWorkload(),
+                new ConcatRaceWorkload(clients),
+                new RenameWorkload(clients),
+                new TrashWorkload(),
+                new QuotaWorkload(clients),
+                new LockWorkload(clients),
+                new CacheWorkload(clients),
+                new ReplicationWorkload(cluster.chunkServers().size()),
+                new MaintenanceWorkload(clients)));
+    if (clients.isSecure()) {
+      workloads.add(new PermissionWorkload(clients));
+    }
+    return workloads;
+  }
+
+  /**
+   * Records the servers' resource levels and starts the workloads.
+   *
+   * @param pause how long each waits between its steps
+   * @param directPort whether the chunkservers offer their direct port
+   */
+  public void start(long seed, Duration pause, boolean directPort) {
+    if (ProcessSample.isSupported()) {
+      probe = Optional.of(new ResourceProbe(cluster, metrics, root + "/probe"));
+    }
+    SplittableRandom random = new SplittableRandom(seed);
+    LeaseFs admin = clients.admin();
+    for (Workload workload : workloads()) {
+      String user = workload.name();
+      String home = root + "/" + user;
+      var _ = admin.mkdirs(home);
+      var _ = admin.setOwner(home, user, user);
+      WorkloadLoop loop =
+          new WorkloadLoop(
+              workload, home, clients.user(user), random.split(), pause, stopping, tally);
+      threads.add(Thread.ofPlatform().name("workload " + user).daemon().unstarted(loop));
+    }
+    ServerCounters counters =
+        new ServerCounters(cluster.chunkServers(), directPort, metrics, tally);
+    threads.add(
+        Thread.ofPlatform().name("server counters").daemon().unstarted(() -> poll(counters)));
+    threads.forEach(Thread::start);
+  }
+
+  private void poll(ServerCounters counters) {
+    try {
+      boolean last;
+      do {
+        last = stopping.await(POLL.toNanos(), TimeUnit.NANOSECONDS);
+        counters.poll();
+      } while (!last);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Waits until every operation has run, then stops the workloads after a last verification. */
+  public void stop() throws InterruptedException {
+    var _ = Waiting.until(FIRST_ROUND_LIMIT, () -> tally.hasEverythingRun() || tally.hasFailed());
+    stopping.countDown();
+    long deadline = System.nanoTime() + STOP_LIMIT.toNanos();
+    for (Thread thread : threads) {
+      if (!thread.join(Duration.ofNanos(deadline - System.nanoTime()))) {
+        tally.fail(thread.getName() + " did not end within " + STOP_LIMIT.toSeconds() + " s");
+      }
+    }
+    clients.close();
+  }
+
+  /**
+   * Checks that the cluster becomes healthy and that its servers leak nothing. All other load must
+   * have ended.
+   *
+   * @param freeze how long to freeze a chunkserver under load first; empty for not at all
+   */
+  public MixReport finish(Optional<Duration> freeze) throws InterruptedException {
+    Map<String, ResourceLevels> resources = Map.of();
+    try {
+      cluster.awaitHealthy(HEALTH_LIMIT);
+      if (probe.isPresent()) {
+        if (freeze.isPresent()) {
+          probe.get().failOverUnderLoad(freeze.get());
+        }
+        resources = probe.get().measure();
+      }
+    } catch (LeaseFsException | Violation e) {
+      tally.fail("after the faults: " + e.getMessage());
+    }
+    resources.forEach((server, levels) -> levels.failures(server).forEach(tally::fail));
+    return tally.report(resources);
+  }
+
+  /** Interrupts workloads that are still running and closes their clients. */
+  @Override
+  public void close() {
+    stopping.countDown();
+    threads.forEach(Thread::interrupt);
+    metrics.close();
+    clients.close();
+  }
+}

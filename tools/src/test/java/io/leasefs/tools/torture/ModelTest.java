@@ -1,0 +1,170 @@
+package io.leasefs.tools.torture;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.collect.Maps;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Quota;
+import io.leasefs.tools.torture.Change.IfExists;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Every test starts with the files a = "abcd" and b = "xy". */
+class ModelTest {
+  private static final Map<String, String> INITIAL = Map.of("a", "abcd", "b", "xy");
+  private static final Change RENAME = new Change.Rename("a", "c", IfExists.FAIL);
+
+  private final Model model = new Model();
+
+  @BeforeEach
+  void createFiles() {
+    INITIAL.forEach((name, text) -> applied(put(name, text)));
+  }
+
+  @Test
+  void wrongBytesAndMissingOrExtraFilesFail() {
+    sees(INITIAL);
+    cannotSee(Map.of("a", "abXd", "b", "xy"), "differs from byte 2");
+    cannotSee(Map.of("a", "abc", "b", "xy"), "a has 3 bytes, expected 4");
+    cannotSee(Map.of("a", "abcd"), "b is missing");
+    cannotSee(Map.of("a", "abcd", "b", "xy", "c", ""), "c exists but should not");
+  }
+
+  @Test
+  void successMustTakeEffect() {
+    applied(new Change.Write("a", 3, content("EF")));
+    cannotSee(INITIAL, "a has 4 bytes, expected 5");
+    applied(new Change.Truncate("b", 1));
+    applied(new Change.Concat("a", List.of("b")));
+    sees(Map.of("a", "abcEFx"));
+  }
+
+  @Test
+  void definiteErrorMustNotTakeEffect() {
+    failed(RENAME, ErrorCode.BUSY);
+    sees(INITIAL);
+    cannotSee(Map.of("c", "abcd", "b", "xy"), "a is missing");
+  }
+
+  @Test
+  void replyMustBeTheOneThatTheStateCallsFor() {
+    Change ontoExisting = new Change.Rename("a", "b", IfExists.FAIL);
+    impossible(reply(RENAME, ErrorCode.NOT_FOUND));
+    impossible(reply(RENAME, ErrorCode.INTERNAL));
+    impossible(ok(ontoExisting));
+    impossible(reply(ontoExisting, ErrorCode.NOT_FOUND));
+    impossible(ok(new Change.Truncate("a", 5)));
+    impossible(ok(new Change.Refused("old token", ErrorCode.FENCED)));
+    failed(ontoExisting, ErrorCode.ALREADY_EXISTS);
+    sees(INITIAL);
+  }
+
+  @Test
+  void unknownOutcomeIsAllOrNothing() {
+    failed(RENAME, ErrorCode.OUTCOME_UNKNOWN);
+    sees(INITIAL);
+    sees(Map.of("c", "abcd", "b", "xy"));
+    cannotSee(Map.of("b", "xy"), "is missing");
+    cannotSee(Map.of("a", "abcd", "b", "xy", "c", "abcd"), "exists but should not");
+    assertThatThrownBy(model::tree).isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  void forbiddenRequestWithAnUnknownOutcomeMustNotTakeEffect() {
+    failed(new Change.Refused("old token", ErrorCode.FENCED), ErrorCode.TIMED_OUT);
+    sees(INITIAL);
+    cannotSee(Map.of("a", "abcde", "b", "xy"), "a has 5 bytes");
+  }
+
+  @Test
+  void failedWriteLeavesAPrefixOfItsData() {
+    failed(new Change.Write("a", 2, content("123")), ErrorCode.NO_SPACE);
+    for (String text : List.of("abcd", "ab1d", "ab12", "ab123")) {
+      sees(Map.of("a", text, "b", "xy"));
+    }
+    for (String text : List.of("abc2", "ab1", "a", "ab1234", "Xb123")) {
+      cannotSee(Map.of("a", text, "b", "xy"), "a has");
+    }
+  }
+
+  @Test
+  void racingRepliesNeedAnOrderThatExplainsThem() {
+    Change concat = new Change.Concat("b", List.of("c"));
+    impossible(reply(RENAME, ErrorCode.NOT_FOUND), ok(concat));
+    impossible(reply(put("c", "new"), ErrorCode.NOT_FOUND), ok(concat));
+    impossible(ok(RENAME), ok(new Change.Concat("b", List.of("a"))));
+    model.record(List.of(ok(concat), ok(RENAME)));
+    sees(Map.of("b", "xyabcd"));
+  }
+
+  @Test
+  void trashHoldsDeletedAndReplacedFilesUntilItIsEmptied() {
+    applied(new Change.Delete("a", false));
+    applied(new Change.Put("b", content("new"), IfExists.TRASH));
+    cannotSee(Map.of("b", "new"), "the trash has {}, expected {a=4, b=2}");
+    failed(new Change.Restore("b"), ErrorCode.ALREADY_EXISTS);
+    applied(new Change.Restore("a"));
+    applied(new Change.EmptyTrash());
+    applied(new Change.Delete("b", true));
+    impossible(ok(new Change.Restore("b")));
+    sees(Map.of("a", "abcd"));
+  }
+
+  @Test
+  void quotaRefusesExactlyWhatExceedsIt() {
+    applied(new Change.SetQuota(new Quota(3, 2)));
+    cannotSee(INITIAL, "the quota is");
+    impossible(ok(new Change.Rename("a", "sub/a", IfExists.FAIL)));
+    impossible(reply(put("sub/c", "123"), ErrorCode.QUOTA_EXCEEDED));
+    applied(put("sub/c", "123"));
+    impossible(ok(new Change.Concat("sub/c", List.of("b"))));
+    applied(put("sub/d", ""));
+    failed(put("sub/e", ""), ErrorCode.QUOTA_EXCEEDED);
+    assertThat(model.tree().files()).containsOnlyKeys("a", "b", "sub/c", "sub/d");
+  }
+
+  private void applied(Change change) {
+    model.record(List.of(ok(change)));
+  }
+
+  private void failed(Change change, ErrorCode code) {
+    model.record(List.of(reply(change, code)));
+  }
+
+  private void impossible(Reply... replies) {
+    assertThatThrownBy(() -> model.record(List.of(replies))).isInstanceOf(Violation.class);
+  }
+
+  private void sees(Map<String, String> files) {
+    Map<String, Content> contents = Maps.transformValues(files, ModelTest::content);
+    model.check(new Observation(contents, Map.of(), Map.of(), Map.of(), Quota.NONE, List.of()));
+  }
+
+  private void cannotSee(Map<String, String> files, String message) {
+    assertThatThrownBy(() -> sees(files))
+        .isInstanceOf(Violation.class)
+        .hasMessageContaining(message);
+  }
+
+  private static Change put(String name, String text) {
+    return new Change.Put(name, content(text), IfExists.FAIL);
+  }
+
+  private static Reply ok(Change change) {
+    return new Reply(change, Optional.empty());
+  }
+
+  private static Reply reply(Change change, ErrorCode code) {
+    return new Reply(change, Optional.of(new LeaseFsException(code, "failed")));
+  }
+
+  private static Content content(String text) {
+    return new Content(text.getBytes(UTF_8));
+  }
+}
