@@ -41,6 +41,15 @@ public final class HeldLeases {
   private long answeredSequence;
   private long digest;
 
+  /** The newest heartbeat that had been sent when the newest grant was accepted. */
+  private long sentBeforeGrant;
+
+  /**
+   * Heartbeats up to this one may omit a lease that was granted in an earlier term. The leader
+   * knows nothing of that lease if it has since left the log, so answers to them renew nothing.
+   */
+  private long incompleteThrough;
+
   private final TreeMap<Long, Long> sentAt = new TreeMap<>();
   private final TreeMap<ChunkHandle, Holding> held = new TreeMap<>();
 
@@ -143,6 +152,9 @@ public final class HeldLeases {
     if (!isAcceptable(response)) {
       return Outcome.DROPPED;
     }
+    if (response.term() > answeredTerm) {
+      incompleteThrough = sentBeforeGrant;
+    }
     highestTerm = response.term();
     answeredTerm = response.term();
     answeredNumber = response.number();
@@ -177,7 +189,7 @@ public final class HeldLeases {
     List<LeaseName> over = new ArrayList<>();
     response.revocations().forEach(name -> revoke(name, over));
     Long sent = sentAt.get(response.answersSequence());
-    if (sent != null && response.ttlNanos() > 0) {
+    if (sent != null && response.ttlNanos() > 0 && response.answersSequence() > incompleteThrough) {
       end = Math.max(end, terms.holderEnd(sent, response.ttlNanos()));
     }
     List<Granted> granted = new ArrayList<>();
@@ -221,6 +233,7 @@ public final class HeldLeases {
     Holding taken = new Holding(grant);
     held.put(chunk, taken);
     digest += digestOf(grant);
+    sentBeforeGrant = sentAt.lastKey();
     granted.add(new Granted(grant, taken));
   }
 
@@ -263,6 +276,7 @@ public final class HeldLeases {
     lose();
     session = newSession;
     sentAt.clear();
+    sentBeforeGrant = 0;
     answeredSequence = 0;
     answeredTerm = 0;
     answeredNumber = -1;
