@@ -7,6 +7,7 @@ import io.leasefs.common.model.FilePath;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The entries cached under one session. Thread-safe; a hit takes no lock. */
@@ -31,13 +32,15 @@ final class CacheSession {
 
   final Caching.Session id;
   private final Clock clock;
+  private final Consumer<FilePath> dropped;
   private final Map<String, Entry> entries = new ConcurrentHashMap<>();
   private volatile Time renewed;
   private long revocations;
   private boolean ended;
 
-  CacheSession(Caching.Session id, Clock clock, Time requested) {
+  CacheSession(Caching.Session id, Clock clock, Time requested, Consumer<FilePath> dropped) {
     this.id = id;
+    this.dropped = dropped;
     this.clock = clock;
     this.renewed = requested;
   }
@@ -45,6 +48,11 @@ final class CacheSession {
   @Nullable Entry get(String path) {
     Entry entry = entries.get(path);
     return entry != null && isValid() ? entry : null;
+  }
+
+  /** Returns how long the entries stay valid without a renewal, by the stricter clock's margin. */
+  long remainingNanos() {
+    return Math.max(0, id.ttlNanos() / 10 * 9 - (clock.nanos() - renewed.nanos()));
   }
 
   /** The wall clock has no bound on its drift, so it gets a margin of a tenth. */
@@ -61,8 +69,9 @@ final class CacheSession {
     }
   }
 
-  void remove(FilePath path) {
+  synchronized void remove(FilePath path) {
     entries.remove(path.text());
+    dropped.accept(path);
   }
 
   /** Applies a reply and returns the number of revocations to acknowledge. */
@@ -77,7 +86,7 @@ final class CacheSession {
 
   synchronized void end() {
     ended = true;
-    entries.clear();
+    entries.keySet().forEach(path -> remove(new FilePath(path)));
   }
 
   int size() {

@@ -12,9 +12,12 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,6 +49,7 @@ public final class MetadataCache {
   private final int maxEntries;
   private final LongAdder hits = new LongAdder();
   private final LongAdder misses = new LongAdder();
+  private final List<Consumer<FilePath>> listeners = new CopyOnWriteArrayList<>();
   private volatile @Nullable CacheSession current;
 
   // Guarded by this.
@@ -69,6 +73,24 @@ public final class MetadataCache {
     }
     hits.increment();
     return entry.found().get().status();
+  }
+
+  /** Adds a listener that is called after an entry is dropped and before its lease is given up. */
+  public void whenDropped(Consumer<FilePath> listener) {
+    listeners.add(listener);
+  }
+
+  /** How long this status of a path stays leased unless it is dropped; 0 if it is not cached. */
+  public long remainingNanos(String path, FileStatus status) {
+    CacheSession session = current;
+    if (session == null) {
+      return 0;
+    }
+    long remaining = session.remainingNanos();
+    Entry entry = session.get(path);
+    return entry != null && entry.found().filter(found -> found.status().equals(status)).isPresent()
+        ? remaining
+        : 0;
   }
 
   /** The cached first page of a file's layout; null unless the path names this file. */
@@ -195,7 +217,8 @@ public final class MetadataCache {
     Futures.onDone(
         timed(what, 0, master -> master.openCacheSession(router.client(), name, maxEntries)),
         open -> {
-          CacheSession session = new CacheSession(open.reply(), edges.clock(), open.requested());
+          CacheSession session =
+              new CacheSession(open.reply(), edges.clock(), open.requested(), this::dropped);
           current = session;
           renew(session, 0);
           result.complete(Optional.of(session));
@@ -211,6 +234,10 @@ public final class MetadataCache {
           }
         });
     return result;
+  }
+
+  private void dropped(FilePath path) {
+    listeners.forEach(listener -> listener.accept(path));
   }
 
   private void renew(CacheSession session, long acknowledged) {
