@@ -7,17 +7,27 @@ ARG BUILD_IMAGE=maven:3.9-eclipse-temurin-25
 # An image with glibc, bash, coreutils, flock and useradd. It needs no Java.
 ARG BASE_IMAGE=debian:trixie-slim
 
+# The project without its code. It changes only with the build files, so the layer that builds it stays cached.
+FROM ${BUILD_IMAGE} AS skeleton
+COPY . /src
+WORKDIR /src
+RUN mkdir /skeleton \
+  && cp -r --parents .mvn LICENSE NOTICE cluster/src/assembly hadoop/src/shaded $(find . -name pom.xml) /skeleton \
+  && for sources in */src/main/java proto/src/main/protobuf; do mkdir -p "/skeleton/$sources"; done \
+  && echo 'syntax = "proto3";' >/skeleton/proto/src/main/protobuf/empty.proto
+
 FROM ${BUILD_IMAGE} AS build
 RUN test -x /usr/bin/tini-static || (apt-get update && apt-get install -y --no-install-recommends tini)
-# jdk.jcmd and jdk.jfr are for inspecting a running server.
-RUN jlink -J-XX:TieredStopAtLevel=1 --output /runtime --strip-java-debug-attributes --no-header-files --no-man-pages \
-  --add-modules java.base,java.compiler,java.logging,java.management,java.naming,java.net.http,java.sql,java.xml \
-  --add-modules jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported,jdk.zipfs
+ENV MAVEN_OPTS=--sun-misc-unsafe-memory-access=allow
+# Building the skeleton downloads the plugins and libraries. The real build downloads any that it missed.
+COPY --from=skeleton /skeleton /skeleton
+RUN cd /skeleton && mvn -q --fail-never -Dmaven.test.skip=true package \
+  && jlink -J-XX:TieredStopAtLevel=1 @cluster/src/assembly/jlink.args --output /runtime \
+  && find . -name target -prune -exec rm -r {} +
 WORKDIR /src
 COPY . .
 # Compiles and packages only: "mvn verify" runs the tests and Error Prone.
-RUN MAVEN_OPTS=--sun-misc-unsafe-memory-access=allow \
-  mvn -Dmaven.test.skip=true -Derrorprone.arg=-XDunchecked package
+RUN mvn -Dmaven.test.skip=true -Derrorprone.arg=-XDunchecked package
 
 FROM ${BASE_IMAGE}
 RUN useradd --uid 10001 --user-group --create-home --shell /usr/sbin/nologin leasefs \

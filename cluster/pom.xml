@@ -88,4 +88,57 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- target/leasefs-VERSION-with-runtime.tar.gz: the distribution with a Java runtime for this machine's platform. -->
+    <profile>
+      <id>runtime</id>
+      <build>
+        <plugins>
+          <!-- jlink refuses to overwrite its output. -->
+          <plugin>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>old-runtime</id><phase>initialize</phase><goals><goal>clean</goal></goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets><fileset><directory>${project.build.directory}/runtime</directory></fileset></filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- Takes jlink from the toolchain, which is JDK 25. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version>
+            <executions>
+              <execution>
+                <id>jlink</id><phase>prepare-package</phase><goals><goal>exec</goal></goals>
+                <configuration>
+                  <executable>jlink</executable>
+                  <arguments>
+                    <argument>@src/assembly/jlink.args</argument>
+                    <argument>--output</argument><argument>${project.build.directory}/runtime</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-assembly-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>with-runtime</id><phase>package</phase><goals><goal>single</goal></goals>
+                <configuration>
+                  <finalName>leasefs-${project.version}</finalName>
+                  <appendAssemblyId>true</appendAssemblyId>
+                  <descriptors><descriptor>src/assembly/runtime.xml</descriptor></descriptors>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>
