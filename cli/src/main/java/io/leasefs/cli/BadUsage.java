@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -71,8 +72,12 @@ record BadUsage(String message, String hint, boolean similar) {
     } else {
       known.addAll(spec.parent() == null ? commands : spec.subcommands().keySet());
       message = "unknown command: " + word;
+      Optional<String> equivalent = Equivalents.of(command + " " + word);
+      if (equivalent.isPresent()) {
+        return new BadUsage(message, equivalent.get(), false);
+      }
     }
-    List<String> meant = similar(word, known);
+    List<String> meant = similar(word.equals("list") && known.contains("ls") ? "ls" : word, known);
     return meant.isEmpty()
         ? new BadUsage(
             message,

@@ -56,6 +56,7 @@ public final class CommandCatalogue {
             "namespace.Touch",
             "namespace.Chmod",
             "namespace.Chown",
+            "namespace.Chgrp",
             "namespace.Setrep",
             "namespace.Du",
             "namespace.Quota",

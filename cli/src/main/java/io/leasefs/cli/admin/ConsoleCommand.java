@@ -26,8 +26,8 @@ import picocli.CommandLine.Parameters;
     description = "Print a link to the web console.",
     footer =
         """
-        In secure mode this needs an admin certificate. The link logs in one browser and
-        must be opened within 5 minutes.
+        In secure mode the link logs in one browser with your identity, and must be opened
+        within 5 minutes.
 
         Examples:
           leasefs console
@@ -98,7 +98,7 @@ final class ConsoleCommand extends BaseCommand {
       throw new LeaseFsException(
           ErrorCode.PERMISSION,
           admin + ": " + body,
-          "the console needs a certificate with the role admin");
+          "the console needs a certificate with the role user or admin");
     }
     if (response.statusCode() != 200 || !body.matches("[0-9a-f]+")) {
       throw new LeaseFsException(

@@ -7,6 +7,7 @@ import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.NodeStatus;
+import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.util.ArrayList;
@@ -57,6 +58,11 @@ final class FaultCommand extends CommandGroup {
       return List.of();
     }
 
+    /** Returns the node's active faults. */
+    List<String> inject(ChunkApi node) {
+      return await(node.fault(command(), arguments()));
+    }
+
     @Override
     protected int run() {
       NodeStatus node = NodeCommand.find(this, name);
@@ -69,7 +75,7 @@ final class FaultCommand extends CommandGroup {
         return ExitCode.DONE;
       }
       confirm("inject into " + name + ": " + fault);
-      List<String> on = await(client().chunkServer(node.address()).fault(command(), arguments()));
+      List<String> on = inject(client().chunkServer(node.address()));
       out().answer(Json.object("node", name, "told", fault, "faults", on), "");
       return ExitCode.DONE;
     }
@@ -235,6 +241,20 @@ final class FaultCommand extends CommandGroup {
             leasefs fault kill cs2 --yes
           """)
   static final class Kill extends Injection {
+    /** A node that has just answered may exit before its next answer is sent. */
+    @Override
+    List<String> inject(ChunkApi node) {
+      List<String> before = await(node.fault("ls", List.of()));
+      try {
+        return super.inject(node);
+      } catch (LeaseFsException e) {
+        if (e.code() != ErrorCode.UNREACHABLE) {
+          throw e;
+        }
+        return before;
+      }
+    }
+
     @Override
     String command() {
       return "kill";

@@ -110,7 +110,9 @@ public final class ErrorReport {
   /** Returns the hint for errors that have none of their own. */
   private static @Nullable String usualHint(ErrorCode code) {
     return switch (code) {
-      case FENCED -> "acquire the file's lock and pass its token with --token";
+      case FENCED ->
+          "the file accepts only writers with the newest fencing token (0 means that none was given);"
+              + " acquire its lock and pass the token with --token";
       case NO_SPACE -> "free some space or add chunkservers; see 'leasefs node ls'";
       case QUOTA_EXCEEDED -> "delete files or raise the limit; see 'leasefs quota --help'";
       case TOO_FEW_SERVERS -> "start more chunkservers; see 'leasefs node ls'";

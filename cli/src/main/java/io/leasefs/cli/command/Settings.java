@@ -195,11 +195,11 @@ public final class Settings {
     ContextFile file = snapshot();
     String folder = context(name).folder();
     return Optional.of(
-        "context '"
+        "the address comes from context '"
             + name
             + "' ("
             + (folder.isEmpty() ? file.path() : folder)
-            + ") is in use; "
+            + "); if that cluster is only slow, pass a longer --timeout; if it is gone, run "
             + (file.contexts().size() > 1 ? "'leasefs context use NAME' or " : "")
             + "'leasefs context rm "
             + name

@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
@@ -38,6 +40,10 @@ final class ContextParser {
       List.of("current", "previous", "contexts", "timeout", "deadline", "output");
   private static final List<String> CONTEXT_KEYS =
       List.of("masters", "cluster", "folder", "tls-cert", "tls-key", "tls-ca");
+
+  /** Text copied from a web page may have one in the indentation or after a colon or dash. */
+  private static final Pattern NON_BREAKING_SPACE =
+      Pattern.compile("(?m)^ *(-|[\\w.-]+:)? *\u00A0");
 
   private final Path path;
 
@@ -70,6 +76,13 @@ final class ContextParser {
   }
 
   ContextFile parse(String text) {
+    Matcher misplaced = NON_BREAKING_SPACE.matcher(text);
+    if (misplaced.find()) {
+      throw error(
+          lineAt(text, misplaced.end()),
+          "a non-breaking space (U+00A0) is used as a space",
+          "replace it with an ordinary space");
+    }
     Map<String, Node> top = mapping(compose(text), TOP_KEYS);
     Map<String, ContextFile.Context> contexts = new TreeMap<>();
     mapping(top.get("contexts"), List.of())

@@ -1,12 +1,8 @@
 package io.leasefs.cli.namespace;
 
-import io.leasefs.cli.command.GlobOption;
-import io.leasefs.cli.output.FileRows;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -21,12 +17,7 @@ import picocli.CommandLine.Parameters;
           leasefs chown etl /reports
           leasefs chown -R :analytics /reports
         """)
-final class ChownCommand extends WalkingCommand {
-  @Option(names = "-R", description = "Change directories and their contents.")
-  private boolean recursive;
-
-  @Mixin private GlobOption glob = new GlobOption();
-
+final class ChownCommand extends OwnershipCommand {
   @Parameters(index = "0", paramLabel = "OWNER", description = "OWNER, OWNER:GROUP or :GROUP.")
   private String owner = "";
 
@@ -39,16 +30,6 @@ final class ChownCommand extends WalkingCommand {
 
   @Override
   int walk() throws Exception {
-    OwnerText newOwner = OwnerText.parse(owner);
-    return each(
-        glob.expand(this, paths),
-        path ->
-            TreeWalk.walk(
-                client().stat(path.text()),
-                recursive ? Integer.MAX_VALUE : 0,
-                this::listOrSkip,
-                (entry, _, _) ->
-                    doOrSkip(
-                        () -> out().answer(FileRows.json(newOwner.applyTo(client(), entry)), ""))));
+    return change(OwnerText.parse(owner), paths);
   }
 }

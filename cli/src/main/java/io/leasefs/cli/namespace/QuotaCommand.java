@@ -2,6 +2,7 @@ package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
+import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
@@ -18,10 +19,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code leasefs quota get|set|clear}. */
+/** {@code leasefs quota get|ls|set|clear}. */
 @Command(
     description = "Limit the bytes and files in a directory.",
-    subcommands = {QuotaCommand.Get.class, QuotaCommand.Set.class, QuotaCommand.Clear.class},
+    subcommands = {
+      QuotaCommand.Get.class,
+      QuotaCommand.Ls.class,
+      QuotaCommand.Set.class,
+      QuotaCommand.Clear.class
+    },
     footer =
         """
         Bytes are counted before replication, and a chunk counts at its full size while it is open.
@@ -59,28 +65,56 @@ final class QuotaCommand extends CommandGroup {
 
     @Override
     protected int run() throws Exception {
-      Listing listing = out().listing(">BYTES", ">MAX-BYTES", ">FILES", ">MAX-FILES", "PATH");
-      int exit = each(paths, path -> add(listing, path, client().quota(path.text())));
+      Listing listing = listing(this);
+      int exit = each(paths, path -> add(listing, path, client().quota(path.text()), human));
       listing.finish();
       return exit;
     }
+  }
 
-    private void add(Listing listing, FilePath path, QuotaUsage usage) {
-      listing.add(
-          path.text(),
-          json(path, usage),
-          cell(usage.usedBytes(), human),
-          cell(usage.quota().maxBytes(), human),
-          cell(usage.usedFiles(), false),
-          cell(usage.quota().maxFiles(), false),
-          path.text());
+  @Command(
+      name = "ls",
+      description = "Search a tree for directories that have a quota.",
+      footer =
+          """
+
+          Examples:
+            leasefs quota ls -h
+            leasefs quota ls --json /
+          """)
+  static final class Ls extends WalkingCommand {
+    @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
+    private boolean human;
+
+    @Parameters(paramLabel = "PATH", arity = "0..1", description = "Default: /")
+    private String path = "/";
+
+    @Override
+    protected boolean toleratesStaleLookups() {
+      return true;
     }
 
-    private static String cell(long value, boolean withUnit) {
-      if (value == Quota.UNLIMITED) {
-        return NO_LIMIT;
+    @Override
+    int walk() {
+      Listing listing = listing(this);
+      TreeWalk.walk(
+          client().stat(path),
+          Integer.MAX_VALUE,
+          this::listOrSkip,
+          (entry, _, _) -> {
+            if (entry.folder()) {
+              doOrSkip(() -> addIfLimited(listing, entry.path()));
+            }
+          });
+      listing.finish();
+      return ExitCode.DONE;
+    }
+
+    private void addIfLimited(Listing listing, FilePath directory) {
+      QuotaUsage usage = client().quota(directory.text());
+      if (!usage.quota().equals(Quota.NONE)) {
+        add(listing, directory, usage, human);
       }
-      return withUnit ? Quantities.human(value) : Long.toString(value);
     }
   }
 
@@ -189,6 +223,28 @@ final class QuotaCommand extends CommandGroup {
             out().answer(json(path, client().quota(path.text())), "");
           });
     }
+  }
+
+  private static Listing listing(BaseCommand command) {
+    return command.out().listing(">BYTES", ">MAX-BYTES", ">FILES", ">MAX-FILES", "PATH");
+  }
+
+  private static void add(Listing listing, FilePath path, QuotaUsage usage, boolean human) {
+    listing.add(
+        path.text(),
+        json(path, usage),
+        cell(usage.usedBytes(), human),
+        cell(usage.quota().maxBytes(), human),
+        cell(usage.usedFiles(), false),
+        cell(usage.quota().maxFiles(), false),
+        path.text());
+  }
+
+  private static String cell(long value, boolean withUnit) {
+    if (value == Quota.UNLIMITED) {
+      return NO_LIMIT;
+    }
+    return withUnit ? Quantities.human(value) : Long.toString(value);
   }
 
   private static Map<String, Object> json(FilePath path, QuotaUsage usage) {

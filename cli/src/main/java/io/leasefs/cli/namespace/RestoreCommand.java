@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
           leasefs touch /a && leasefs rm /a
           leasefs restore /a
         """)
-final class RestoreCommand extends BaseCommand {
+class RestoreCommand extends BaseCommand {
   @Parameters(paramLabel = "PATH", arity = "1..*", description = "Original paths.")
   private List<String> paths = new ArrayList<>();
 

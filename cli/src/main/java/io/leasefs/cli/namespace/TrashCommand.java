@@ -10,10 +10,10 @@ import io.leasefs.common.api.MasterApi;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code leasefs trash ls|empty}. */
+/** {@code leasefs trash ls|restore|empty}. */
 @Command(
-    description = "List or empty the trash.",
-    subcommands = {TrashCommand.Ls.class, TrashCommand.Empty.class},
+    description = "List, restore from or empty the trash.",
+    subcommands = {TrashCommand.Ls.class, TrashCommand.Restore.class, TrashCommand.Empty.class},
     footer =
         """
 
@@ -54,6 +54,18 @@ final class TrashCommand extends CommandGroup {
       return ExitCode.DONE;
     }
   }
+
+  @Command(
+      name = "restore",
+      description = "The same as 'leasefs restore'.",
+      footer =
+          """
+
+          Examples:
+            leasefs touch /a && leasefs rm /a
+            leasefs trash restore /a
+          """)
+  static final class Restore extends RestoreCommand {}
 
   @Command(
       name = "empty",

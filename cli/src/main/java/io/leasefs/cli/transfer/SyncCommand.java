@@ -34,10 +34,14 @@ import picocli.CommandLine.Parameters;
           leasefs sync site /www
           leasefs sync --delete --dry-run site /www
           leasefs sync --get /www site-copy
+          leasefs sync --remote /www /www-copy
         """)
 final class SyncCommand extends TransferCommand {
   @Option(names = "--get", description = "Download: SRC is in the cluster and DST is local.")
   private boolean download;
+
+  @Option(names = "--remote", description = "Both SRC and DST are in the cluster.")
+  private boolean remote;
 
   @Option(names = "--delete", description = "Remove entries of DST that SRC does not have.")
   private boolean delete;
@@ -65,7 +69,7 @@ final class SyncCommand extends TransferCommand {
   @Parameters(
       index = "0",
       paramLabel = "SRC",
-      description = "Source directory; local unless --get is given.")
+      description = "Source directory; local unless --get or --remote is given.")
   private String source = "";
 
   @Parameters(
@@ -81,6 +85,11 @@ final class SyncCommand extends TransferCommand {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, uploadFlags + ": cannot be used with --get");
     }
+    if (remote && (download || links || followLinks)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "--remote: cannot be used with --get, --links or --follow-links");
+    }
     LocalTree local =
         new LocalTree(LinkPolicy.of(links, followLinks), true, this::attributesNotSet);
     ClusterTree cluster =
@@ -89,14 +98,14 @@ final class SyncCommand extends TransferCommand {
             ClusterTree.WriteMode.REPLACE,
             storage.settings(true),
             this::attributesNotSet);
-    CopyReport report =
-        download
-            ? sync(
-                cluster,
-                ClusterTree.entry(client().withFlushedLength(client().stat(source))),
-                local,
-                localPath(target))
-            : sync(local, localSource(), cluster, FilePath.parse(target));
+    CopyReport report;
+    if (remote) {
+      report = sync(cluster, clusterSource(), cluster, separateTarget());
+    } else if (download) {
+      report = sync(cluster, clusterSource(), local, localPath(target));
+    } else {
+      report = sync(local, localSource(), cluster, FilePath.parse(target));
+    }
     if (out().isJson()) {
       out()
           .event(
@@ -132,14 +141,31 @@ final class SyncCommand extends TransferCommand {
 
   @Override
   protected boolean isClusterPath(String label, int index, int count) {
-    return label.equals(download ? "SRC" : "DST");
+    return label.equals("SRC") ? download || remote : label.equals("DST") && !download;
+  }
+
+  private TreeEntry<FilePath> clusterSource() {
+    return ClusterTree.entry(client().withFlushedLength(client().stat(source)));
+  }
+
+  private FilePath separateTarget() {
+    FilePath from = FilePath.parse(source);
+    FilePath to = FilePath.parse(target);
+    if (to.isWithin(from) || from.isWithin(to)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          from + " and " + to + " overlap",
+          "neither directory may contain the other");
+    }
+    return to;
   }
 
   private TreeEntry<Path> localSource() throws IOException {
     try {
       return LocalTree.stat(localPath(source));
     } catch (NoSuchFileException e) {
-      throw LocalFailure.of(e).hinting("check the name; if SRC is in the cluster, add --get");
+      throw LocalFailure.of(e)
+          .hinting("check the name; if SRC is in the cluster, add --get or --remote");
     }
   }
 

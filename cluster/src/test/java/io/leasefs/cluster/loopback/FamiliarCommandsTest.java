@@ -1,0 +1,120 @@
+package io.leasefs.cluster.loopback;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What users of other systems type first either works or gets a hint that they can act on. */
+class FamiliarCommandsTest {
+  private static InProcessCluster cluster;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = InProcessCluster.start(3);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  private static CommandLineRun run(String line) {
+    return cluster.shell().run(line.split(" ", -1));
+  }
+
+  private static void put(String path, String content) {
+    cluster.shell().pipe(content.getBytes(UTF_8), "put", "-f", "-p", "-", path).mustBe(0);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "dfs -ls / | is 'leasefs ls /'",
+        "getmerge /a b | leasefs cat --glob",
+        "count /a | leasefs du -s",
+        "mini status | leasefs status",
+        "lock list | Did you mean: leasefs lock ls?",
+        "list / | Did you mean: leasefs ls?",
+        "sync /no/such/source back | add --get"
+      })
+  void unknownFormNamesItsEquivalent(String line, String hint) {
+    CommandLineRun run = run(line);
+    assertThat(run.exit()).isNotZero();
+    assertThat(run.err()).contains(hint);
+  }
+
+  @Test
+  void chgrpChangesOnlyTheGroup() {
+    put("/group/a", "a");
+    run("chown -R etl:old /group").mustBe(0);
+    run("chgrp -R new /group").mustBe(0);
+    assertThat(run("stat -c %U:%G /group /group/a").outLines())
+        .containsExactly("etl:new", "etl:new");
+  }
+
+  @Test
+  void trashRestoreBringsBackADirectoryAndSaysWhereItsFilesAre() {
+    put("/removed/e/f", "f");
+    run("rm -r -f /removed").mustBe(0);
+    assertThat(run("trash ls").out()).containsPattern("- +directory +/removed");
+    assertThat(run("trash restore /removed/e/f").mustBe(3).err()).contains("or one above it");
+    run("trash restore /removed").mustBe(0);
+    assertThat(run("cat /removed/e/f").out()).isEqualTo("f");
+  }
+
+  @Test
+  void quotaLsFindsOnlyDirectoriesWithALimit() {
+    run("mkdir -p /quotas/a/b /quotas/c").mustBe(0);
+    run("quota set --files 10 /quotas/a/b /quotas/c").mustBe(0);
+    assertThat(run("quota ls -o name /quotas").mustBe(0).outLines())
+        .containsExactly("/quotas/a/b", "/quotas/c");
+  }
+
+  @Test
+  void syncCopiesWithinTheClusterOnce() {
+    put("/from/d/a", "a");
+    put("/to/extra", "x");
+    assertThat(run("sync --remote --delete /from /to").mustBe(0).err())
+        .contains("1 copied", "1 deleted");
+    assertThat(run("cat /to/d/a").out()).isEqualTo("a");
+    assertThat(run("sync --remote /from /to").mustBe(0).err()).contains("0 copied", "1 unchanged");
+    run("sync --remote --delete /from/d /from").mustFail(2, "overlap");
+    run("sync --remote /from /from/d").mustFail(2, "overlap");
+  }
+
+  @Test
+  void syncFromAnEmptySourceAsksBeforeItDeletes() {
+    run("mkdir /empty").mustBe(0);
+    put("/full/a", "a");
+    run("sync --remote --delete /empty /full").mustFail(2, "not confirmed");
+    run("test -f /full/a").mustBe(0);
+  }
+
+  @Test
+  void writerWithoutATokenIsToldWhatZeroMeans() {
+    put("/fenced", "a");
+    cluster.shell().pipe(new byte[1], "append", "--token", "5", "-", "/fenced").mustBe(0);
+    assertThat(cluster.shell().pipe(new byte[1], "append", "-", "/fenced").mustBe(8).err())
+        .contains("0 means that none was given");
+  }
+
+  @Test
+  void nonBreakingSpaceInTheConfigurationIsNamed(@TempDir Path home) throws Exception {
+    Path file = home.resolve("config.yaml");
+    Shell shell = new Shell(Map.of("HOME", home.toString(), "LEASEFS_CONFIG", file.toString()));
+    for (String second : new String[] {"\u00A0 a:", "  a:\u00A0{}", "  \u00A0a: {}"}) {
+      Files.writeString(file, "contexts:\n" + second + "\n");
+      shell.run("context", "ls").mustFail(2, "config.yaml:2", "non-breaking space");
+    }
+  }
+}
