@@ -57,7 +57,7 @@ public final class TtlTable {
           bytesPerSecond,
           failover.gapMillis() / 1000.0,
           failover.appendGapMillis() / 1000.0,
-          failover.passed() ? "" : " FAILED " + failover.failures());
+          failover.passed() ? "" : " FAILED " + failover.failures().all());
     }
 
     public Map<String, Object> json() {

@@ -41,8 +41,9 @@ import picocli.CommandLine.Parameters;
         because the servers' clocks are compared. It then writes to a new directory, /demo or
         /demo-N, and says how to restart a server that it killed.
 
-        Exit 0: no record was lost, duplicated or reordered, no two primaries overlapped, and
-        the outage was within its limit. Otherwise the exit code is 10.
+        A demo gives two verdicts. Safety: no record was lost, duplicated or reordered, and no
+        two primaries overlapped. Speed: the outage was within its limit, which a busy machine
+        may miss. The exit code is 0 if both pass, and 10 otherwise.
 
         Examples:
           leasefs demo failover --ttl 3s
@@ -116,7 +117,9 @@ public final class DemoCommand extends CommandGroup {
         "appendGapLimitMillis", verdict.appendGapLimitMillis(),
         "lateRefusals", verdict.lateRefusals(),
         "differing", verdict.differing(),
-        "failures", verdict.failures());
+        "safetyPassed", verdict.failures().safety().isEmpty(),
+        "speedPassed", verdict.failures().speed().isEmpty(),
+        "failures", verdict.failures().all());
   }
 
   private static String text(Verdict v) {
@@ -135,16 +138,12 @@ public final class DemoCommand extends CommandGroup {
     text.append(
         String.format(
             Locale.ROOT,
-            "gap of the chunk %.2f s (limit %.2f s)   gap of appends %.2f s (limit %.2f s)   %s",
+            "gap of the chunk %.2f s (limit %.2f s)   gap of appends %.2f s (limit %.2f s)%n",
             v.gapMillis() / 1000.0,
             v.gapLimitMillis() / 1000.0,
             v.appendGapMillis() / 1000.0,
-            v.appendGapLimitMillis() / 1000.0,
-            v.passed() ? "PASS" : "FAIL"));
-    for (String failure : v.failures()) {
-      text.append(System.lineSeparator()).append("  ").append(failure);
-    }
-    return text.toString();
+            v.appendGapLimitMillis() / 1000.0));
+    return text.append(v.failures().describe()).toString();
   }
 
   @Command(

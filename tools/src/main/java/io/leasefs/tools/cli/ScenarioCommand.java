@@ -3,6 +3,7 @@ package io.leasefs.tools.cli;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.tools.demo.DemoResult;
 import io.leasefs.tools.demo.DemoStage;
+import io.leasefs.tools.demo.Failures;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -17,15 +18,15 @@ abstract class ScenarioCommand extends NarratedCommand {
     try (DemoStage stage = startStage()) {
       result = run(stage);
     }
+    Failures failures = result.failures();
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("demo", Objects.requireNonNull(spec).name());
-    json.put("passed", result.passed());
+    json.put("passed", failures.isEmpty());
     json.putAll(result.fields());
-    json.put("failures", result.failures());
-    StringBuilder text =
-        new StringBuilder(result.summary()).append(result.passed() ? "\nPASS" : "\nFAIL");
-    result.failures().forEach(failure -> text.append("\n  ").append(failure));
-    out().event(json, text.toString());
-    return result.passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
+    json.put("safetyPassed", failures.safety().isEmpty());
+    json.put("speedPassed", failures.speed().isEmpty());
+    json.put("failures", failures.all());
+    out().event(json, result.summary() + "\n" + failures.describe());
+    return failures.isEmpty() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }
 }

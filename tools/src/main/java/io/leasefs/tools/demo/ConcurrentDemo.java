@@ -47,7 +47,7 @@ public final class ConcurrentDemo {
 
   private final DemoStage stage;
   private final List<Write> writes = new CopyOnWriteArrayList<>();
-  private final List<String> failures = new ArrayList<>();
+  private final Checks checks = new Checks();
   private final CountDownLatch started = new CountDownLatch(CLIENTS);
   private final CountDownLatch frozen = new CountDownLatch(1);
 
@@ -107,7 +107,7 @@ public final class ConcurrentDemo {
     try (InputStream in = fs.newInputStream(PATH)) {
       found = in.readAllBytes();
     }
-    check(Arrays.equals(found, expected), "the file differs from the replayed writes");
+    checks.safety(Arrays.equals(found, expected), "the file differs from the replayed writes");
     List<String> replicas = matchingReplicas(fs, expected);
     String content = new String(found, US_ASCII);
     table.append(
@@ -126,7 +126,7 @@ public final class ConcurrentDemo {
                 content,
                 "matchingReplicas",
                 replicas)),
-        failures);
+        checks.failures());
   }
 
   private String writeThroughFailover(LeaseFs fs) throws Exception {
@@ -197,10 +197,10 @@ public final class ConcurrentDemo {
     for (int i = 0; i < writes.size(); i++) {
       Write write = writes.get(i);
       for (Write later : writes.subList(i + 1, writes.size())) {
-        check(
+        checks.safety(
             write.place.serial() != later.place.serial(),
             "two writes have serial " + write.place.serial());
-        check(
+        checks.safety(
             later.doneNanos - write.sentNanos > 0,
             "write "
                 + later.letter
@@ -209,7 +209,7 @@ public final class ConcurrentDemo {
                 + " began, but is ordered after it");
       }
     }
-    check(
+    checks.safety(
         writes.getFirst().place.version() < writes.getLast().place.version(),
         "no write was ordered by a new primary");
   }
@@ -226,20 +226,14 @@ public final class ConcurrentDemo {
         status = LeaseFs.join(server.inspect(chunk.handle(), true));
       }
       String name = location.member().server().name();
-      if (status.badBlocks().isEmpty()
-          && status.checksum() == Crc32c.of(ByteBuffer.wrap(expected))) {
+      boolean matches =
+          status.badBlocks().isEmpty() && status.checksum() == Crc32c.of(ByteBuffer.wrap(expected));
+      checks.safety(matches, "the replica on " + name + " differs from the replayed writes");
+      if (matches) {
         matching.add(name);
-      } else {
-        failures.add("the replica on " + name + " differs from the replayed writes");
       }
     }
-    check(matching.size() >= 2, "fewer than two replicas match");
+    checks.safety(matching.size() >= 2, "fewer than two replicas match");
     return matching;
-  }
-
-  private void check(boolean holds, String failure) {
-    if (!holds) {
-      failures.add(failure);
-    }
   }
 }

@@ -15,7 +15,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,7 +27,7 @@ public final class LockDemo {
 
   private final DemoStage stage;
   private final Duration ttl;
-  private final List<String> failures = new ArrayList<>();
+  private final Checks checks = new Checks();
 
   public LockDemo(DemoStage stage) {
     this.stage = stage;
@@ -51,12 +50,13 @@ public final class LockDemo {
 
   private DemoResult play(Process alice, LeaseFs bob) throws IOException, InterruptedException {
     long firstToken = Long.parseLong(reply(alice));
-    check(append(alice, "alice 1").equals("OK"), "Alice could not write while she held the lock.");
+    checks.safety(
+        append(alice, "alice 1").equals("OK"), "Alice could not write while she held the lock.");
     stage.say("Alice holds the lock with token " + firstToken + " and appends to " + FILE + ".");
     signal(alice, "STOP");
     long frozenNanos = System.nanoTime();
     long promisedNanos = bob.locks().get(LOCK).map(LockStatus::remainingNanos).orElse(0L);
-    check(promisedNanos > 0, "Alice lost the lock before she was frozen.");
+    checks.speed(promisedNanos > 0, "Alice lost the lock before she was frozen.");
     stage.say(
         "Alice is frozen with SIGSTOP. Bob waits for the lock, whose TTL is "
             + Quantities.duration(ttl.toNanos())
@@ -65,13 +65,13 @@ public final class LockDemo {
     Optional<FencedLock> granted =
         bob.locks().tryAcquire(LOCK, LockOptions.DEFAULT, ttl.multipliedBy(2).plusSeconds(5));
     long waitedNanos = System.nanoTime() - frozenNanos;
+    checks.speed(granted.isPresent(), "Alice's lock did not expire.");
     if (granted.isEmpty()) {
-      return new DemoResult(
-          "Bob did not get the lock.", Map.of(), List.of("Alice's lock did not expire."));
+      return new DemoResult("Bob did not get the lock.", Map.of(), checks.failures());
     }
     long secondToken = granted.get().token();
-    check(waitedNanos >= promisedNanos, "Bob got the lock before Alice's had expired.");
-    check(secondToken > firstToken, "Bob's token is not larger than Alice's.");
+    checks.safety(waitedNanos >= promisedNanos, "Bob got the lock before Alice's had expired.");
+    checks.safety(secondToken > firstToken, "Bob's token is not larger than Alice's.");
     String lateWrite;
     try (RecordAppender file = bob.recordAppender(FILE, secondToken)) {
       var _ = file.append(StandardCharsets.UTF_8.encode("bob 1\n"));
@@ -82,11 +82,12 @@ public final class LockDemo {
       stage.say("Alice resumes and appends with her old token. The result is " + lateWrite + ".");
       var _ = file.append(StandardCharsets.UTF_8.encode("bob 2\n"));
     }
-    check(lateWrite.equals(ErrorCode.FENCED.name()), "Alice's late write was not fenced.");
+    checks.safety(lateWrite.equals(ErrorCode.FENCED.name()), "Alice's late write was not fenced.");
     alice.outputWriter().close();
-    check(reply(alice).equals("false"), "Alice's client still reports the lock as held.");
+    checks.safety(reply(alice).equals("false"), "Alice's client still reports the lock as held.");
     List<String> lines = readLines(bob);
-    check(lines.equals(List.of("alice 1", "bob 1", "bob 2")), "The file has the wrong content.");
+    checks.safety(
+        lines.equals(List.of("alice 1", "bob 1", "bob 2")), "The file has the wrong content.");
     return new DemoResult(
         "Bob waited "
             + Quantities.duration(waitedNanos)
@@ -104,7 +105,7 @@ public final class LockDemo {
             lateWrite,
             "lines",
             lines),
-        failures);
+        checks.failures());
   }
 
   private static List<String> readLines(LeaseFs client) throws IOException {
@@ -158,12 +159,6 @@ public final class LockDemo {
     if (new ProcessBuilder("sh", "-c", "kill -" + signal + " " + process.pid()).start().waitFor()
         != 0) {
       throw new IOException("cannot send SIG" + signal + " to the lock holder");
-    }
-  }
-
-  private void check(boolean holds, String failure) {
-    if (!holds) {
-      failures.add(failure);
     }
   }
 }

@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -28,7 +27,7 @@ public final class MasterDemo {
 
   private final DemoStage stage;
   private final LeaseFs client;
-  private final List<String> failures = new CopyOnWriteArrayList<>();
+  private final Checks checks = new Checks();
   private volatile boolean stopping;
 
   public MasterDemo(DemoStage stage) {
@@ -53,7 +52,7 @@ public final class MasterDemo {
       stopping = true;
       records = writers.stop();
     }
-    failures.addAll(writers.failures());
+    writers.reportTo(checks);
     List<Long> directories = created.join();
     List<Evidence.Found> found = new ArrayList<>();
     new ReadBack(client).records(FILE, found);
@@ -84,7 +83,7 @@ public final class MasterDemo {
                   .get(lock.name())
                   .filter(now -> now.token() == lock.token())
                   .isPresent();
-      require(held, "the lock was lost");
+      checks.speed(held, "the lock was lost");
       stage.say("A lock from before the kill is " + (held ? "still held." : "lost."));
       return killed;
     }
@@ -102,7 +101,7 @@ public final class MasterDemo {
         LockSupport.parkNanos(2 * REST.toNanos());
       }
     } catch (LeaseFsException e) {
-      failures.add("mkdir failed: " + e.getMessage());
+      checks.clientFailed("mkdir failed", e);
     }
     return times;
   }
@@ -126,11 +125,11 @@ public final class MasterDemo {
             .max()
             .orElseThrow();
     long metadataGap = longestGapMillis(directories, killed);
-    require(lost == 0, lost + " acknowledged changes were lost");
-    require(check.doubled() == 0, check.doubled() + " records were doubled");
-    require(check.outOfOrder() + check.strange() == 0, "records are out of order or corrupt");
-    require(writeGap < WRITE_GAP_MILLIS, "writes paused for " + writeGap + " ms");
-    require(
+    checks.safety(lost == 0, lost + " acknowledged changes were lost");
+    checks.safety(check.doubled() == 0, check.doubled() + " records were doubled");
+    checks.safety(check.outOfOrder() + check.strange() == 0, "records are out of order or corrupt");
+    checks.speed(writeGap < WRITE_GAP_MILLIS, "writes paused for " + writeGap + " ms");
+    checks.speed(
         metadataGap < METADATA_GAP_MILLIS, "metadata changes paused for " + metadataGap + " ms");
     return new DemoResult(
         String.format(
@@ -157,12 +156,12 @@ public final class MasterDemo {
             writeGap,
             "metadataGapMillis",
             metadataGap),
-        List.copyOf(failures));
+        checks.failures());
   }
 
   /** The longest time between two acknowledgements that ends after the kill. */
   private long longestGapMillis(List<Long> times, long killed) {
-    require(
+    checks.speed(
         !times.isEmpty() && times.getFirst() < killed && times.getLast() > killed,
         "a client was not active both before and after the kill");
     long longest = 0;
@@ -172,11 +171,5 @@ public final class MasterDemo {
       }
     }
     return TimeUnit.NANOSECONDS.toMillis(longest);
-  }
-
-  private void require(boolean holds, String otherwise) {
-    if (!holds) {
-      failures.add(otherwise);
-    }
   }
 }

@@ -4,7 +4,6 @@ import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.EventKind;
 import io.leasefs.tools.demo.Evidence.Acknowledged;
 import io.leasefs.tools.demo.Evidence.Facts;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -28,7 +27,6 @@ import java.util.TreeSet;
  * @param lateRefusals mutations that the old primary refused after the fault because its lease had
  *     expired
  * @param differing chunks whose replicas differ
- * @param failures one line for each failed check; empty if the demo passed
  */
 public record Verdict(
     long acknowledged,
@@ -43,12 +41,11 @@ public record Verdict(
     long appendGapLimitMillis,
     long lateRefusals,
     List<String> differing,
-    List<String> failures) {
+    Failures failures) {
   private static final long MILLION = 1_000_000;
 
   public Verdict {
     differing = List.copyOf(differing);
-    failures = List.copyOf(failures);
   }
 
   public boolean passed() {
@@ -71,39 +68,34 @@ public record Verdict(
     long appendGap = gap(evidence.acknowledged(), facts, false);
     List<String> differing = RecordCheck.differing(evidence.copies());
 
-    List<String> failures = new ArrayList<>();
-    failIf(failures, records.lost() > 0, records.lost() + " acknowledged records are lost");
-    failIf(
-        failures,
-        records.doubled() > 0,
+    Checks checks = new Checks();
+    checks.safety(records.lost() == 0, records.lost() + " acknowledged records are lost");
+    checks.safety(
+        records.doubled() == 0,
         records.doubled() + " records are in the file more often than they may be");
-    failIf(failures, records.outOfOrder() > 0, records.outOfOrder() + " records are out of order");
-    failIf(failures, overlap > 0, "two primaries for " + overlap / MILLION + " ms");
-    failIf(
-        failures,
-        leases.earlyGrants() > 0,
+    checks.safety(records.outOfOrder() == 0, records.outOfOrder() + " records are out of order");
+    checks.safety(overlap <= 0, "two primaries for " + overlap / MILLION + " ms");
+    checks.safety(
+        leases.earlyGrants() == 0,
         leases.earlyGrants() + " grants came before the old holder's end");
-    failIf(failures, !differing.isEmpty(), "replicas differ: " + String.join(", ", differing));
-    failIf(failures, evidence.acknowledged().isEmpty(), "nothing was acknowledged");
-    failIf(
-        failures,
-        records.strange() > 0,
+    checks.safety(differing.isEmpty(), "replicas differ: " + String.join(", ", differing));
+    checks.safety(!evidence.acknowledged().isEmpty(), "nothing was acknowledged");
+    checks.safety(
+        records.strange() == 0,
         records.strange() + " records in the file are none that a client can have sent");
     List<String> uncompared = RecordCheck.uncompared(evidence.acknowledged(), evidence.copies());
-    failIf(
-        failures,
-        !uncompared.isEmpty(),
+    checks.safety(
+        uncompared.isEmpty(),
         "fewer than two replicas were compared of " + String.join(", ", uncompared));
-    boolean held =
-        tenures.stream().filter(t -> t.grantedNanos() <= facts.hitAtNanos()).anyMatch(Tenure::held);
-    failIf(failures, !held, "the primary before the hit has no records of its own");
-    failIf(
-        failures,
-        bounds.newPrimary()
-            && tenures.stream().noneMatch(t -> t.held() && t.grantedNanos() > facts.hitAtNanos()),
-        "the chunk has no second primary in the records");
-    judgeGap(failures, "the chunk", gap, bounds.gapNanos());
-    judgeGap(failures, "appends", appendGap, bounds.appendGapNanos());
+    checks.safety(
+        tenures.stream().anyMatch(t -> t.held() && t.grantedNanos() <= facts.hitAtNanos()),
+        "the primary before the hit has no records of its own");
+    boolean primaryAsExpected =
+        !bounds.newPrimary()
+            || tenures.stream().anyMatch(t -> t.held() && t.grantedNanos() > facts.hitAtNanos());
+    checks.speed(primaryAsExpected, "the chunk has no second primary in the records");
+    checkGap(checks, "the chunk", gap, bounds.gapNanos());
+    checkGap(checks, "appends", appendGap, bounds.appendGapNanos());
     return new Verdict(
         evidence.acknowledged().size(),
         records.lost(),
@@ -117,7 +109,7 @@ public record Verdict(
         bounds.appendGapNanos() / MILLION,
         evidence.events().stream().filter(e -> isLateRefusal(e, facts)).count(),
         differing,
-        failures);
+        checks.failures());
   }
 
   /**
@@ -159,17 +151,10 @@ public record Verdict(
         && event.monotonicNanos() >= facts.hitAtNanos();
   }
 
-  private static void judgeGap(List<String> failures, String what, long gap, long limit) {
-    failIf(failures, gap < 0, what + ": nothing was acknowledged again");
-    failIf(
-        failures,
-        gap > limit,
+  private static void checkGap(Checks checks, String what, long gap, long limit) {
+    checks.speed(gap >= 0, what + ": nothing was acknowledged again");
+    checks.speed(
+        gap <= limit,
         what + ": a gap of " + gap / MILLION + " ms, more than " + limit / MILLION + " ms");
-  }
-
-  private static void failIf(List<String> failures, boolean failed, String why) {
-    if (failed) {
-      failures.add(why);
-    }
   }
 }

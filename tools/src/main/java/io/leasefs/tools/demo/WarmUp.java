@@ -85,7 +85,11 @@ final class WarmUp {
       ServerId primary = before.members().getFirst().server();
       LeaseFs.join(client.admin().drain(primary, false));
       awaitRecords(writers, before.version());
-      TimeUnit.SECONDS.sleep(1); // lets the drain start copying the replica
+      // A drain pauses writes twice: for the handover, and when the replacement replica joins.
+      await(
+          () ->
+              chunk().configuration().members().stream()
+                  .noneMatch(m -> m.server().equals(primary)));
       LeaseFs.join(client.admin().drain(primary, true));
     }
   }

@@ -38,7 +38,7 @@ final class Writers {
   private final List<Acknowledged> acknowledged = Collections.synchronizedList(new ArrayList<>());
   private final List<Refused> refused = Collections.synchronizedList(new ArrayList<>());
   private final List<Unanswered> unanswered = Collections.synchronizedList(new ArrayList<>());
-  private final List<String> failures = Collections.synchronizedList(new ArrayList<>());
+  private final Checks checks = new Checks();
   private final boolean replacesFailed;
   private final long restNanos;
   private final AtomicInteger nextClient;
@@ -78,7 +78,7 @@ final class Writers {
     while (replacesFailed && stopping.getCount() > 0) {
       int next = nextClient.getAndIncrement();
       if (next > MAX_CLIENT) {
-        failures.add(file + ": more than " + MAX_CLIENT + " clients have failed");
+        checks.speed(false, file + ": more than " + MAX_CLIENT + " clients have failed");
         return;
       }
       run(config, next, writesOn);
@@ -113,9 +113,9 @@ final class Writers {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      failures.add(file + ", client " + client + ": interrupted");
+      checks.speed(false, file + ", client " + client + ": interrupted");
     } catch (LeaseFsException e) {
-      failures.add(file + ", client " + client + ": " + e.getMessage());
+      checks.clientFailed(file + ", client " + client, e);
     }
   }
 
@@ -177,7 +177,7 @@ final class Writers {
     for (Thread thread : threads) {
       thread.join(JOIN_MILLIS);
       if (thread.isAlive()) {
-        failures.add(thread.getName() + " does not end");
+        checks.speed(false, thread.getName() + " does not end");
         thread.interrupt();
       }
     }
@@ -194,6 +194,10 @@ final class Writers {
   }
 
   List<String> failures() {
-    return List.copyOf(failures);
+    return checks.failures().all();
+  }
+
+  void reportTo(Checks other) {
+    other.addAll(checks.failures());
   }
 }

@@ -3,6 +3,7 @@ package io.leasefs.tools.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.tools.demo.Failures;
 import io.leasefs.tools.demo.Verdict;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,7 +19,8 @@ class TtlTableTest {
       """;
 
   private static Verdict verdict(List<String> failures) {
-    return new Verdict(100, 0, 0, 0, 0, 0, 3205, 310, 3901, 3901, 0, List.of(), failures);
+    return new Verdict(
+        100, 0, 0, 0, 0, 0, 3205, 310, 3901, 3901, 0, List.of(), new Failures(failures, List.of()));
   }
 
   @Test

@@ -109,14 +109,14 @@ class VerdictTest {
   private void failsWith(String why) {
     Verdict verdict = Verdict.of(evidence());
     assertThat(verdict.passed()).isFalse();
-    assertThat(verdict.failures()).anySatisfy(line -> assertThat(line).contains(why));
+    assertThat(verdict.failures().all()).anySatisfy(line -> assertThat(line).contains(why));
   }
 
   @Test
   void goodFailoverIsPassedWithItsGap() {
     goodFailover();
     Verdict verdict = Verdict.of(evidence());
-    assertThat(verdict.failures()).isEmpty();
+    assertThat(verdict.failures().all()).isEmpty();
     assertThat(verdict.gapMillis()).isEqualTo(3166);
     assertThat(verdict.appendGapMillis()).isEqualTo(1000);
     assertThat(verdict.acknowledged()).isEqualTo(8);
@@ -131,6 +131,9 @@ class VerdictTest {
                 ? acknowledged(a.file(), a.number(), NEXT, 1, a.atNanos() + 2 * SECOND)
                 : a);
     failsWith("appends: a gap of 2700 ms, more than 1300 ms");
+    assertThat(Verdict.of(evidence()).failures().describe())
+        .startsWith("safety  PASS\nspeed   FAIL\n  appends: a gap")
+        .contains("The data is safe", "busy machine");
   }
 
   @Test
@@ -138,6 +141,8 @@ class VerdictTest {
     goodFailover();
     found.remove(2);
     failsWith("lost");
+    assertThat(Verdict.of(evidence()).failures().describe())
+        .isEqualTo("safety  FAIL\n  1 acknowledged records are lost\nspeed   PASS");
     assertThat(Verdict.of(evidence()).lost()).isEqualTo(1);
   }
 
@@ -227,7 +232,7 @@ class VerdictTest {
             false);
     Verdict verdict =
         Verdict.of(new Evidence(lenient, acknowledged, refused, found, copies, events));
-    assertThat(verdict.failures()).anyMatch(line -> line.contains("a gap of"));
+    assertThat(verdict.failures().all()).anyMatch(line -> line.contains("a gap of"));
   }
 
   @Test
