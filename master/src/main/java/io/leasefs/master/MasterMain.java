@@ -86,27 +86,13 @@ public final class MasterMain {
     Config config = process.config();
     MasterConfig mine = MasterConfig.of(config);
     Path data = config.get(ServerKeys.DATA);
-    Path logDirectory = data.resolve("log");
-    RatisSettings raft = ratis(config, mine, logDirectory).withTls(process.tls());
-    List<String> hosts = new ArrayList<>(Advertised.hosts(config, MasterConfig.LISTEN));
-    mine.peers().map(peers -> peers.get(mine.self())).ifPresent(own -> hosts.add(own.host()));
-    process.checkTls(mine.self(), List.of(config.get(MasterConfig.LISTEN), raft.listen()), hosts);
-    DataDirectory folder =
-        DataDirectory.open(data, "master", mine.self().name(), config.find(ServerKeys.CLUSTER_ID));
-    process.onStop("folder", folder);
-
-    Optional<Path> backup = config.find(MasterConfig.RESTORE).map(Path::of);
-    if (backup.isPresent()) {
-      Backups.restore(backup.get(), mine.self(), logDirectory);
-    }
-    checkLogExists(folder, raft);
-    RatisOperationLog.cutTornTail(raft);
+    RatisSettings raft = ratis(config, mine, data.resolve("log")).withTls(process.tls());
+    DataDirectory directory = openDirectory(process, mine, raft);
     // Used only if this master becomes the first leader of a new cluster.
-    String proposedCluster = folder.cluster().orElseGet(DataDirectory::newClusterId);
+    String proposedCluster = directory.cluster().orElseGet(DataDirectory::newClusterId);
 
     Clock clock = ServerKeys.clock(config, SystemClock.grantor());
     EventLines lines = new EventLines(new LocalDisk(data).open(EVENTS, true));
-    List<ClusterEvent> earlier = lines.recent();
 
     ReplicatedState state = new ReplicatedState();
     process.startAudit(data);
@@ -118,6 +104,58 @@ public final class MasterMain {
     RatisOperationLog log = RatisOperationLog.open(raft, state, process::halt);
     process.onStop("log", log);
     MasterGroup group = log.group();
+    EventLog events = eventLog(mine, clock, lines, group);
+    SerialThread control = new SerialThread("control");
+    Master master =
+        master(process, settings(mine, proposedCluster), clock, control, log, state, events);
+
+    Endpoints endpoints = listen(process, master, group);
+    AdminServer admin =
+        process.startAdmin(
+            Advertised.hosts(config, MasterConfig.LISTEN), () -> health(master, cluster.get()));
+    registerMetrics(process, master, state, control);
+    admin.beforeScrape(
+        new ClusterMetrics(process.metrics(), master.operators(Endpoints::internal))::refresh);
+    process.monitor(new EventMetrics(process.metrics(), events)::update);
+    installPlugins(process, mine, master, group, admin, clock);
+    group.advertise(endpoints, admin.address());
+    group.bindMetrics(process.metrics());
+    process.onStop("leadership", group::resign);
+    awaitUntil(
+        () -> group.isWaitingToBeAdded() || (isServed(master.role()) && !cluster.get().isEmpty()));
+    if (directory.cluster().isEmpty() && isServed(master.role()) && !cluster.get().isEmpty()) {
+      directory.joinCluster(cluster.get());
+    }
+    process.ready(facts(mine, cluster.get(), endpoints, admin.address()));
+  }
+
+  /** Checks the certificate, locks the data directory and makes its log ready to open. */
+  private static DataDirectory openDirectory(
+      ServerProcess process, MasterConfig mine, RatisSettings raft) throws IOException {
+    Config config = process.config();
+    List<String> hosts = new ArrayList<>(Advertised.hosts(config, MasterConfig.LISTEN));
+    mine.peers().map(peers -> peers.get(mine.self())).ifPresent(own -> hosts.add(own.host()));
+    process.checkTls(mine.self(), List.of(config.get(MasterConfig.LISTEN), raft.listen()), hosts);
+    DataDirectory directory =
+        DataDirectory.open(
+            config.get(ServerKeys.DATA),
+            "master",
+            mine.self().name(),
+            config.find(ServerKeys.CLUSTER_ID));
+    process.onStop("directory", directory);
+
+    Optional<Path> backup = config.find(MasterConfig.RESTORE).map(Path::of);
+    if (backup.isPresent()) {
+      Backups.restore(backup.get(), mine.self(), raft.folder());
+    }
+    checkLogExists(directory, raft);
+    RatisOperationLog.cutTornTail(raft);
+    return directory;
+  }
+
+  private static EventLog eventLog(
+      MasterConfig mine, Clock clock, EventLines lines, MasterGroup group) throws IOException {
+    List<ClusterEvent> earlier = lines.recent();
     Consumer<ClusterEvent> eventWriter = lines.andThen(new ReassignmentLog(earlier));
     EventLog events =
         new EventLog(
@@ -127,45 +165,58 @@ public final class MasterMain {
             EventLog.DEFAULT_CAPACITY,
             event -> group.watchWrite(() -> eventWriter.accept(event)));
     events.restore(earlier);
+    return events;
+  }
+
+  private static ControlSettings settings(MasterConfig mine, String proposedCluster) {
+    return new ControlSettings(
+        mine.self(),
+        proposedCluster,
+        version(),
+        mine.terms(),
+        ControlSettings.CLIENT_TTL_NANOS,
+        mine.chunkBytes(),
+        mine.replication(),
+        mine.trashExpiryMillis(),
+        mine.quarantineNanos(),
+        MAX_PENDING);
+  }
+
+  private static Master master(
+      ServerProcess process,
+      ControlSettings settings,
+      Clock clock,
+      SerialThread control,
+      RatisOperationLog log,
+      ReplicatedState state,
+      EventLog events) {
     TimerThread timers = new TimerThread("timers");
     process.onStop("timers", timers);
-    SerialThread control = new SerialThread("control");
     process.onStop("control", control);
-
-    ControlSettings settings =
-        new ControlSettings(
-            mine.self(),
-            proposedCluster,
-            version(),
-            mine.terms(),
-            ControlSettings.CLIENT_TTL_NANOS,
-            mine.chunkBytes(),
-            mine.replication(),
-            mine.trashExpiryMillis(),
-            mine.quarantineNanos(),
-            MAX_PENDING);
     HeapLimit heap =
         HeapLimit.ofThisJvm(() -> state.read(view -> view.inodeCount() + view.chunkCount()));
-    Master master =
-        new Master(
-            settings,
-            clock,
-            control,
-            timers,
-            new SecureRandomSource(),
-            log,
-            state,
-            events,
-            heap::isReached,
-            process
-                .tls()
-                .map(
-                    _ ->
-                        new TokenSigner(
-                            config.get(MasterConfig.TOKEN_TTL).toNanos(),
-                            new SecureRandomSource(),
-                            clock::nanos)));
+    return new Master(
+        settings,
+        clock,
+        control,
+        timers,
+        new SecureRandomSource(),
+        log,
+        state,
+        events,
+        heap::isReached,
+        process
+            .tls()
+            .map(
+                _ ->
+                    new TokenSigner(
+                        process.config().get(MasterConfig.TOKEN_TTL).toNanos(),
+                        new SecureRandomSource(),
+                        clock::nanos)));
+  }
 
+  private static Endpoints listen(ServerProcess process, Master master, MasterGroup group) {
+    Config config = process.config();
     Servers servers = new Servers("master", NETWORK_THREADS);
     process.onStop("listeners", () -> servers.closeGracefully(STOP_NANOS));
     process.instrument(servers);
@@ -179,12 +230,11 @@ public final class MasterMain {
           Optional.of(
               servers.listen(external.get(), service(master, group, Endpoints::external)).port());
     }
-    Endpoints endpoints =
-        Advertised.endpoints(config, MasterConfig.LISTEN, bound.port(), externalPort);
+    return Advertised.endpoints(config, MasterConfig.LISTEN, bound.port(), externalPort);
+  }
 
-    AdminServer admin =
-        process.startAdmin(
-            Advertised.hosts(config, MasterConfig.LISTEN), () -> health(master, cluster.get()));
+  private static void registerMetrics(
+      ServerProcess process, Master master, ReplicatedState state, SerialThread control) {
     LockMetrics.register(process.metrics(), state);
     CacheMetrics.register(process.metrics(), master::cacheStats);
     Gauge.builder("leasefs.master.leading", () -> master.role().leading() ? 1 : 0)
@@ -193,31 +243,28 @@ public final class MasterMain {
         .register(process.metrics());
     Gauge.builder("leasefs.master.control.waiting", control, SerialThread::waiting)
         .register(process.metrics());
+  }
 
-    AdminApi operators = master.operators(Endpoints::internal);
-    admin.beforeScrape(new ClusterMetrics(process.metrics(), operators)::refresh);
-    process.monitor(new EventMetrics(process.metrics(), events)::update);
+  private static void installPlugins(
+      ServerProcess process,
+      MasterConfig mine,
+      Master master,
+      MasterGroup group,
+      AdminServer admin,
+      Clock clock)
+      throws IOException {
     MasterPlugin.Host host =
         new MasterPlugin.Host(
             group.api(Endpoints::internal),
-            operators,
+            master.operators(Endpoints::internal),
             master.clients(Endpoints::internal),
             () -> master.role().leading(),
             clock::wallMillis,
             mine.terms(),
-            config.get(ServerKeys.ALLOW_FAULTS));
+            process.config().get(ServerKeys.ALLOW_FAULTS));
     for (MasterPlugin plugin : ServiceLoader.load(MasterPlugin.class)) {
       process.onStop("admin pages", plugin.install(admin, host));
     }
-    group.advertise(endpoints, admin.address());
-    group.bindMetrics(process.metrics());
-    process.onStop("leadership", group::resign);
-    awaitUntil(
-        () -> group.isWaitingToBeAdded() || (isServed(master.role()) && !cluster.get().isEmpty()));
-    if (folder.cluster().isEmpty() && isServed(master.role()) && !cluster.get().isEmpty()) {
-      folder.joinCluster(cluster.get());
-    }
-    process.ready(facts(mine, cluster.get(), endpoints, admin.address()));
   }
 
   /** Waits a limited time, so that a master that reports ready normally has a leader. */

@@ -66,6 +66,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<StatusRequest, ClusterStatus> STATUS =
       TABLE.add(
           AdminServiceGrpc.getStatusMethod(),
+          Access.CLIENTS,
           (admin, request) -> admin.status(),
           MasterCodec::toProto,
           MasterCodec::toModel);
@@ -78,6 +79,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<NodesRequest, List<NodeStatus>> NODES =
       TABLE.add(
           AdminServiceGrpc.getNodesMethod(),
+          Access.CLIENTS,
           (admin, request) -> admin.nodes(),
           nodes ->
               NodesResponse.newBuilder().addAllNodes(each(nodes, MasterCodec::toProto)).build(),
@@ -91,6 +93,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<DrainRequest, Void> DRAIN =
       TABLE.add(
           AdminServiceGrpc.getDrainMethod(),
+          Access.ADMINS.withAudit(),
           (admin, request) -> admin.drain(new ServerId(request.getServer()), request.getUndo()),
           MethodTable::done,
           MethodTable::nothing);
@@ -104,6 +107,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<RemoveNodeRequest, Void> REMOVE_NODE =
       TABLE.add(
           AdminServiceGrpc.getRemoveNodeMethod(),
+          Access.ADMINS.withAudit(),
           (admin, request) -> admin.removeNode(new ServerId(request.getServer())),
           MethodTable::done,
           MethodTable::nothing);
@@ -128,6 +132,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<LeasesRequest, List<LeaseStatus>> LEASES =
       TABLE.add(
           AdminServiceGrpc.getLeasesMethod(),
+          Access.ADMINS,
           (admin, request) -> {
             Optional<ServerId> server =
                 request.hasServer()
@@ -150,6 +155,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<MoveLeaseRequest, Void> MOVE_LEASE =
       TABLE.add(
           AdminServiceGrpc.getMoveLeaseMethod(),
+          Access.ADMINS.withAudit(),
           (admin, request) ->
               admin.moveLease(
                   new ChunkHandle(request.getChunk()),
@@ -170,6 +176,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<ChunkRequest, ChunkStatus> CHUNK =
       TABLE.add(
           AdminServiceGrpc.getChunkMethod(),
+          Access.ADMINS,
           (admin, request) -> admin.chunk(new ChunkHandle(request.getChunk())),
           MasterCodec::toProto,
           MasterCodec::toModel);
@@ -182,6 +189,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<WhyRequest, List<Wait>> WHY =
       TABLE.add(
           AdminServiceGrpc.getWhyMethod(),
+          Access.ADMINS,
           (admin, request) -> admin.why(new ChunkHandle(request.getChunk())),
           waits -> WhyResponse.newBuilder().addAllWaits(each(waits, MasterCodec::toProto)).build(),
           response -> each(response.getWaitsList(), MasterCodec::toModel));
@@ -194,6 +202,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<EventsRequest, List<ClusterEvent>> EVENTS =
       TABLE.add(
           AdminServiceGrpc.getEventsMethod(),
+          Access.ADMINS,
           (admin, request) ->
               admin.events(request.getAfter(), request.getLimit(), request.getWaitNanos()),
           events ->
@@ -211,6 +220,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<CheckRequest, List<Finding>> CHECK =
       TABLE.add(
           AdminServiceGrpc.getCheckMethod(),
+          Access.ADMINS,
           (admin, request) ->
               admin.check(new FilePath(request.getPath()), request.getAfter(), request.getLimit()),
           findings ->
@@ -229,6 +239,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<RaiseGenerationRequest, Integer> RAISE_GENERATION =
       TABLE.add(
           AdminServiceGrpc.getRaiseGenerationMethod(),
+          Access.ADMINS.withAudit(),
           (admin, request) -> admin.raiseGeneration(),
           generation -> RaiseGenerationResponse.newBuilder().setGeneration(generation).build(),
           RaiseGenerationResponse::getGeneration);
@@ -241,6 +252,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<QuarantinedRequest, List<QuarantinedCopy>> QUARANTINED =
       TABLE.add(
           AdminServiceGrpc.getQuarantinedMethod(),
+          Access.ADMINS,
           (admin, request) ->
               admin.quarantined(
                   request.getAfterServer().isEmpty()
@@ -268,6 +280,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<DeleteQuarantinedRequest, Void> DELETE_QUARANTINED =
       TABLE.add(
           AdminServiceGrpc.getDeleteQuarantinedMethod(),
+          Access.ADMINS.withAudit(),
           (admin, request) ->
               admin.deleteQuarantined(
                   new AdminApi.CopyName(
@@ -290,6 +303,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<CacheHoldersRequest, List<Caching.Holder>> CACHE_HOLDERS =
       TABLE.add(
           AdminServiceGrpc.getCacheHoldersMethod(),
+          Access.ADMINS,
           (admin, request) -> admin.cacheHolders(new FilePath(request.getPath())),
           holders ->
               CacheHoldersResponse.newBuilder()
@@ -306,6 +320,7 @@ public interface AdminRpcs extends AdminApi {
   Rpc<RebalanceRequest, Rebalance.Report> REBALANCE =
       TABLE.add(
           AdminServiceGrpc.getRebalanceMethod(),
+          Access.ADMINS.withAudit(),
           (admin, request) -> admin.rebalance(RebalanceCodec.toModel(request)),
           RebalanceCodec::toProto,
           RebalanceCodec::toModel);

@@ -42,6 +42,7 @@ public interface ChunkRpcs extends ChunkApi {
   Rpc<SyncRequest, Void> SYNC =
       TABLE.add(
           ChunkServiceGrpc.getSyncMethod(),
+          Access.CLIENTS,
           (chunks, request) ->
               chunks.sync(
                   new ChunkHandle(request.getChunk()),
@@ -66,6 +67,7 @@ public interface ChunkRpcs extends ChunkApi {
   Rpc<InspectRequest, ReplicaStatus> INSPECT =
       TABLE.add(
           ChunkServiceGrpc.getInspectMethod(),
+          Access.CLIENTS,
           (chunks, request) ->
               chunks.inspect(new ChunkHandle(request.getChunk()), request.getVerify()),
           ChunkCodec::toProto,
@@ -86,6 +88,7 @@ public interface ChunkRpcs extends ChunkApi {
   Rpc<EventsRequest, List<ClusterEvent>> SERVER_EVENTS =
       TABLE.add(
           ChunkServiceGrpc.getServerEventsMethod(),
+          Access.ADMINS,
           (chunks, request) -> chunks.events(request.getAfter(), request.getLimit()),
           events ->
               EventsResponse.newBuilder().addAllEvents(each(events, ProtoCodec::toProto)).build(),
@@ -100,6 +103,7 @@ public interface ChunkRpcs extends ChunkApi {
   Rpc<FaultRequest, List<String>> FAULT =
       TABLE.add(
           ChunkServiceGrpc.getFaultMethod(),
+          Access.ADMINS.withAudit(),
           (chunks, request) ->
               chunks.fault(request.getCommand(), List.copyOf(request.getArgumentsList())),
           on -> FaultResponse.newBuilder().addAllOn(on).build(),
@@ -114,6 +118,7 @@ public interface ChunkRpcs extends ChunkApi {
   Rpc<StoreChunksRequest, Void> STORE_CHUNKS =
       TABLE.add(
           ChunkServiceGrpc.getStoreChunksMethod(),
+          Access.CLIENTS,
           (chunks, request) ->
               chunks.storeChunks(
                   new DiskId(request.getDisk()),

@@ -20,6 +20,7 @@ public interface ClusterRpcs extends ClusterApi {
   Rpc<RegisterRequest, Registration.Response> REGISTER =
       TABLE.add(
           ClusterServiceGrpc.getRegisterMethod(),
+          Access.CHUNKSERVERS.withAudit(),
           (cluster, request) -> {
             Caller.checkSender(request.getServer());
             return cluster.register(ClusterCodec.toModel(request));

@@ -27,6 +27,7 @@ public final class IdentityRpcs implements IdentityApi {
   private static final MethodTable.Rpc<WhoAmIRequest, Optional<Identity>> WHO_AM_I =
       TABLE.add(
           IdentityServiceGrpc.getWhoAmIMethod(),
+          Access.EVERYONE,
           (api, request) -> api.whoAmI(),
           caller -> {
             WhoAmIResponse.Builder response = WhoAmIResponse.newBuilder();
@@ -43,6 +44,7 @@ public final class IdentityRpcs implements IdentityApi {
   private static final MethodTable.Rpc<SetRevokedRequest, Void> SET_REVOKED =
       TABLE.add(
           IdentityServiceGrpc.getSetRevokedMethod(),
+          Access.ADMINS.withAudit(),
           (api, request) -> api.setRevoked(request.getName(), request.getRevoked()),
           done -> SetRevokedResponse.getDefaultInstance(),
           MethodTable::nothing);
@@ -56,6 +58,7 @@ public final class IdentityRpcs implements IdentityApi {
   private static final MethodTable.Rpc<ListRevokedRequest, RevocationList> LIST_REVOKED =
       TABLE.add(
           IdentityServiceGrpc.getListRevokedMethod(),
+          Access.ADMINS_AND_SERVERS,
           (api, request) -> api.revoked(request.getKnownVersion()),
           IdentityCodec::toProto,
           IdentityCodec::toModel);

@@ -31,6 +31,7 @@ public interface LockRpcs extends LockApi {
   Rpc<OpenLockSessionRequest, SessionId> OPEN_SESSION =
       TABLE.add(
           LockServiceGrpc.getOpenLockSessionMethod(),
+          Access.CLIENTS,
           (locks, request) ->
               locks.openLockSession(
                   request.getOwner(), request.getTtlNanos(), request.getDetached()),
@@ -46,6 +47,7 @@ public interface LockRpcs extends LockApi {
   Rpc<LockSessionProto, List<Long>> RENEW_SESSION =
       TABLE.add(
           LockServiceGrpc.getRenewLockSessionMethod(),
+          Access.CLIENTS,
           (locks, request) -> locks.renewLockSession(LockCodec.toModel(request)),
           revoked -> RenewLockSessionResponse.newBuilder().addAllRevoked(revoked).build(),
           RenewLockSessionResponse::getRevokedList);
@@ -58,6 +60,7 @@ public interface LockRpcs extends LockApi {
   Rpc<LockSessionProto, Void> CLOSE_SESSION =
       TABLE.add(
           LockServiceGrpc.getCloseLockSessionMethod(),
+          Access.CLIENTS,
           (locks, request) -> locks.closeLockSession(LockCodec.toModel(request)),
           LockCodec::done,
           MethodTable::nothing);
@@ -70,6 +73,7 @@ public interface LockRpcs extends LockApi {
   Rpc<AcquireLockRequest, Long> ACQUIRE =
       TABLE.add(
           LockServiceGrpc.getAcquireLockMethod(),
+          Access.CLIENTS,
           (locks, request) ->
               locks.acquireLock(LockCodec.toModel(request.getRequest()), request.getWaitNanos()),
           token -> AcquireLockResponse.newBuilder().setToken(token).build(),
@@ -89,6 +93,7 @@ public interface LockRpcs extends LockApi {
   Rpc<ReleaseLockRequest, Void> RELEASE =
       TABLE.add(
           LockServiceGrpc.getReleaseLockMethod(),
+          Access.CLIENTS,
           (locks, request) ->
               locks.releaseLock(request.getName(), LockCodec.toModel(request.getClaim())),
           LockCodec::done,
@@ -102,6 +107,7 @@ public interface LockRpcs extends LockApi {
   Rpc<RevokeLockRequest, Void> REVOKE =
       TABLE.add(
           LockServiceGrpc.getRevokeLockMethod(),
+          Access.CLIENTS.withAudit(),
           (locks, request) -> locks.revokeLock(request.getName(), request.getToken()),
           LockCodec::done,
           MethodTable::nothing);
@@ -114,6 +120,7 @@ public interface LockRpcs extends LockApi {
   Rpc<GetLockRequest, Optional<LockStatus>> GET =
       TABLE.add(
           LockServiceGrpc.getGetLockMethod(),
+          Access.CLIENTS,
           (locks, request) ->
               locks.getLock(request.getName(), request.getKnownToken(), request.getWaitNanos()),
           LockCodec::toProto,
@@ -135,6 +142,7 @@ public interface LockRpcs extends LockApi {
   Rpc<ListLocksRequest, List<LockStatus>> LIST =
       TABLE.add(
           LockServiceGrpc.getListLocksMethod(),
+          Access.CLIENTS,
           (locks, request) -> locks.listLocks(request.getAfter(), request.getLimit()),
           page ->
               ListLocksResponse.newBuilder()

@@ -89,6 +89,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<GreetRequest, Greeting> GREET =
       TABLE.add(
           MasterServiceGrpc.getGreetMethod(),
+          Access.CLIENTS,
           (master, request) -> master.greet(ProtoCodec.toModel(request.getClient())),
           MasterCodec::toProto,
           MasterCodec::toModel);
@@ -102,6 +103,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<CreateRequest, OpenFile> CREATE =
       TABLE.add(
           MasterServiceGrpc.getCreateMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.create(ProtoCodec.toModel(request.getId()), MasterCodec.toModel(request)),
           MasterCodec::toProto,
@@ -115,6 +117,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<ReserveChunksRequest, SmallFiles.Reservation> RESERVE_CHUNKS =
       TABLE.add(
           MasterServiceGrpc.getReserveChunksMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.reserveChunks(
                   ProtoCodec.toModel(request.getId()),
@@ -140,6 +143,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<WriteFilesRequest, SmallFiles.BatchResult> WRITE_FILES =
       TABLE.add(
           MasterServiceGrpc.getWriteFilesMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.writeFiles(
                   ProtoCodec.toModel(request.getId()), SmallFilesCodec.toModel(request.getBatch())),
@@ -160,6 +164,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<OpenForWriteRequest, OpenFile> OPEN_FOR_WRITE =
       TABLE.add(
           MasterServiceGrpc.getOpenForWriteMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) -> {
             RequestId id = ProtoCodec.toModel(request.getId());
             FilePath path = new FilePath(request.getPath());
@@ -193,6 +198,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<AddChunkRequest, AddedChunk> ADD_CHUNK =
       TABLE.add(
           MasterServiceGrpc.getAddChunkMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.addChunk(
                   ProtoCodec.toModel(request.getId()),
@@ -217,6 +223,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<CloseRequest, FileStatus> CLOSE =
       TABLE.add(
           MasterServiceGrpc.getCloseMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.close(
                   ProtoCodec.toModel(request.getId()),
@@ -265,6 +272,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<LayoutRequest, FileLayout> LAYOUT =
       TABLE.add(
           MasterServiceGrpc.getLayoutMethod(),
+          Access.CLIENTS,
           (master, request) ->
               request.hasPath()
                   ? master.layout(
@@ -282,6 +290,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<ChunkLayoutRequest, ChunkLayout> CHUNK_LAYOUT =
       TABLE.add(
           MasterServiceGrpc.getChunkLayoutMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.chunkLayout(
                   new ChunkHandle(request.getChunk()),
@@ -306,6 +315,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<ChunkTokenRequest, ChunkTokens.Token> GET_CHUNK_TOKEN =
       TABLE.add(
           MasterServiceGrpc.getGetChunkTokenMethod(),
+          Access.CLIENTS,
           (master, request) -> master.chunkToken(TokenCodec.toModel(request)),
           TokenCodec::toProto,
           TokenCodec::toModel);
@@ -318,6 +328,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<ReportSilentRequest, Void> REPORT_SILENT =
       TABLE.add(
           MasterServiceGrpc.getReportSilentMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.reportSilent(
                   new ChunkHandle(request.getChunk()),
@@ -341,6 +352,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<ReportDamagedRequest, Void> REPORT_DAMAGED =
       TABLE.add(
           MasterServiceGrpc.getReportDamagedMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.reportDamaged(
                   new ChunkHandle(request.getChunk()),
@@ -363,6 +375,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<RenewRequest, Long> RENEW =
       TABLE.add(
           MasterServiceGrpc.getRenewMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.renew(
                   ProtoCodec.toModel(request.getClient()), new SessionId(request.getSession())),
@@ -382,6 +395,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<StatRequest, FileStatus> STAT =
       TABLE.add(
           MasterServiceGrpc.getStatMethod(),
+          Access.CLIENTS,
           (master, request) -> master.stat(new FilePath(request.getPath())),
           ProtoCodec::toProto,
           ProtoCodec::toModel);
@@ -394,6 +408,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<ListRequest, List<FileStatus>> LIST =
       TABLE.add(
           MasterServiceGrpc.getListMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.list(new FilePath(request.getPath()), request.getAfter(), request.getLimit()),
           entries ->
@@ -410,6 +425,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<MkdirRequest, FileStatus> MKDIR =
       TABLE.add(
           MasterServiceGrpc.getMkdirMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.mkdir(
                   ProtoCodec.toModel(request.getId()),
@@ -435,6 +451,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<RenameRequest, FileStatus> RENAME =
       TABLE.add(
           MasterServiceGrpc.getRenameMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.rename(
                   ProtoCodec.toModel(request.getId()),
@@ -460,6 +477,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<DeleteRequest, Void> DELETE =
       TABLE.add(
           MasterServiceGrpc.getDeleteMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.delete(
                   ProtoCodec.toModel(request.getId()),
@@ -485,6 +503,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<RestoreRequest, FileStatus> RESTORE =
       TABLE.add(
           MasterServiceGrpc.getRestoreMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.restore(ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
           ProtoCodec::toProto,
@@ -500,6 +519,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<SetAttributesRequest, FileStatus> SET_ATTRIBUTES =
       TABLE.add(
           MasterServiceGrpc.getSetAttributesMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.setAttributes(
                   ProtoCodec.toModel(request.getId()),
@@ -519,6 +539,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<LocateWriteRequest, FileLayout> LOCATE_WRITE =
       TABLE.add(
           MasterServiceGrpc.getLocateWriteMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.locateWrite(
                   new FileId(request.getFile()), request.getOpenNumber(), request.getOffset()),
@@ -539,6 +560,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<TruncateRequest, Void> TRUNCATE =
       TABLE.add(
           MasterServiceGrpc.getTruncateMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.truncate(
                   ProtoCodec.toModel(request.getId()),
@@ -561,6 +583,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<PathChangeRequest, OpenFile> OPEN_EXCLUSIVE =
       TABLE.add(
           MasterServiceGrpc.getOpenExclusiveMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.openExclusive(
                   ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
@@ -577,6 +600,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<GetOpeningRequest, OpenFile> GET_OPENING =
       TABLE.add(
           MasterServiceGrpc.getGetOpeningMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.getOpening(new FileId(request.getFile()), request.getOpenNumber()),
           MasterCodec::toProto,
@@ -592,6 +616,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<PathChangeRequest, Boolean> RECOVER_LEASE =
       TABLE.add(
           MasterServiceGrpc.getRecoverLeaseMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.recoverLease(
                   ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
@@ -608,6 +633,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<StatRequest, Boolean> IS_FILE_CLOSED =
       TABLE.add(
           MasterServiceGrpc.getIsFileClosedMethod(),
+          Access.CLIENTS,
           (master, request) -> master.isFileClosed(new FilePath(request.getPath())),
           closed -> FileClosedResponse.newBuilder().setClosed(closed).build(),
           FileClosedResponse::getClosed);
@@ -620,6 +646,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<ConcatRequest, FileStatus> CONCAT =
       TABLE.add(
           MasterServiceGrpc.getConcatMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.concat(
                   ProtoCodec.toModel(request.getId()),
@@ -643,6 +670,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<MoveRequest, FileStatus> MOVE =
       TABLE.add(
           MasterServiceGrpc.getMoveMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.move(
                   ProtoCodec.toModel(request.getId()),
@@ -668,6 +696,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<ListTrashRequest, TrashPage> LIST_TRASH =
       TABLE.add(
           MasterServiceGrpc.getListTrashMethod(),
+          Access.CLIENTS,
           (master, request) -> master.listTrash(request.getCursor()),
           page ->
               ListTrashResponse.newBuilder()
@@ -686,6 +715,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<TrashRequest, List<Trashed>> TRASH =
       TABLE.add(
           MasterServiceGrpc.getTrashMethod(),
+          Access.CLIENTS,
           (master, request) -> master.trash(),
           entries ->
               TrashResponse.newBuilder().addAllEntries(each(entries, MasterCodec::toProto)).build(),
@@ -699,6 +729,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<EmptyTrashRequest, Integer> EMPTY_TRASH =
       TABLE.add(
           MasterServiceGrpc.getEmptyTrashMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.emptyTrash(ProtoCodec.toModel(request.getId()), request.getOlderThanMillis()),
           count -> EmptyTrashResponse.newBuilder().setCount(count).build(),
@@ -717,6 +748,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<SetOwnerRequest, FileStatus> SET_OWNER =
       TABLE.add(
           MasterServiceGrpc.getSetOwnerMethod(),
+          Access.CLIENTS.withAudit(),
           (master, request) ->
               master.setOwner(
                   ProtoCodec.toModel(request.getId()),
@@ -739,6 +771,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<CheckAccessRequest, Void> CHECK_ACCESS =
       TABLE.add(
           MasterServiceGrpc.getCheckAccessMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.checkAccess(new FilePath(request.getPath()), request.getAccess()),
           MethodTable::done,
@@ -753,6 +786,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<SetQuotaRequest, Void> SET_QUOTA =
       TABLE.add(
           MasterServiceGrpc.getSetQuotaMethod(),
+          Access.ADMINS.withAudit(),
           (master, request) ->
               master.setQuota(
                   ProtoCodec.toModel(request.getId()),
@@ -775,6 +809,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<GetQuotaRequest, QuotaUsage> GET_QUOTA =
       TABLE.add(
           MasterServiceGrpc.getGetQuotaMethod(),
+          Access.CLIENTS,
           (master, request) -> master.quota(new FilePath(request.getPath())),
           usage ->
               QuotaUsageProto.newBuilder()
@@ -796,6 +831,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<UsageRequest, Usage> USAGE =
       TABLE.add(
           MasterServiceGrpc.getUsageMethod(),
+          Access.CLIENTS,
           (master, request) -> master.usage(new FilePath(request.getPath())),
           MasterCodec::toProto,
           MasterCodec::toModel);
@@ -808,6 +844,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<OpenCacheSessionRequest, Caching.Session> OPEN_CACHE_SESSION =
       TABLE.add(
           MasterServiceGrpc.getOpenCacheSessionMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.openCacheSession(
                   ProtoCodec.toModel(request.getClient()),
@@ -831,6 +868,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<RenewCacheSessionRequest, Caching.Renewal> RENEW_CACHE_SESSION =
       TABLE.add(
           MasterServiceGrpc.getRenewCacheSessionMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.renewCacheSession(
                   CachingCodec.toModel(request.getSession()), request.getAcknowledged()),
@@ -852,6 +890,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<CacheSessionProto, Void> CLOSE_CACHE_SESSION =
       TABLE.add(
           MasterServiceGrpc.getCloseCacheSessionMethod(),
+          Access.CLIENTS,
           (master, request) -> master.closeCacheSession(CachingCodec.toModel(request)),
           MethodTable::done,
           MethodTable::nothing);
@@ -864,6 +903,7 @@ public interface MasterRpcs extends MasterApi {
   Rpc<CacheLookupRequest, Caching.Lookup> CACHE_LOOKUP =
       TABLE.add(
           MasterServiceGrpc.getCacheLookupMethod(),
+          Access.CLIENTS,
           (master, request) ->
               master.cacheLookup(
                   CachingCodec.toModel(request.getSession()),

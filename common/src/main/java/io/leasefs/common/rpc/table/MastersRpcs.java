@@ -41,6 +41,7 @@ public final class MastersRpcs implements MastersApi {
   private static final MethodTable.Rpc<ListMastersRequest, List<MasterStatus>> LIST =
       TABLE.add(
           MastersServiceGrpc.getListMastersMethod(),
+          Access.CLIENTS,
           (api, request) -> api.list(),
           masters ->
               ListMastersResponse.newBuilder()
@@ -56,6 +57,7 @@ public final class MastersRpcs implements MastersApi {
   private static final MethodTable.Rpc<AddMasterRequest, Void> ADD =
       TABLE.add(
           MastersServiceGrpc.getAddMasterMethod(),
+          Access.ADMINS.withAudit(),
           (api, request) ->
               api.add(new ServerId(request.getId()), ProtoCodec.toModel(request.getRaftAddress())),
           MethodTable::done,
@@ -75,6 +77,7 @@ public final class MastersRpcs implements MastersApi {
   private static final MethodTable.Rpc<RemoveMasterRequest, Void> REMOVE =
       TABLE.add(
           MastersServiceGrpc.getRemoveMasterMethod(),
+          Access.ADMINS.withAudit(),
           (api, request) -> api.remove(new ServerId(request.getId())),
           MethodTable::done,
           MethodTable::nothing);
@@ -87,6 +90,7 @@ public final class MastersRpcs implements MastersApi {
   private static final MethodTable.Rpc<TransferLeaderRequest, Void> TRANSFER =
       TABLE.add(
           MastersServiceGrpc.getTransferLeaderMethod(),
+          Access.ADMINS.withAudit(),
           (api, request) -> api.transferLeader(new ServerId(request.getId())),
           MethodTable::done,
           MethodTable::nothing);
@@ -99,6 +103,7 @@ public final class MastersRpcs implements MastersApi {
   private static final MethodTable.Rpc<CreateBackupRequest, Backup> CREATE_BACKUP =
       TABLE.add(
           MastersServiceGrpc.getCreateBackupMethod(),
+          Access.ADMINS.withAudit(),
           (api, request) -> api.createBackup(),
           MastersRpcs::toProto,
           MastersRpcs::toModel);
@@ -111,6 +116,7 @@ public final class MastersRpcs implements MastersApi {
   private static final MethodTable.Rpc<ReadBackupRequest, ByteBuffer> READ_BACKUP =
       TABLE.add(
           MastersServiceGrpc.getReadBackupMethod(),
+          Access.ADMINS,
           (api, request) -> api.readBackup(toModel(request.getBackup()), request.getOffset()),
           data ->
               ReadBackupResponse.newBuilder()

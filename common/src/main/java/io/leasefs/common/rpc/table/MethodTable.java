@@ -8,16 +8,19 @@ import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.Methods;
 import io.leasefs.proto.v1.Done;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The unary methods of one gRPC service. An entry says how the server calls the API and how the
- * result is encoded and decoded; the client method next to it builds the request. A new RPC needs
- * only these two declarations. Filled during class initialization and read-only afterwards.
+ * The unary methods of one gRPC service. An entry says who may call it, how the server calls the
+ * API and how the result is encoded and decoded; the client method next to it builds the request. A
+ * new RPC needs only these two declarations. Filled during class initialization and read-only
+ * afterwards.
  *
  * @param <A> the API that the service exposes
  */
@@ -39,6 +42,7 @@ public final class MethodTable<A> {
   private final String service;
   private final boolean cancelsAbandoned;
   private final List<Binding<A>> bindings = new ArrayList<>();
+  private final Map<String, Access> accessByMethod = new HashMap<>();
 
   /**
    * Creates an empty table.
@@ -53,10 +57,12 @@ public final class MethodTable<A> {
 
   <Q, R, T> Rpc<Q, T> add(
       MethodDescriptor<Q, R> method,
+      Access access,
       BiFunction<A, Q, CompletableFuture<T>> serve,
       Function<T, R> encode,
       Function<R, T> decode) {
     String name = Methods.name(method);
+    accessByMethod.put(method.getFullMethodName(), access);
     bindings.add(
         (builder, api, check) ->
             builder.addMethod(
@@ -76,6 +82,11 @@ public final class MethodTable<A> {
                       UnaryReply.send(reply, name, result, encode);
                     })));
     return (calls, request, waitNanos) -> calls.unary(method, request, waitNanos, decode);
+  }
+
+  /** Returns who may call each method, by its full name. */
+  public Map<String, Access> access() {
+    return Map.copyOf(accessByMethod);
   }
 
   /** Binds the server's end of all methods. The caller adds the streaming ones. */

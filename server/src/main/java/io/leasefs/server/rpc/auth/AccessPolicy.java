@@ -1,76 +1,58 @@
 package io.leasefs.server.rpc.auth;
 
 import io.grpc.MethodDescriptor;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.rpc.codec.Methods;
+import io.leasefs.common.rpc.table.Access;
+import io.leasefs.common.rpc.table.AdminRpcs;
+import io.leasefs.common.rpc.table.ChunkRpcs;
+import io.leasefs.common.rpc.table.ClusterRpcs;
+import io.leasefs.common.rpc.table.IdentityRpcs;
+import io.leasefs.common.rpc.table.LockRpcs;
+import io.leasefs.common.rpc.table.MasterRpcs;
+import io.leasefs.common.rpc.table.MastersRpcs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
-import java.util.EnumSet;
+import io.leasefs.proto.v1.BatchServiceGrpc;
+import io.leasefs.proto.v1.ChunkServiceGrpc;
+import io.leasefs.proto.v1.ClusterServiceGrpc;
+import io.leasefs.proto.v1.DirectReadServiceGrpc;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
-/**
- * Which roles may call each RPC in secure mode. Nobody may call one that is not listed here. File
- * permissions, ownership and access tokens are checked afterwards, by the services.
- */
+/** Applies the {@link Access} of each RPC in secure mode. Nobody may call one that has none. */
 public final class AccessPolicy {
-  private static final Set<Role> EVERYONE = EnumSet.allOf(Role.class);
-  // A master acts for its web console.
-  private static final Set<Role> CLIENTS = EnumSet.of(Role.USER, Role.ADMIN, Role.MASTER);
-  private static final Set<Role> ADMINS = EnumSet.of(Role.ADMIN, Role.MASTER);
-  private static final Set<Role> CHUNKSERVERS = EnumSet.of(Role.CHUNKSERVER);
-
-  private record Rule(Set<Role> roles, boolean audited) {}
-
-  private static final Rule DENY = new Rule(Set.of(), false);
-  private static final Map<String, Rule> RULES = new HashMap<>();
+  private static final Map<String, Access> RULES = new HashMap<>();
 
   static {
-    service("leasefs.v1.MasterService")
-        .allow(CLIENTS, "Greet", "Renew", "Stat", "List", "Usage", "Trash", "ListTrash")
-        .allow(CLIENTS, "Layout", "ChunkLayout", "LocateWrite", "AddChunk", "ReserveChunks")
-        .allow(
-            CLIENTS, "GetChunkToken", "GetOpening", "IsFileClosed", "ReportSilent", "ReportDamaged")
-        .allow(CLIENTS, "OpenCacheSession", "RenewCacheSession", "CloseCacheSession", "CacheLookup")
-        .allowAndAudit(CLIENTS, "Create", "OpenForWrite", "OpenExclusive", "Close", "RecoverLease")
-        .allowAndAudit(CLIENTS, "WriteFiles", "Truncate", "Concat", "SetAttributes")
-        .allowAndAudit(CLIENTS, "Mkdir", "Rename", "Move", "Delete", "Restore", "EmptyTrash")
-        .allow(CLIENTS, "CheckAccess", "GetQuota")
-        .allowAndAudit(CLIENTS, "SetOwner")
-        .allowAndAudit(ADMINS, "SetQuota");
-    service("leasefs.v1.LockService")
-        .allow(CLIENTS, "OpenLockSession", "RenewLockSession", "CloseLockSession")
-        .allow(CLIENTS, "AcquireLock", "ReleaseLock", "GetLock", "ListLocks")
-        .allowAndAudit(CLIENTS, "RevokeLock");
-    service("leasefs.v1.AdminService")
-        .allow(CLIENTS, "Status", "Nodes")
-        .allow(ADMINS, "Leases", "Chunk", "Why", "Events", "Check", "Quarantined", "CacheHolders")
-        .allowAndAudit(ADMINS, "Drain", "RemoveNode", "Rebalance", "MoveLease")
-        .allowAndAudit(ADMINS, "RaiseGeneration", "DeleteQuarantined");
-    service("leasefs.v1.MastersService")
-        .allow(CLIENTS, "ListMasters")
-        .allow(ADMINS, "ReadBackup")
-        .allowAndAudit(ADMINS, "AddMaster", "RemoveMaster", "TransferLeader", "CreateBackup");
-    service("leasefs.v1.IdentityService")
-        .allow(EVERYONE, "WhoAmI")
-        .allow(EnumSet.of(Role.ADMIN, Role.MASTER, Role.CHUNKSERVER), "ListRevoked")
-        .allowAndAudit(ADMINS, "SetRevoked");
-    service("leasefs.v1.ClusterService")
-        .allowAndAudit(CHUNKSERVERS, "Register")
-        .allow(CHUNKSERVERS, "Heartbeat");
-    service("leasefs.v1.ChunkService")
-        .allow(EVERYONE, "Read") // Chunkservers read to repair blocks.
-        .allow(CLIENTS, "Mutate", "Sync", "StoreChunks", "Inspect")
-        .allow(CHUNKSERVERS, "Peer", "Copy")
-        .allow(ADMINS, "ServerEvents")
-        .allowAndAudit(ADMINS, "Fault");
-    service("leasefs.v1.DirectReadService").allow(CLIENTS, "Offer").allow(EVERYONE, "OfferData");
+    Stream.of(
+            MasterRpcs.TABLE,
+            LockRpcs.TABLE,
+            AdminRpcs.TABLE,
+            MastersRpcs.TABLE,
+            IdentityRpcs.TABLE,
+            ClusterRpcs.TABLE,
+            ChunkRpcs.TABLE)
+        .forEach(table -> RULES.putAll(table.access()));
+
+    // Streams and transport negotiation have no table entry.
+    allow(ClusterServiceGrpc.getHeartbeatMethod(), Access.CHUNKSERVERS);
+    allow(ChunkServiceGrpc.getReadMethod(), Access.EVERYONE); // Chunkservers read to repair blocks.
+    allow(ChunkServiceGrpc.getMutateMethod(), Access.CLIENTS);
+    allow(ChunkServiceGrpc.getPeerMethod(), Access.CHUNKSERVERS);
+    allow(ChunkServiceGrpc.getCopyMethod(), Access.CHUNKSERVERS);
+    allow(DirectReadServiceGrpc.getOfferMethod(), Access.CLIENTS);
+    allow(DirectReadServiceGrpc.getOfferDataMethod(), Access.EVERYONE);
     // Each call in a batch is also checked by its own rule.
-    service("leasefs.v1.BatchService").allow(CLIENTS, "Calls");
-    service("grpc.health.v1.Health").allow(EVERYONE, "Check", "Watch");
-    service("grpc.reflection.v1.ServerReflection").allow(CLIENTS, "ServerReflectionInfo");
+    allow(BatchServiceGrpc.getCallsMethod(), Access.CLIENTS);
+    allow(HealthGrpc.getCheckMethod(), Access.EVERYONE);
+    allow(HealthGrpc.getWatchMethod(), Access.EVERYONE);
+    allow(ServerReflectionGrpc.getServerReflectionInfoMethod(), Access.CLIENTS);
   }
 
   private AccessPolicy() {}
@@ -91,28 +73,11 @@ public final class AccessPolicy {
     return rule(method).audited();
   }
 
-  private static Rule rule(MethodDescriptor<?, ?> method) {
-    return RULES.getOrDefault(method.getFullMethodName(), DENY);
+  private static Access rule(MethodDescriptor<?, ?> method) {
+    return RULES.getOrDefault(method.getFullMethodName(), Access.NOBODY);
   }
 
-  private static ServiceRules service(String name) {
-    return new ServiceRules(name);
-  }
-
-  private record ServiceRules(String name) {
-    ServiceRules allow(Set<Role> roles, String... methods) {
-      return add(new Rule(roles, false), methods);
-    }
-
-    ServiceRules allowAndAudit(Set<Role> roles, String... methods) {
-      return add(new Rule(roles, true), methods);
-    }
-
-    private ServiceRules add(Rule rule, String[] methods) {
-      for (String method : methods) {
-        RULES.put(name + "/" + method, rule);
-      }
-      return this;
-    }
+  private static void allow(MethodDescriptor<?, ?> method, Access access) {
+    RULES.put(method.getFullMethodName(), access);
   }
 }

@@ -1,0 +1,210 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.ChunkTokens;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.StateReads;
+import io.leasefs.server.security.TokenSigner;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Tells clients where chunks are, issues their access tokens and takes their reports of faults.
+ * Thread-safe and non-blocking.
+ */
+final class LayoutService {
+  /** The longest that a lookup may wait. */
+  private static final long MAX_WAIT_NANOS = 60_000_000_000L;
+
+  private final ControlLoop loop;
+  private final StateReads state;
+  private final Layouts layouts;
+  private final Optional<TokenSigner> signer;
+  private final Requests requests;
+
+  LayoutService(
+      ControlLoop loop,
+      StateReads state,
+      Layouts layouts,
+      Optional<TokenSigner> signer,
+      Requests requests) {
+    this.loop = loop;
+    this.state = state;
+    this.layouts = layouts;
+    this.signer = signer;
+    this.requests = requests;
+  }
+
+  CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit) {
+    return forReader(
+        requests.lookUp(
+            Requests.checked(
+                access -> access.check(path, FileMode.READ),
+                view ->
+                    layouts.file(view, view.lookUp(path), fromIndex, limit, loop.unreachable()))));
+  }
+
+  CompletableFuture<FileLayout> layout(FileId file, int fromIndex, int limit) {
+    return forReader(
+        requests.lookUp(
+            Requests.checked(
+                access -> access.checkLocate(file),
+                view -> layouts.file(view, file, fromIndex, limit, loop.unreachable()))));
+  }
+
+  /**
+   * Reading an open chunk needs a primary; requests one if there is none, and the reader retries.
+   */
+  private CompletableFuture<FileLayout> forReader(CompletableFuture<FileLayout> answer) {
+    return answer.thenApply(
+        layout -> {
+          if (!layout.chunks().isEmpty()) {
+            ChunkLayout last = layout.chunks().getLast();
+            if (last.seal().isEmpty() && last.primary().isEmpty()) {
+              var _ =
+                  loop.ask(
+                      leader -> {
+                        leader.changes().requests().needPrimary(last.handle());
+                        return true;
+                      });
+            }
+          }
+          return layout;
+        });
+  }
+
+  CompletableFuture<ChunkLayout> chunkLayout(ChunkHandle chunk, long knownVersion, long waitNanos) {
+    Optional<Identity> caller = Caller.current();
+    if (waitNanos <= 0) {
+      return currentLayout(chunk, caller);
+    }
+    long wait = Math.min(waitNanos, MAX_WAIT_NANOS);
+    return loop.later(
+        (leader, answer) -> {
+          long deadline = leader.context().clock.nanos() + wait;
+          whenFresh(
+              leader,
+              answer,
+              () -> {
+                find(leader, chunk, caller);
+                leader.changes().requests().needPrimary(chunk);
+                leader
+                    .changes()
+                    .waiters()
+                    .await(
+                        chunk,
+                        entry ->
+                            entry.seal().isPresent()
+                                || (entry.active().version() > knownVersion
+                                    && entry.active().primary().isPresent()),
+                        deadline,
+                        usable -> Requests.forward(currentLayout(chunk, caller), answer));
+              });
+        });
+  }
+
+  CompletableFuture<ChunkTokens.Token> chunkToken(ChunkTokens.Request request) {
+    Identity caller = Caller.current().orElse(null);
+    if (caller == null || signer.isEmpty()) {
+      return Requests.invalid("this master issues no access tokens");
+    }
+    return requests
+        .lookUp(view -> new TokenPolicy(view, caller).grant(request))
+        .thenApply(chunks -> signer.get().sign(caller.name(), request, chunks));
+  }
+
+  private CompletableFuture<ChunkLayout> currentLayout(
+      ChunkHandle chunk, Optional<Identity> caller) {
+    return requests.lookUp(
+        view -> layouts.chunk(view, find(view, chunk, caller), loop.unreachable()));
+  }
+
+  private static ChunkEntry find(LeaderState leader, ChunkHandle chunk, Optional<Identity> caller) {
+    return leader.context().read(view -> find(view, chunk, caller));
+  }
+
+  private static ChunkEntry find(StateView view, ChunkHandle chunk, Optional<Identity> caller) {
+    ChunkEntry entry =
+        view.chunk(chunk)
+            .orElseThrow(
+                () -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk"));
+    view.access(caller).checkLocate(entry.spec().file());
+    return entry;
+  }
+
+  CompletableFuture<Void> reportSilent(ChunkHandle chunk, long version, boolean connectionReset) {
+    Optional<Identity> caller = Caller.current();
+    return loop.ask(
+            leader -> {
+              FileId file = find(leader, chunk, caller).spec().file();
+              // A report can end the writers' lease, so a reader may not make one.
+              if (!state.read(view -> view.access(caller).mayOpenForWrite(file))) {
+                throw new LeaseFsException(
+                    ErrorCode.PERMISSION, "only a writer may report the primary of chunk " + chunk);
+              }
+              leader.changes().failures().writerSilent(chunk, version, connectionReset);
+              return true;
+            })
+        .thenAccept(done -> {});
+  }
+
+  CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block) {
+    Optional<Identity> caller = Caller.current();
+    return loop.ask(
+            leader -> {
+              find(leader, chunk, caller);
+              LeaderContext context = leader.context();
+              if (context.corruptionReports.isNew(
+                  chunk, server, context.replicas.find(chunk, server), block)) {
+                context.event(
+                    EventKind.REPLICA_DAMAGED,
+                    Optional.of(server),
+                    Optional.of(chunk),
+                    0,
+                    Map.of("block", Long.toString(block), "by", "reader"));
+              }
+              return true;
+            })
+        .thenAccept(done -> {});
+  }
+
+  /**
+   * Runs once the state is known to be current, which takes a barrier if there are other masters.
+   */
+  private void whenFresh(LeaderState leader, CompletableFuture<?> answer, Runnable then) {
+    if (loop.alone()) {
+      then.run();
+      return;
+    }
+    leader
+        .context()
+        .afterBarrier(
+            (good, failure) -> {
+              if (!good) {
+                answer.completeExceptionally(failure != null ? failure : loop.notServing());
+                return;
+              }
+              try {
+                then.run();
+              } catch (RuntimeException e) {
+                answer.completeExceptionally(e);
+              }
+            });
+  }
+}

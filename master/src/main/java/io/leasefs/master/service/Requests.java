@@ -1,0 +1,107 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.OperationResult.Touched;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.term.StateReads;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The steps that the client services share: current reads, logged changes and common refusals. */
+final class Requests {
+  /** The limit for new requests; older files may have more replicas. */
+  private static final int MAX_REPLICATION = 16;
+
+  private final ControlLoop loop;
+  private final StateReads state;
+  private final boolean staleOk;
+
+  Requests(ControlLoop loop, StateReads state, boolean staleOk) {
+    this.loop = loop;
+    this.state = state;
+    this.staleOk = staleOk;
+  }
+
+  static <T> void forward(CompletableFuture<T> from, CompletableFuture<T> to) {
+    var _ =
+        from.whenComplete(
+            (value, failure) -> {
+              if (failure != null) {
+                to.completeExceptionally(failure);
+              } else {
+                to.complete(value);
+              }
+            });
+  }
+
+  /** Logs a change and replies with the file's new status. */
+  CompletableFuture<FileStatus> mutateFile(
+      RequestId id, BiFunction<LeaderState, ClientCall, Operation> operation) {
+    return loop.mutate(
+        id, operation, (_, value) -> state.read(view -> Replies.status(view, (Touched) value)));
+  }
+
+  /** Not for layouts: strict reads and writes must not depend on clocks. */
+  <T> CompletableFuture<T> lookUpUnderLease(Function<StateView, T> reads) {
+    return lookUp(reads, loop.alone() || loop.useLeaderLease());
+  }
+
+  /** Checks the current caller's permissions and reads, both in the same state. */
+  static <T> Function<StateView, T> checked(
+      Consumer<FileAccess> check, Function<StateView, T> reads) {
+    Optional<Identity> caller = Caller.current();
+    return view -> {
+      check.accept(view.access(caller));
+      return reads.apply(view);
+    };
+  }
+
+  <T> CompletableFuture<T> lookUp(Function<StateView, T> reads) {
+    return lookUp(reads, loop.alone());
+  }
+
+  private <T> CompletableFuture<T> lookUp(Function<StateView, T> reads, boolean current) {
+    if (!staleOk && !(loop.role().leading() && loop.role().ready())) {
+      return CompletableFuture.failedFuture(loop.notServing());
+    }
+    if (!staleOk && !current) {
+      return loop.barrier().thenApply(_ -> state.read(reads));
+    }
+    try {
+      return CompletableFuture.completedFuture(state.read(reads));
+    } catch (LeaseFsException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  static LeaseFsException gone(FileId file) {
+    return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": no longer exists");
+  }
+
+  static boolean isGoal(int replication) {
+    return replication >= 1 && replication <= MAX_REPLICATION;
+  }
+
+  static String notAGoal(int replication) {
+    return "replication is 1 to " + MAX_REPLICATION + ", not " + replication;
+  }
+
+  static <T> CompletableFuture<T> invalid(String message) {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, message));
+  }
+}
