@@ -27,13 +27,15 @@ public final class EventText {
       case CHANGE_RECOVERING -> "bringing the replicas up to date";
       case CHANGE_ACTIVATED -> "version " + event.version() + " is active";
       case CHUNK_SEALED -> "sealed (closed for writing)";
-      case CHUNK_UNAVAILABLE -> "no usable replica";
+      case CHUNK_UNAVAILABLE ->
+          "writes are paused, waiting for "
+              + event.fields().getOrDefault("waitsFor", "a usable replica");
       case REPLICA_ADDED -> "replica added on " + node;
       case REPLICA_REMOVED -> "replica removed from " + node;
       case REPLICA_DAMAGED -> "the replica on " + node + " is corrupt";
       case REPLICA_MENDED -> "the replica on " + node + " was repaired";
       case SERVER_DRAINING -> node + " is being drained";
-      case MASTER_READY -> "the master started serving";
+      case MASTER_READY -> node + " started serving as the master";
       default -> event.kind() + " " + event.fields();
     };
   }

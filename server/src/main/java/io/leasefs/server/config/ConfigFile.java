@@ -23,6 +23,9 @@ import java.util.regex.Pattern;
 final class ConfigFile {
   private static final Pattern SETTING = Pattern.compile("([^:]+?)\\s*:(?:\\s+(.*))?");
 
+  /** Text copied from a web page may have one in the indentation or after a colon or dash. */
+  private static final Pattern NON_BREAKING_SPACE = Pattern.compile("(-|[\\w.-]+:)? *\u00A0");
+
   /** One setting; {@code where} is {@code file:line}. */
   record Entry(String name, String value, String where) {}
 
@@ -39,6 +42,11 @@ final class ConfigFile {
     for (String line : content(file).replaceFirst("^\uFEFF", "").lines().toList()) {
       number++;
       String text = line.strip();
+      if (NON_BREAKING_SPACE.matcher(text).lookingAt()) {
+        throw refused(
+            file + ":" + number + ": a non-breaking space (U+00A0) is used as a space",
+            "replace it with an ordinary space");
+      }
       if (!text.isEmpty() && !text.startsWith("#") && !text.equals("---")) {
         parser.lines.add(new Line(line.indexOf(text), text, file + ":" + number));
       }

@@ -55,6 +55,15 @@ class ConfigReaderTest {
   }
 
   @Test
+  void nonBreakingSpaceIsNamed() throws IOException {
+    for (String line : List.of("data:\u00A0d", "\u00A0 data: d")) {
+      String at = file(line + "\n").toString();
+      assertThatThrownBy(() -> READER.read(List.of("--config", at), Map.of()))
+          .hasMessageStartingWith(at + ":1: a non-breaking space");
+    }
+  }
+
+  @Test
   void fileMayBeNamedByAVariable() throws IOException {
     Path file = file("data: /srv/leasefs\n");
     Config config = READER.read(List.of(), Map.of("LEASEFS_CONFIG", file.toString()));

@@ -1,5 +1,6 @@
 package io.leasefs.server.rpc;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -28,6 +29,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -196,7 +198,7 @@ class LoopbackErrorsTest {
     LeaseFsException e =
         failure(new RemoteMaster(channels, at, SECOND / 5).stat(new FilePath("/a")));
     assertThat(e.code()).isEqualTo(ErrorCode.TIMED_OUT);
-    assertThat(e).hasMessage(at + " gave no answer to Stat within 200 ms");
+    assertThat(e).hasMessage(at + " did not answer a Stat request within 200 ms");
   }
 
   @Test
@@ -223,13 +225,26 @@ class LoopbackErrorsTest {
   }
 
   @Test
+  void webServerIsNamed() throws Exception {
+    try (ServerSocket web = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      ServerAddress at = new ServerAddress("127.0.0.1", web.getLocalPort());
+      CompletableFuture<?> call = new RemoteMaster(channels, at, 20 * SECOND).nodes();
+      try (Socket peer = web.accept()) {
+        peer.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII));
+        assertThat(failure(call)).hasMessage(at + " does not speak gRPC");
+      }
+    }
+  }
+
+  @Test
   void anotherKindOfServerIsNamed() throws Exception {
     ServerAddress at = master(CompletableFuture::new);
     LeaseFsException e =
         failure(
             new RemoteChunkServer(channels, at, 10 * SECOND).inspect(new ChunkHandle(1), false));
     assertThat(e.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
-    assertThat(e).hasMessage(at + " does not offer Inspect");
+    assertThat(e)
+        .hasMessage(at + " is another kind or version of server: it does not offer Inspect");
   }
 
   @Test
@@ -308,7 +323,7 @@ class LoopbackErrorsTest {
               arrived.complete(true);
               return work;
             });
-    var unused = new RemoteMaster(channels, at, 60 * SECOND).stat(new FilePath("/a"));
+    var _ = new RemoteMaster(channels, at, 60 * SECOND).stat(new FilePath("/a"));
     arrived.get(30, TimeUnit.SECONDS);
     channels.close();
     assertThat(work.handle((value, failure) -> work.isCancelled()).get(30, TimeUnit.SECONDS))

@@ -205,6 +205,14 @@ public final class StatusMapper {
           hint.isEmpty() ? null : hint,
           status.getCause());
     }
+    // Netty's text for a peer that answers in HTTP/1.
+    if (description.contains("First received frame was not SETTINGS")) {
+      return new LeaseFsException(
+          ErrorCode.INTERNAL,
+          address + " does not speak gRPC",
+          "this may be a web console's port; use the port on which the master listens for clients",
+          status.getCause());
+    }
     // The transport reports some lost connections as UNKNOWN.
     boolean cut =
         status.getCode() == Status.Code.UNKNOWN && status.getCause() instanceof IOException;
@@ -219,14 +227,19 @@ public final class StatusMapper {
       case DEADLINE_EXCEEDED ->
           new LeaseFsException(
               ErrorCode.TIMED_OUT,
-              address + " gave no answer to " + call + " within " + millis(timeoutNanos) + " ms",
+              address
+                  + " did not answer a "
+                  + call
+                  + " request within "
+                  + millis(timeoutNanos)
+                  + " ms",
               null,
               status.getCause());
       case UNIMPLEMENTED ->
           new LeaseFsException(
               ErrorCode.INVALID_ARGUMENT,
-              address + " does not offer " + call,
-              "is this the address of another kind of server, or of another version?",
+              address + " is another kind or version of server: it does not offer " + call,
+              "check the address: a client needs a master's port, not a chunkserver's",
               status.getCause());
       case RESOURCE_EXHAUSTED ->
           new LeaseFsException(
