@@ -1,0 +1,63 @@
+package io.leasefs.simulator;
+
+import static io.leasefs.simulator.Script.MILLI;
+import static io.leasefs.simulator.Script.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.SimulatedWorld.ChunkNode;
+import org.junit.jupiter.api.Test;
+
+/** Heartbeats that reach the master in a later term than the grants that overtook them. */
+class LateHeartbeatTest {
+  /**
+   * The delayed heartbeat lists no lease and so matches the log, in which a seal has ended the
+   * lease. Only the previous term knew that the holder still needs a revocation (E4).
+   */
+  @Test
+  void heartbeatSentBeforeAGrantOfAnEarlierTermDoesNotRenewThatLease() {
+    try (Script script = Script.withTtl(1, 3, 60 * SECOND)) {
+      SimulatedWorld world = script.world;
+      script.pass(3 * SECOND);
+      for (ChunkNode node : world.chunkNodes()) {
+        world.wires().clog(node.host(), world.masterHost());
+      }
+      script.pass(4 * SECOND);
+      Writer writer = script.writer(1);
+      writer.appendAndWait(200 * MILLI);
+      ChunkNode primary = script.primary(script.chunk());
+      ChunkServer holder = script.server(primary);
+      writer.close();
+      script.pass(100 * MILLI);
+
+      // From here on the leader has no heartbeat of the holder to answer with a revocation.
+      beginNewTerm(script);
+      for (ChunkNode secondary : script.secondaries(script.chunk())) {
+        world.wires().unclog(secondary.host(), world.masterHost(), false);
+      }
+      script.until(SECOND, "the seal is logged", () -> script.chunk().lease().isEmpty());
+      assertThat(holder.validLeases()).hasSize(1);
+
+      beginNewTerm(script);
+      long end = holder.leaseEndNanos();
+      long delivered = world.wires().messages();
+      world.wires().unclog(primary.host(), world.masterHost(), false);
+      script.until(MILLI, "one heartbeat arrives", () -> world.wires().messages() > delivered);
+      world.wires().clog(primary.host(), world.masterHost());
+      script.pass(100 * MILLI);
+      world.wires().mendAll();
+      script.until(SECOND, "a renewal", () -> holder.leaseEndNanos() > end);
+
+      assertThat(holder.validLeases()).isEmpty();
+      script.atRest();
+    }
+  }
+
+  private static void beginNewTerm(Script script) {
+    script.world.stepDown();
+    script.pass(5 * MILLI);
+    script.world.leadAgain();
+    script.pass(20 * MILLI);
+  }
+}
