@@ -26,13 +26,9 @@ final class CacheRules {
     clients.add(client);
   }
 
-  boolean isActive() {
-    return !clients.isEmpty();
-  }
-
   /** Called by every master for every operation; only the first to apply it counts. */
   void applied(StateView view) {
-    if (view.lastApplied() <= newestOrdinal) {
+    if (clients.isEmpty() || view.lastApplied() <= newestOrdinal) {
       return;
     }
     newestOrdinal = view.lastApplied();

@@ -41,10 +41,16 @@ final class CacheWorkload {
   private boolean changing;
   private int lookups;
 
-  CacheWorkload(SimulatedWorld world, Life life, Swarm swarm, int maxEntries, Random seeds) {
+  CacheWorkload(
+      SimulatedWorld world,
+      CacheRules rules,
+      Life life,
+      Swarm swarm,
+      int maxEntries,
+      Random seeds) {
     this.life = life;
     this.swarm = swarm;
-    this.rules = world.cacheRules();
+    this.rules = rules;
     this.random =
         new SplitMixRandom(seeds.nextLong()); // Consecutive seeds give overlapping streams.
     // The checks read this clock from a master's task, which must not be paused by the read.
@@ -60,11 +66,11 @@ final class CacheWorkload {
             return life.wallMillis();
           }
         };
-    ClientEdges edges = new ClientEdges(clock, life, life, world.network(life));
-    masters = world.masters().stream().map(edges.network()::master).toList();
+    ClientEdges edges = new ClientEdges(clock, life, life, world.clientNetwork(life));
+    masters = world.masters().addresses().stream().map(edges.network()::master).toList();
     router =
         new MasterRouter(
-            world.masters(),
+            world.masters().addresses(),
             new ClientId(random.nextLong(), random.nextLong()),
             edges,
             RetryPolicy.DEFAULT,

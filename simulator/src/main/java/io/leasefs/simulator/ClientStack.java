@@ -36,9 +36,11 @@ final class ClientStack {
     this.swarm = swarm;
     EventLoop loop = life.host().loop();
     Random random = loop.random();
-    edges = new ClientEdges(life, life, life, new SmallFileRules(loop, world.network(life)));
+    edges = new ClientEdges(life, life, life, new SmallFileRules(loop, world.clientNetwork(life)));
     ClientId id = new ClientId(random.nextLong(), random.nextLong());
-    router = new MasterRouter(world.masters(), id, edges, RetryPolicy.DEFAULT, TIMEOUT_NANOS);
+    router =
+        new MasterRouter(
+            world.masters().addresses(), id, edges, RetryPolicy.DEFAULT, TIMEOUT_NANOS);
     session = new ClientSession(edges, router);
     limits =
         new WriteLimits(

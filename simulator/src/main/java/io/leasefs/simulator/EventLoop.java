@@ -50,8 +50,7 @@ final class EventLoop {
 
   private static OnThread threadOf(String what) {
     return switch (what) {
-      case SimulatedWorld.SESSION, SimulatedWorld.CORE, SimulatedWorld.CONTROL, Life.DISK ->
-          OnThread.OF_ITS_EXECUTOR;
+      case Life.SESSION, Life.CORE, Life.CONTROL, Life.DISK -> OnThread.OF_ITS_EXECUTOR;
       case Life.TIMER -> OnThread.TIMER;
       case RESUME, "log", "follow", "learn" -> OnThread.NONE;
       default -> OnThread.NETWORK;

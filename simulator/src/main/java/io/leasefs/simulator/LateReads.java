@@ -60,7 +60,7 @@ final class LateReads {
     ReadRequest late =
         new ReadRequest(
             request.chunk(), request.version(), request.seal(), request.offset(), 1, mode);
-    Host host = world.chunkNode(at).host();
+    Host host = world.chunkServers().node(at).host();
     loop.post(
         host, (long) (random.nextDouble() * maxDelay), "late read", () -> arrives(host, at, late));
   }

@@ -11,6 +11,15 @@ import org.jspecify.annotations.Nullable;
 
 /** One run of a simulated process: its clock, timers and executors, and the service it offers. */
 final class Life implements Clock, Scheduler, RandomSource {
+  /** The event name of a chunkserver's session tasks. */
+  static final String SESSION = "session";
+
+  /** The event name of a chunkserver's replica tasks. */
+  static final String CORE = "core";
+
+  /** The event name of a master's control loop tasks. */
+  static final String CONTROL = "control";
+
   /** The event name of timer tasks. */
   static final String TIMER = "timer";
 

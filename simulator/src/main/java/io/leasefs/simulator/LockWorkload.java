@@ -113,10 +113,11 @@ final class LockWorkload {
 
     Contender(Life life) {
       this.life = life;
-      ClientEdges edges = new ClientEdges(new HostClock(life), life, life, world.network(life));
+      ClientEdges edges =
+          new ClientEdges(new HostClock(life), life, life, world.clientNetwork(life));
       router =
           new MasterRouter(
-              world.masters(),
+              world.masters().addresses(),
               new ClientId(random.nextLong(), random.nextLong()),
               edges,
               RetryPolicy.DEFAULT,

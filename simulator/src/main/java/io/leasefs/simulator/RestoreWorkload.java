@@ -122,7 +122,7 @@ final class RestoreWorkload {
     ClientStack client = newClient();
     loop.note("RESTORE of " + saved.lastApplied() + " over " + world.state().lastApplied());
     rules.restoring(saved.lastApplied(), restored.step(), world.state().lastApplied());
-    world.restoreMaster(restored);
+    world.masters().restore(restored);
     disturbBeforeRaise(client, files);
     raiseGeneration(client);
     if (random.nextInt(4) == 0) {
@@ -130,7 +130,7 @@ final class RestoreWorkload {
       restartMaster();
     }
     await("a lock request", lock(client));
-    world.chunkNodes().forEach(node -> world.drain(node, true));
+    world.chunkServers().nodes().forEach(node -> world.masters().drain(node, true));
     List<FileStatus> readable = new ArrayList<>();
     List<FileStatus> reported = new ArrayList<>();
     readOrFindReported(client, files, readable, reported);
@@ -172,7 +172,7 @@ final class RestoreWorkload {
   /** Sends client requests to the restored master, possibly before any chunkserver registers. */
   private void disturbBeforeRaise(ClientStack client, List<FileStatus> files) {
     if (random.nextBoolean()) {
-      world.chunkNodes().forEach(node -> node.host().freeze());
+      world.chunkServers().nodes().forEach(node -> node.host().freeze());
     }
     if (random.nextInt(4) == 0) {
       restartMaster();
@@ -182,13 +182,13 @@ final class RestoreWorkload {
         client.router.change("mkdir", (master, id) -> master.mkdir(id, directory, true, 0755)));
     Futures.ignore(lock(client));
     var _ = driver.pass(random.nextLong(swarm.ttlNanos()), () -> false);
-    world.chunkNodes().forEach(node -> node.host().thaw());
+    world.chunkServers().nodes().forEach(node -> node.host().thaw());
     files.stream().filter(rules::hasCells).forEach(file -> Futures.ignore(read(client, file)));
   }
 
   private void restartMaster() {
-    world.kill(world.masterHost());
-    world.startMaster();
+    world.kill(world.masters().first());
+    world.masters().start();
   }
 
   /** The master refuses until the leases of the lost log have expired. */

@@ -96,6 +96,7 @@ public final class Simulation {
 
   private final Random rehearsing;
   private final LockWorkload locks;
+  private final CacheRules cacheRules;
   private final Rehearsal rehearsal;
   private final boolean keepsReaders;
 
@@ -142,16 +143,18 @@ public final class Simulation {
     this.world = new SimulatedWorld(loop, swarm, masters);
     this.book = new RecordBook(loop);
     this.locks = new LockWorkload(loop, world, swarm.clocksInBound(), new SplitMixRandom(~seed));
+    this.cacheRules = new CacheRules(loop);
+    world.masters().onApply(cacheRules::applied);
     this.rehearsing = new SplitMixRandom(seed ^ REHEARSALS);
     this.rehearsal = new Rehearsal(loop, world.checks(), swarm, rehearsing);
     this.fencing = new SplitMixRandom(seed ^ FENCES);
     this.keepsReaders = fencing.nextInt(3) == 0 || !swarm.clocksInBound();
     if (fencing.nextInt(4) == 0) {
-      world.setForgetting((100 + fencing.nextInt(3_000)) * MILLI);
+      world.chunkServers().setForgetting((100 + fencing.nextInt(3_000)) * MILLI);
     }
     Random straying = new SplitMixRandom(seed ^ STRAYS);
     if (straying.nextInt(3) > 0) {
-      world.letProposalsStray(straying);
+      world.masters().letProposalsStray(straying);
     }
     if (runs(Workload.LATE_MESSAGES)) {
       delayMessages(new SplitMixRandom(seed ^ LATE));
@@ -206,10 +209,13 @@ public final class Simulation {
       world.repeatReads(new SplitMixRandom(late.nextLong()));
     }
     if (late.nextInt(4) == 0) {
-      world.holdAnswers(new SplitMixRandom(late.nextLong()));
+      world.wires().holdAnswers(new SplitMixRandom(late.nextLong()));
     }
     if (late.nextInt(4) == 0) {
-      world.holdLists(new SplitMixRandom(late.nextLong()));
+      world
+          .wires()
+          .onFullList(
+              new LateLeaseLists(loop, world, new SplitMixRandom(late.nextLong()))::sending);
     }
   }
 
@@ -311,7 +317,7 @@ public final class Simulation {
       recover();
     } else if (!loop.isOver()) {
       finishing = true;
-      world.catchUp();
+      world.masters().catchUp();
       check();
       linearizable();
     }
@@ -459,9 +465,9 @@ public final class Simulation {
     Optional<ServerId> turned = world.checks().replicas.turned();
     if (loop.steps() >= nextRehearsal) {
       if (nextRehearsed == null) {
-        world.rehearse(rehearsal, rehearsing);
+        world.chunkServers().rehearse(rehearsal, rehearsing);
       } else {
-        world.rehearse(rehearsal, nextRehearsed);
+        world.chunkServers().rehearse(rehearsal, nextRehearsed);
       }
       nextRehearsed = null;
       lastRehearsal = loop.steps();
@@ -525,6 +531,7 @@ public final class Simulation {
     if (runs(Workload.CACHE_LEASES) && position < 2) {
       new CacheWorkload(
               world,
+              cacheRules,
               life,
               swarm,
               position == 0 ? 100 : 4,
@@ -584,8 +591,10 @@ public final class Simulation {
       var start = new Rebalance.Request(Rebalance.Action.START, 1, 1 << 20);
       world
           .masters()
+          .addresses()
           .forEach(
-              master -> Futures.ignore(world.network(operator).admin(master).rebalance(start)));
+              master ->
+                  Futures.ignore(world.clientNetwork(operator).admin(master).rebalance(start)));
       var _ = operator.after(2 * SECOND, () -> rebalance(operator));
     }
   }
@@ -641,7 +650,7 @@ public final class Simulation {
       loop.violated("I10", difference);
     }
     if (!loop.isOver()) {
-      world.catchUp();
+      world.masters().catchUp();
       check();
       linearizable();
     }
@@ -688,7 +697,7 @@ public final class Simulation {
   private void check() {
     world.checks().all();
     try {
-      String difference = world.masterDifference();
+      String difference = world.masters().difference();
       if (difference != null) {
         loop.violated("STATE", difference);
       }
@@ -778,9 +787,9 @@ public final class Simulation {
             + " messages="
             + world.wires().messages()
             + " faults="
-            + chaos.done());
+            + chaos.counts());
     Map<String, Integer> faults = new TreeMap<>();
-    chaos.done().forEach((kind, count) -> faults.put(kind.name(), count));
+    chaos.counts().forEach((kind, count) -> faults.put(kind.name(), count));
     Optional<Violation> violation = Optional.ofNullable(loop.violation());
     return new Outcome(
         seed,
@@ -794,11 +803,11 @@ public final class Simulation {
         world.checks().leases.failovers(),
         workloads.stream().map(Workload::name).toList(),
         masters,
-        world.elections(),
+        world.masters().elections(),
         world.checks().leases.handOverNanos(),
         world.checks().leases.earlyHandOverNanos(),
         faults,
-        chaos.struck(),
+        chaos.injected(),
         stops(),
         histories,
         undecided,

@@ -112,7 +112,7 @@ class CacheScenariosTest {
     CacheSessionEntry old = sessions().getFirst();
     script.clientHost(1).freeze();
     await(3 * SECOND, rename());
-    script.world.kill(script.world.masterHost());
+    script.world.kill(script.world.masters().first());
     script.restartMaster();
     assertThat(sessions()).isEmpty();
     var reclaimed = new Caching.Session(old.session(), old.client(), old.ttlNanos());
@@ -133,7 +133,7 @@ class CacheScenariosTest {
     start(Script.withThreeMasters(5, 3));
     script.clientHost(1).freeze();
     script.pass(700 * MILLI); // so that no renewal is left waiting for its timeout
-    script.world.kill(script.world.leaderHost());
+    script.world.kill(script.world.masters().leader());
     assertThat(holders()).singleElement().returns(true, Caching.Holder::inherited);
     CompletableFuture<?> renamed = rename();
     script.pass(100 * MILLI);

@@ -68,7 +68,7 @@ class CachedLayoutScenariosTest {
 
   @Test
   void writesNeedNoMasterUntilTheEntryExpires() {
-    script.cut(script.clientHost(1), script.world.masterHost());
+    script.cut(script.clientHost(1), script.world.masters().first());
     assertThat(place(write(editor, 100)).serial()).isEqualTo(first.serial() + 1);
 
     script.pass(SECOND);
@@ -157,7 +157,7 @@ class CachedLayoutScenariosTest {
   }
 
   private boolean hasReplica(ChunkHandle chunk) {
-    return script.world.chunkNodes().stream()
+    return script.world.chunkServers().nodes().stream()
         .flatMap(node -> script.server(node).copies().stream())
         .anyMatch(copy -> copy.stored().handle().equals(chunk));
   }
@@ -186,12 +186,13 @@ class CachedLayoutScenariosTest {
 
     Client(int host) {
       Life life = script.clientHost(host).begin(script);
-      edges = new ClientEdges(life, life, life, script.world.network(life));
+      edges = new ClientEdges(life, life, life, script.world.clientNetwork(life));
     }
 
     MasterRouter router() {
       ClientId id = new ClientId(1, edges.random().nextLong());
-      return new MasterRouter(script.world.masters(), id, edges, RetryPolicy.DEFAULT, 20 * SECOND);
+      return new MasterRouter(
+          script.world.masters().addresses(), id, edges, RetryPolicy.DEFAULT, 20 * SECOND);
     }
 
     AsyncEditor open(long token) {

@@ -12,7 +12,6 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -46,15 +45,15 @@ class DataPathScenariosTest {
       assertThat(writer.isAnswered()).as("some are under way").isFalse();
       long acknowledged = script.book.mustReach(FILE);
       assertThat(acknowledged).isPositive();
-      for (ChunkNode node : script.world.chunkNodes()) {
+      for (ChunkNode node : script.world.chunkServers().nodes()) {
         if (durability == Durability.SYNCED) {
-          script.world.cutPower(node);
+          script.world.power().cut(node);
         } else {
           script.world.kill(node.host());
         }
       }
       script.pass(200 * MILLI);
-      script.world.chunkNodes().forEach(script::restart);
+      script.world.chunkServers().nodes().forEach(script::restart);
       script.until(10 * SECOND, "all are acknowledged", writer::isAnswered);
 
       assertThat(writer.all).allMatch(Appended::isAcknowledged);
@@ -64,7 +63,7 @@ class DataPathScenariosTest {
           30 * SECOND,
           "a server that restarted too late for the new version has joined",
           () -> script.chunk(chunk.handle()).active().members().size() == 3);
-      for (ChunkNode node : script.world.chunkNodes()) {
+      for (ChunkNode node : script.world.chunkServers().nodes()) {
         assertThat(script.report(node, chunk.handle()).lengthBytes())
             .isGreaterThanOrEqualTo(acknowledged);
       }
@@ -96,7 +95,7 @@ class DataPathScenariosTest {
       long acknowledged = script.book.mustReach(FILE);
       script.world.kill(primary.host());
       for (int i = 0; i < 2; i++) {
-        script.world.cutPower(secondaries.get(i));
+        script.world.power().cut(secondaries.get(i));
         secondaries.get(i).disk().restore(images.get(i));
         script.restart(secondaries.get(i));
       }
@@ -287,10 +286,10 @@ class DataPathScenariosTest {
           step + " of a change",
           () -> step.isIn(script.told.subList(before, script.told.size())));
       if (master) {
-        script.world.kill(script.world.masterHost());
+        script.world.kill(script.world.masters().first());
       }
       if (replicas) {
-        script.world.chunkNodes().forEach(node -> script.world.kill(node.host()));
+        script.world.chunkServers().nodes().forEach(node -> script.world.kill(node.host()));
       }
       script.pass(100 * MILLI);
       script.world.startAll();

@@ -15,7 +15,6 @@ import io.leasefs.common.model.Member;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -33,7 +32,8 @@ class ExactlyOnceScenariosTest {
   private static void loseAnswers(Script script, Writer writer) {
     script
         .world
-        .chunkNodes()
+        .chunkServers()
+        .nodes()
         .forEach(node -> script.world.wires().cut(node.host(), writer.life.host()));
   }
 
@@ -153,7 +153,7 @@ class ExactlyOnceScenariosTest {
       ChunkEntry chunk = script.chunk();
       List<ChunkNode> originals = new ArrayList<>();
       for (Member member : chunk.active().members()) {
-        originals.add(script.world.chunkNode(member.server()));
+        originals.add(script.world.chunkServers().node(member.server()));
       }
       loseAnswers(script, writer);
       for (int i = 0; i < 6; i++) {
@@ -210,7 +210,8 @@ class ExactlyOnceScenariosTest {
       asleep.life.host().freeze();
       script
           .world
-          .chunkNodes()
+          .chunkServers()
+          .nodes()
           .forEach(node -> script.world.wires().reset(node.host(), asleep.life.host()));
       int rowsBefore = snapshot(script, script.primary(script.chunk()), chunk).rows().size();
       boolean[] goesOn = {true};
@@ -222,7 +223,7 @@ class ExactlyOnceScenariosTest {
       script.pass(30 * SECOND);
       for (Member member : script.chunk(chunk).active().members()) {
         ReplicaImage.Snapshot kept =
-            snapshot(script, script.world.chunkNode(member.server()), chunk);
+            snapshot(script, script.world.chunkServers().node(member.server()), chunk);
         assertThat(kept.rows()).hasSize(rowsBefore); // busy has come, asleep has gone
         assertThat(kept.forgottenBelow()).isPositive();
       }
@@ -257,7 +258,7 @@ class ExactlyOnceScenariosTest {
       script.pass(300 * MILLI);
       for (Member member : chunk.active().members()) {
         ReplicaImage.Snapshot table =
-            snapshot(script, script.world.chunkNode(member.server()), chunk.handle());
+            snapshot(script, script.world.chunkServers().node(member.server()), chunk.handle());
         assertThat(table.rows()).hasSize(1);
         assertThat(table.rows().getFirst().results()).hasSizeBetween(50, Frame.WINDOW + 1);
       }

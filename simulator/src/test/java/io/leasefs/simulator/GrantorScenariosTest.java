@@ -9,7 +9,6 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -49,7 +48,7 @@ class GrantorScenariosTest {
         }
         List<Runnable> starts = new ArrayList<>();
         starts.add(script::restartMaster);
-        for (ChunkNode node : script.world.chunkNodes()) {
+        for (ChunkNode node : script.world.chunkServers().nodes()) {
           if (node != primary) {
             starts.add(() -> script.restart(node));
           }

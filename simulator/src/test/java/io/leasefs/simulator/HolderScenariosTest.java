@@ -12,7 +12,6 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -42,7 +41,7 @@ class HolderScenariosTest {
       Writer first = script.writer(1, FILE, 33);
       first.appendAndWait(SECOND);
       if (cutOff) {
-        script.cut(first.life.host(), script.world.masterHost());
+        script.cut(first.life.host(), script.world.masters().first());
       }
       first.appendEvery(7 * MILLI, () -> true);
       script.pass(200 * MILLI);
@@ -87,10 +86,10 @@ class HolderScenariosTest {
       writer.appendAndWait(SECOND);
       ChunkEntry chunk = script.chunk();
       ChunkNode primary = script.primary(chunk);
-      Host master = script.world.masterHost();
+      Host master = script.world.masters().first();
       long half = script.world.terms().ttlNanos() / 4;
       for (int i = 0; i < 300; i++) {
-        ChunkNode node = script.world.chunkNodes().get(i % 3);
+        ChunkNode node = script.world.chunkServers().nodes().get(i % 3);
         if (i % 2 == 0) {
           script.world.wires().cut(node.host(), master);
         } else {
@@ -127,7 +126,7 @@ class HolderScenariosTest {
         writer.appendAndWait(SECOND);
         writer.appendEvery(50 * MILLI, () -> goesOn[0]);
       }
-      List<ChunkNode> nodes = script.world.chunkNodes();
+      List<ChunkNode> nodes = script.world.chunkServers().nodes();
       for (ChunkNode from : nodes) {
         for (ChunkNode to : nodes) {
           script.world.wires().slow(from.host(), to.host(), 200 * MILLI);
@@ -251,7 +250,7 @@ class HolderScenariosTest {
         ChunkNode primary = script.primary(script.chunk());
         script.world.kill(primary.host());
         if (i % 2 == 0) {
-          script.world.kill(script.world.masterHost());
+          script.world.kill(script.world.masters().first());
           script.pass(100 * MILLI);
           script.restartMaster();
         }
@@ -277,7 +276,7 @@ class HolderScenariosTest {
       Writer other = script.writer(2);
       evicted.appendAndWait(SECOND);
       other.appendAndWait(SECOND);
-      script.cut(evicted.life.host(), script.world.masterHost());
+      script.cut(evicted.life.host(), script.world.masters().first());
       evicted.appendEvery(20 * MILLI, () -> true);
       script.until(
           40 * SECOND,
@@ -313,7 +312,7 @@ class HolderScenariosTest {
       evicted.appendAndWait(SECOND);
       ChunkEntry chunk = script.chunk();
       Host primary = script.primary(chunk).host();
-      Host master = script.world.masterHost();
+      Host master = script.world.masters().first();
       script.cut(evicted.life.host(), master);
       evicted.appendEvery(20 * MILLI, () -> true);
       script.until(
@@ -401,7 +400,7 @@ class HolderScenariosTest {
       writer.appendAndWait(SECOND);
       ChunkEntry chunk = script.chunk();
       ChunkNode primary = script.primary(chunk);
-      script.world.wires().cut(script.world.masterHost(), primary.host());
+      script.world.wires().cut(script.world.masters().first(), primary.host());
       script.until(
           script.world.terms().ttlNanos(),
           "its own end",

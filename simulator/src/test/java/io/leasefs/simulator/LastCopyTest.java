@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
 import io.leasefs.simulator.Script.Writer;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +21,7 @@ class LastCopyTest {
   @Test
   void twoOfThreeLosePowerBeforeAYoungChunkWasFlushed() {
     for (long seed = 1; seed <= 8; seed++) {
-      loseTwo(seed, 30 * MILLI, (script, node) -> script.world.cutPower(node));
+      loseTwo(seed, 30 * MILLI, (script, node) -> script.world.power().cut(node));
     }
   }
 
@@ -30,7 +29,7 @@ class LastCopyTest {
   @Test
   void twoOfThreeComeBackWithEmptyDisks() {
     for (long seed = 1; seed <= 4; seed++) {
-      loseTwo(seed, 3 * SECOND, (script, node) -> script.world.wipe(node));
+      loseTwo(seed, 3 * SECOND, (script, node) -> script.world.disks().wipe(node));
     }
   }
 

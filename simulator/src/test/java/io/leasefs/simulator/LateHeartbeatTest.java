@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.simulator.Script.Writer;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import org.junit.jupiter.api.Test;
 
 /** Heartbeats that reach the master in a later term than the grants that overtook them. */
@@ -20,8 +19,8 @@ class LateHeartbeatTest {
     try (Script script = Script.withTtl(1, 3, 60 * SECOND)) {
       SimulatedWorld world = script.world;
       script.pass(3 * SECOND);
-      for (ChunkNode node : world.chunkNodes()) {
-        world.wires().clog(node.host(), world.masterHost());
+      for (ChunkNode node : world.chunkServers().nodes()) {
+        world.wires().clog(node.host(), world.masters().first());
       }
       script.pass(4 * SECOND);
       Writer writer = script.writer(1);
@@ -34,7 +33,7 @@ class LateHeartbeatTest {
       // From here on the leader has no heartbeat of the holder to answer with a revocation.
       beginNewTerm(script);
       for (ChunkNode secondary : script.secondaries(script.chunk())) {
-        world.wires().unclog(secondary.host(), world.masterHost(), false);
+        world.wires().unclog(secondary.host(), world.masters().first(), false);
       }
       script.until(SECOND, "the seal is logged", () -> script.chunk().lease().isEmpty());
       assertThat(holder.validLeases()).hasSize(1);
@@ -42,9 +41,9 @@ class LateHeartbeatTest {
       beginNewTerm(script);
       long end = holder.leaseEndNanos();
       long delivered = world.wires().messages();
-      world.wires().unclog(primary.host(), world.masterHost(), false);
+      world.wires().unclog(primary.host(), world.masters().first(), false);
       script.until(MILLI, "one heartbeat arrives", () -> world.wires().messages() > delivered);
-      world.wires().clog(primary.host(), world.masterHost());
+      world.wires().clog(primary.host(), world.masters().first());
       script.pass(100 * MILLI);
       world.wires().mendAll();
       script.until(SECOND, "a renewal", () -> holder.leaseEndNanos() > end);
@@ -55,9 +54,9 @@ class LateHeartbeatTest {
   }
 
   private static void beginNewTerm(Script script) {
-    script.world.stepDown();
+    script.world.masters().stepDown();
     script.pass(5 * MILLI);
-    script.world.leadAgain();
+    script.world.masters().leadAgain();
     script.pass(20 * MILLI);
   }
 }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.master.state.session.ServerEntry;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -14,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class LostDiskAndRestoreTest {
   private final Script script = new Script(1, 3);
   private final SimulatedWorld world = script.world;
-  private final ChunkNode node = world.chunkNodes().getFirst();
+  private final ChunkNode node = world.chunkServers().nodes().getFirst();
 
   @AfterEach
   void close() {
@@ -25,7 +24,7 @@ class LostDiskAndRestoreTest {
   void imageOfTheLastRunInTheBackupIsAccepted() {
     MasterBackup backup = backup();
     SimulatedDisk.Image image = imageAndRestart();
-    world.putBack(node, image);
+    world.disks().putBack(node, image);
 
     restoreAndStartServer(backup);
 
@@ -36,7 +35,7 @@ class LostDiskAndRestoreTest {
   void imageOfAnEarlierRunIsStillRefusedAndChecked() {
     SimulatedDisk.Image image = imageAndRestart();
     MasterBackup backup = backup();
-    world.putBack(node, image);
+    world.disks().putBack(node, image);
 
     restoreAndStartServer(backup);
 
@@ -53,7 +52,7 @@ class LostDiskAndRestoreTest {
       var _ = imageAndRestart();
     }
     long last = entry().incarnation();
-    world.wipe(node);
+    world.disks().wipe(node);
 
     restoreAndStartServer(backup);
 
@@ -78,7 +77,7 @@ class LostDiskAndRestoreTest {
   }
 
   private void restoreAndStartServer(MasterBackup backup) {
-    world.restoreMaster(backup);
+    world.masters().restore(backup);
     script.pass(2 * world.terms().grantorValidityNanos());
     var client = new ClientStack(world, script.clientHost(1).begin(this), script.swarm);
     var raised = client.router.askAdmin("raise the generation", 0, AdminApi::raiseGeneration);

@@ -23,7 +23,6 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import io.leasefs.simulator.disk.SimulatedDisk.Operation;
 import java.util.EnumSet;
 import java.util.List;
@@ -112,10 +111,14 @@ class NeedsCopyTest {
     passUntil(10 * SECOND, "three servers", () -> live() == 3);
     pass(2 * SECOND);
     Life life = world.clientHosts().get(0).begin(this);
-    ClientEdges edges = new ClientEdges(life, life, life, world.network(life));
+    ClientEdges edges = new ClientEdges(life, life, life, world.clientNetwork(life));
     MasterRouter router =
         new MasterRouter(
-            world.masters(), new ClientId(1, seed), edges, RetryPolicy.DEFAULT, 60 * SECOND);
+            world.masters().addresses(),
+            new ClientId(1, seed),
+            edges,
+            RetryPolicy.DEFAULT,
+            60 * SECOND);
     OpenFiles files =
         new OpenFiles(edges, router, new ClientSession(edges, router), WriteLimits.DEFAULT);
     Futures.onDone(
@@ -149,14 +152,15 @@ class NeedsCopyTest {
     passUntil(5 * SECOND, "the first records", () -> book.acknowledged() > 100);
     ServerId holder = chunk().lease().orElseThrow().server();
     List<ChunkNode> others =
-        world.chunkNodes().stream().filter(node -> !node.id().equals(holder)).toList();
+        world.chunkServers().nodes().stream().filter(node -> !node.id().equals(holder)).toList();
     ChunkNode away = others.get(0);
     ChunkNode forgets = others.get(1);
     world.kill(away.host());
     passUntil(5 * SECOND, "two members", () -> chunk().active().members().size() == 2);
     int[] compactions = {0};
     world
-        .chunkNode(holder)
+        .chunkServers()
+        .node(holder)
         .disk()
         .setHook(
             (operation, name) -> {
@@ -166,11 +170,11 @@ class NeedsCopyTest {
             });
     passUntil(60 * SECOND, "a compacted journal", () -> compactions[0] > 0);
 
-    world.cutPower(forgets);
+    world.power().cut(forgets);
     pass(50 * MILLI);
-    world.startChunkServer(forgets);
+    world.chunkServers().start(forgets);
     passUntil(5 * SECOND, "a change", () -> chunk().pending().isPresent());
-    world.startChunkServer(away);
+    world.chunkServers().start(away);
     long returned = loop.now();
 
     passUntil(

@@ -11,7 +11,6 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import io.leasefs.simulator.disk.SimulatedDisk;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -41,11 +40,11 @@ class OldImageTest {
     for (int i = 0; i < 5; i++) {
       writer.appendAndWait(SECOND);
     }
-    script.world.chunkNodes().forEach(node -> script.world.kill(node.host()));
+    script.world.chunkServers().nodes().forEach(node -> script.world.kill(node.host()));
     for (int i = 0; i < 2; i++) {
       script.restart(secondaries.get(i));
       script.pass(300 * MILLI);
-      script.world.putBack(secondaries.get(i), images.get(i));
+      script.world.disks().putBack(secondaries.get(i), images.get(i));
     }
   }
 
@@ -60,7 +59,7 @@ class OldImageTest {
   void oldImagesAreRefusedHoweverOftenTheyAreStarted() {
     Appended waiting = writer.append(300);
     for (int start = 0; start < 5; start++) {
-      secondaries.forEach(script.world::restart);
+      secondaries.forEach(script.world.chunkServers()::restart);
       script.pass(4 * SECOND);
       assertThat(script.liveServers()).isZero();
     }
@@ -71,13 +70,13 @@ class OldImageTest {
   void acceptedOldImagesKeepWhatIsSealedAndWaitForTheRest() {
     long acknowledged = script.book.mustReach(FILE);
     secondaries.forEach(ChunkNode::acceptOldImage);
-    secondaries.forEach(script.world::restart);
+    secondaries.forEach(script.world.chunkServers()::restart);
     Appended waiting = writer.append(300);
     script.pass(10 * SECOND);
     assertThat(script.liveServers()).isEqualTo(2);
     assertThat(waiting.isAnswered()).isFalse();
     for (ChunkNode node : secondaries) {
-      script.world.cutPower(node);
+      script.world.power().cut(node);
       script.restart(node);
       script.pass(3 * SECOND);
       assertThat(script.report(node, sealed).state()).isEqualTo(ReplicaState.SEALED);

@@ -26,12 +26,12 @@ class RebalanceScenariosTest {
       new Rebalance.Request(Rebalance.Action.START, 5, 2 * FILE_BYTES);
 
   private final Script script = new Script(1, 4);
-  private final SimulatedWorld.ChunkNode empty = script.world.chunkNodes().getLast();
+  private final ChunkNode empty = script.world.chunkServers().nodes().getLast();
   private MasterRouter router;
 
   @BeforeEach
   void fill() {
-    script.world.drain(empty, false);
+    script.world.masters().drain(empty, false);
     script.pass(SECOND);
     for (int i = 0; i < FILES; i++) {
       Script.Writer writer = script.writer(1, new FilePath("/f" + i), 0);
@@ -39,14 +39,14 @@ class RebalanceScenariosTest {
       writer.close();
       writer.kill();
     }
-    script.world.drain(empty, true);
+    script.world.masters().drain(empty, true);
     script.pass(2 * SECOND);
     Life life = script.clientHost(2).begin(this);
     router =
         new MasterRouter(
-            script.world.masters(),
+            script.world.masters().addresses(),
             new ClientId(1, 1),
-            new ClientEdges(life, life, life, script.world.network(life)),
+            new ClientEdges(life, life, life, script.world.clientNetwork(life)),
             RetryPolicy.DEFAULT,
             10 * SECOND);
   }
@@ -83,7 +83,7 @@ class RebalanceScenariosTest {
     script.pass(2 * SECOND);
     send(START);
     script.until(5 * SECOND, "copies", () -> replicas().getLast() == 3);
-    script.world.kill(script.world.masterHost());
+    script.world.kill(script.world.masters().first());
     script.restartMaster();
     assertThat(send(Rebalance.Request.STATUS).state()).isEqualTo(Rebalance.State.IDLE);
     send(START);
@@ -110,7 +110,7 @@ class RebalanceScenariosTest {
         .state()
         .read(
             view ->
-                script.world.chunkNodes().stream()
+                script.world.chunkServers().nodes().stream()
                     .map(node -> view.chunkCountAt(node.id()))
                     .toList());
   }

@@ -16,7 +16,6 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Writer;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -37,11 +36,11 @@ class ReopeningScenariosTest {
       var _ = openEditor(script);
       script.until(SECOND, "a version start", () -> script.told("REPLICA_STARTED_VERSION") > 0);
       List<ChunkNode> others =
-          script.world.chunkNodes().stream()
+          script.world.chunkServers().nodes().stream()
               .filter(node -> script.report(node, chunk).accepted() == 1)
               .toList();
       assertThat(others).hasSize(2);
-      others.forEach(script.world::wipe);
+      others.forEach(script.world.disks()::wipe);
       script.world.kill(script.clientHost(2));
 
       script.readWhole(FILE, ReadMode.DEFAULT, true);
@@ -64,7 +63,7 @@ class ReopeningScenariosTest {
       ChunkNode primary = script.primary(script.chunk());
       var _ = requireNonNull(writer.appender).close(Optional.empty(), false);
       script.until(SECOND, "the seal", () -> script.report(primary, chunk).seal().isPresent());
-      secondaries.forEach(script.world::cutPower);
+      secondaries.forEach(script.world.power()::cut);
       writer.kill();
       script.pass(50 * MILLI);
       script.heal();
@@ -84,7 +83,7 @@ class ReopeningScenariosTest {
       ChunkHandle chunk = script.chunk().handle();
       var _ = openEditor(script).thenCompose(editor -> editor.truncate(100));
       script.until(5 * SECOND, "the truncation", () -> script.chunk().fixedLength() == 100);
-      script.world.chunkNodes().subList(0, 2).forEach(script.world::wipe);
+      script.world.chunkServers().nodes().subList(0, 2).forEach(script.world.disks()::wipe);
       script.heal();
 
       script.until(15 * SECOND, "the trim", () -> script.chunk().fixedLength() == 0);
@@ -102,10 +101,14 @@ class ReopeningScenariosTest {
 
   private static CompletableFuture<AsyncEditor> openEditor(Script script) {
     Life life = script.clientHost(2).begin(script);
-    ClientEdges edges = new ClientEdges(life, life, life, script.world.network(life));
+    ClientEdges edges = new ClientEdges(life, life, life, script.world.clientNetwork(life));
     MasterRouter router =
         new MasterRouter(
-            script.world.masters(), new ClientId(1, 2), edges, RetryPolicy.DEFAULT, 20 * SECOND);
+            script.world.masters().addresses(),
+            new ClientId(1, 2),
+            edges,
+            RetryPolicy.DEFAULT,
+            20 * SECOND);
     return AsyncEditor.open(edges, router, FILE, 0, 20 * SECOND);
   }
 

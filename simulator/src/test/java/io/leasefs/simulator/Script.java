@@ -25,7 +25,6 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -214,7 +213,7 @@ final class Script implements AutoCloseable {
   }
 
   ChunkNode primary(ChunkEntry chunk) {
-    return world.chunkNode(chunk.active().primary().orElseThrow());
+    return world.chunkServers().node(chunk.active().primary().orElseThrow());
   }
 
   /** The members behind the primary, in the chain's order. */
@@ -222,7 +221,7 @@ final class Script implements AutoCloseable {
     return chunk.active().members().stream()
         .map(Member::server)
         .filter(server -> !chunk.active().primary().equals(Optional.of(server)))
-        .map(world::chunkNode)
+        .map(world.chunkServers()::node)
         .toList();
   }
 
@@ -255,11 +254,11 @@ final class Script implements AutoCloseable {
   }
 
   void restart(ChunkNode node) {
-    world.startChunkServer(node);
+    world.chunkServers().start(node);
   }
 
   void restartMaster() {
-    world.startMaster();
+    world.masters().start();
   }
 
   /** All harm is undone. */
@@ -342,9 +341,10 @@ final class Script implements AutoCloseable {
       this.token = token;
       this.identity = identity;
       life = host.begin(this);
-      ClientEdges edges = new ClientEdges(life, life, life, world.network(life));
+      ClientEdges edges = new ClientEdges(life, life, life, world.clientNetwork(life));
       MasterRouter router =
-          new MasterRouter(world.masters(), identity, edges, RetryPolicy.DEFAULT, 20 * SECOND);
+          new MasterRouter(
+              world.masters().addresses(), identity, edges, RetryPolicy.DEFAULT, 20 * SECOND);
       files =
           new OpenFiles(
               edges,
@@ -466,8 +466,8 @@ final class Script implements AutoCloseable {
       readWhole(path, ReadMode.DEFAULT, true);
     }
     long limit = loop.now() + 30 * SECOND;
-    world.catchUp();
-    assertThat(world.masterDifference()).isNull();
+    world.masters().catchUp();
+    assertThat(world.masters().difference()).isNull();
     String difference = difference();
     while (difference != null && loop.now() < limit) {
       pass(200 * MILLI);

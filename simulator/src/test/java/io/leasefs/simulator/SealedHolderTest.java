@@ -13,7 +13,6 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -41,7 +40,7 @@ class SealedHolderTest {
           SECOND,
           "the primary has sealed",
           () -> script.report(holder, chunk.handle()).state() == Heartbeat.ReplicaState.SEALED);
-      script.world.wires().cut(script.world.masterHost(), holder.host());
+      script.world.wires().cut(script.world.masters().first(), holder.host());
       script.until(
           SECOND, "the master has it", () -> script.chunk(chunk.handle()).seal().isPresent());
       assertThat(script.chunk(chunk.handle()).lease()).isEmpty();

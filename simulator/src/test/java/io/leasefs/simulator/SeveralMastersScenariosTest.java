@@ -23,7 +23,6 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
-import io.leasefs.simulator.SimulatedWorld.ChunkNode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -44,11 +43,11 @@ class SeveralMastersScenariosTest {
   private static final FilePath LATE = FilePath.parse("/late");
 
   private static Host leader(Script script) {
-    return script.world.group().leaderHost().orElseThrow();
+    return script.world.masters().group().leaderHost().orElseThrow();
   }
 
   private static List<Host> otherMasters(Script script, Host one) {
-    List<Host> others = new ArrayList<>(script.world.masterHosts());
+    List<Host> others = new ArrayList<>(script.world.masters().hosts());
     others.remove(one);
     return others;
   }
@@ -60,7 +59,7 @@ class SeveralMastersScenariosTest {
   /** What one master alone says to a question, as long as nobody asks another one instead. */
   private static <T> CompletableFuture<T> ask(
       Script script, Life from, Host master, Function<MasterApi, CompletableFuture<T>> question) {
-    return question.apply(script.world.network(from).master(address(master)));
+    return question.apply(script.world.clientNetwork(from).master(address(master)));
   }
 
   private static boolean isAnswered(CompletableFuture<?> asked) {
@@ -70,9 +69,9 @@ class SeveralMastersScenariosTest {
   /** A client process that asks whichever master answers. */
   private static MasterRouter router(Script script, Life life) {
     return new MasterRouter(
-        script.world.masters(),
+        script.world.masters().addresses(),
         new ClientId(7, 7),
-        new ClientEdges(life, life, life, script.world.network(life)),
+        new ClientEdges(life, life, life, script.world.clientNetwork(life)),
         RetryPolicy.DEFAULT,
         20 * SECOND);
   }
@@ -94,7 +93,7 @@ class SeveralMastersScenariosTest {
       writer.appendAndWait(SECOND);
       Host old = leader(script);
       Host readers = script.clientHost(3);
-      script.world.group().trust(old, 600 * SECOND);
+      script.world.masters().group().trust(old, 600 * SECOND);
       for (Host far : script.world.hosts()) {
         if (far != old && far != readers) {
           script.cut(old, far);
@@ -118,13 +117,14 @@ class SeveralMastersScenariosTest {
           .read(FILE, ReadMode.STRICT, false, () -> read[0] = true);
       script.pass(4 * SECOND);
 
-      assertThat(script.world.group().leads(old)).as("it has not learnt of it").isTrue();
+      assertThat(script.world.masters().group().leads(old)).as("it has not learnt of it").isTrue();
       assertThat(answers).noneMatch(SeveralMastersScenariosTest::isAnswered);
       assertThat(read[0]).isFalse();
       script.world.kill(readers);
       old.setWallStep(0);
       script.heal();
-      script.until(10 * SECOND, "it learns of it", () -> !script.world.group().leads(old));
+      script.until(
+          10 * SECOND, "it learns of it", () -> !script.world.masters().group().leads(old));
       script.atRest();
     }
   }
@@ -139,7 +139,7 @@ class SeveralMastersScenariosTest {
   @Tag("F05")
   void newLeaderAnswersNothingBeforeTheFirstEntryOfItsTerm() {
     try (Script script = Script.withThreeMasters(5, 3)) {
-      SimulatedGroup group = script.world.group();
+      SimulatedGroup group = script.world.masters().group();
       Writer writer = script.writer(1);
       writer.appendAndWait(SECOND);
       Host old = leader(script);
@@ -195,7 +195,7 @@ class SeveralMastersScenariosTest {
   @Tag("F07")
   void twoLeadersOfOneTermGiveNoVersionAndNoTokenTwice() {
     try (Script script = Script.withThreeMasters(7, 4)) {
-      SimulatedGroup group = script.world.group();
+      SimulatedGroup group = script.world.masters().group();
       Writer writer = script.writer(1);
       writer.appendAndWait(SECOND);
       Host one = leader(script);
@@ -232,10 +232,10 @@ class SeveralMastersScenariosTest {
   void lookAtTheMastersStatesLeavesOneThatIsCutOffBehind() {
     try (Script script = Script.withThreeMasters(3, 3)) {
       Host old = leader(script);
-      script.world.masterHosts().forEach(other -> script.cut(old, other));
+      script.world.masters().hosts().forEach(other -> script.cut(old, other));
       script.pass(3 * SECOND);
-      assertThat(script.world.masterDifference()).isNull();
-      assertThat(script.world.group().behind(old)).isPositive();
+      assertThat(script.world.masters().difference()).isNull();
+      assertThat(script.world.masters().group().behind(old)).isPositive();
     }
   }
 
@@ -270,14 +270,14 @@ class SeveralMastersScenariosTest {
   @Tag("F19")
   void oneLostLinkAmongThreeMastersCostsNoLease(boolean leadersChange) {
     try (Script script = Script.withThreeMasters(19, 3)) {
-      SimulatedGroup group = script.world.group();
+      SimulatedGroup group = script.world.masters().group();
       Writer writer = script.writer(1);
       writer.appendAndWait(SECOND);
       ChunkEntry chunk = script.chunk();
       Host first = leader(script);
       Host third = otherMasters(script, first).getLast();
       script.cut(first, third);
-      int elections = script.world.elections();
+      int elections = script.world.masters().elections();
       Life life = script.clientHost(3).begin(script);
       Maker maker = new Maker(script, life);
       int rounds = 200;
@@ -300,7 +300,7 @@ class SeveralMastersScenariosTest {
         assertThat(record.isAcknowledged()).isTrue();
         written += record.answeredAt - submitted.get(i) <= SECOND ? 1 : 0;
       }
-      assertThat(script.world.elections() - elections).isEqualTo(leadersChange ? 10 : 0);
+      assertThat(script.world.masters().elections() - elections).isEqualTo(leadersChange ? 10 : 0);
       assertThat(script.told("SESSION_ENDED")).isZero();
       assertThat(script.chunk(chunk.handle()).active()).isEqualTo(chunk.active());
       assertThat(written).isGreaterThan(rounds * 95 / 100);
@@ -324,7 +324,8 @@ class SeveralMastersScenariosTest {
       this.script = script;
       this.router = router(script, life);
       this.session =
-          new ClientSession(new ClientEdges(life, life, life, script.world.network(life)), router);
+          new ClientSession(
+              new ClientEdges(life, life, life, script.world.clientNetwork(life)), router);
     }
 
     void make(FilePath path) {

@@ -16,8 +16,8 @@ class StrandTest {
   private final long begun = loop.now();
   private final Host host = new Host("cs1", Host.Role.CHUNKSERVER, loop, 0, 0);
   private final Life life = host.begin(this);
-  private final Executor session = life.lane(SimulatedWorld.SESSION);
-  private final Executor pool = life.pool(SimulatedWorld.CORE);
+  private final Executor session = life.lane(Life.SESSION);
+  private final Executor pool = life.pool(Life.CORE);
   private final List<String> told = new ArrayList<>();
 
   @AfterEach
@@ -42,7 +42,7 @@ class StrandTest {
 
   @Test
   void taskGoesOnWithTheTimeThatItHadRead() {
-    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, SimulatedWorld.SESSION, 0, 500 * MILLI));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, Life.SESSION, 0, 500 * MILLI));
     session.execute(() -> readAndAct("first"));
     pass(1_000 * MILLI);
     assertThat(told).containsExactly("first acts after 500");
@@ -52,7 +52,7 @@ class StrandTest {
 
   @Test
   void itsExecutorWaitsAndOthersDoNot() {
-    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, SimulatedWorld.SESSION, 0, 500 * MILLI));
+    host.setAim(new PauseTarget(PausePoint.CLOCK_READ, Life.SESSION, 0, 500 * MILLI));
     session.execute(() -> readAndAct("first"));
     session.execute(() -> told.add("second"));
     pass(100 * MILLI);
