@@ -1,5 +1,7 @@
 package io.leasefs.simulator;
 
+import io.leasefs.simulator.rules.LeaseRules;
+import io.leasefs.simulator.runtime.Violation;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

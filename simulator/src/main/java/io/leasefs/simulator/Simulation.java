@@ -8,8 +8,34 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.fault.Chaos;
+import io.leasefs.simulator.fault.LateLeaseLists;
 import io.leasefs.simulator.history.FileHistory;
 import io.leasefs.simulator.history.Linearizability;
+import io.leasefs.simulator.log.SimulatedGroup;
+import io.leasefs.simulator.rules.CrashCheck;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.runtime.SplitMixRandom;
+import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.runtime.Violation;
+import io.leasefs.simulator.workload.CacheRules;
+import io.leasefs.simulator.workload.CacheWorkload;
+import io.leasefs.simulator.workload.CellLedger;
+import io.leasefs.simulator.workload.ConcatWorkload;
+import io.leasefs.simulator.workload.DeletionWorkload;
+import io.leasefs.simulator.workload.EditWorkload;
+import io.leasefs.simulator.workload.ExclusiveWorkload;
+import io.leasefs.simulator.workload.LockWorkload;
+import io.leasefs.simulator.workload.QuotaRules;
+import io.leasefs.simulator.workload.QuotaWorkload;
+import io.leasefs.simulator.workload.RawFile;
+import io.leasefs.simulator.workload.RecordLedger;
+import io.leasefs.simulator.workload.RestoreWorkload;
+import io.leasefs.simulator.workload.SimulatedClient;
+import io.leasefs.simulator.workload.Workload;
+import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -31,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  * reported offset and all replicas of each chunk equal.
  *
  * <p>Each task runs as one atomic event in which no time passes, unless a fault pauses it at a
- * {@link PausePoint} (see {@link Strand}). Tasks that share its thread in production wait for a
+ * {@code PausePoint} (see {@code TaskThread}). Tasks that share its thread in production wait for a
  * paused task, and all others continue.
  */
 public final class Simulation {
@@ -47,14 +73,15 @@ public final class Simulation {
   /** All invariants are checked once in this many events, besides the checks after each event. */
   private static final int CHECK_EVERY = 500;
 
-  private static final int REHEARSE_EVERY = 4_000;
+  private static final int CRASH_CHECK_EVERY = 4_000;
 
   /**
-   * A replica's transition triggers a rehearsal within this many events, subject to the next limit.
+   * A replica's transition triggers a crash check within this many events, subject to the next
+   * limit.
    */
   private static final int SOON = 40;
 
-  private static final int REHEARSE_AT_MOST_EVERY = 2_000;
+  private static final int CRASH_CHECK_AT_MOST_EVERY = 2_000;
 
   /** Salts that derive separate random sources from the seed. */
   private static final long DISK_FAULTS = 0x6c65617365667332L;
@@ -65,7 +92,7 @@ public final class Simulation {
   private static final long FENCES = 0x6c65617365667335L;
   private static final long TERMS = 0x6c65617365667336L;
   private static final long DELETIONS = 0x6c65617365667337L;
-  private static final long REHEARSALS = 0x6c65617365667338L;
+  private static final long CRASH_CHECKS = 0x6c65617365667338L;
   private static final long STRAYS = 0x6c65617365667339L;
   private static final long RAW = 0x6c6561736566733aL;
   private static final long LATE = 0x6c6561736566733bL;
@@ -84,7 +111,7 @@ public final class Simulation {
   private final Set<Workload> workloads;
   private final int masters;
   private final SimulatedWorld world;
-  private final RecordBook book;
+  private final RecordLedger records;
   private final Map<String, SimulatedClient> clients = new LinkedHashMap<>();
   private final int maxFaults;
 
@@ -94,10 +121,10 @@ public final class Simulation {
   /** A separate random source for deletions. */
   private final Random deleting;
 
-  private final Random rehearsing;
+  private final Random crashChecking;
   private final LockWorkload locks;
   private final CacheRules cacheRules;
-  private final Rehearsal rehearsal;
+  private final CrashCheck crashCheck;
   private final boolean keepsReaders;
 
   /** In some seeds: files that clients delete while others write to them. */
@@ -126,11 +153,11 @@ public final class Simulation {
   private long undecided;
   private long converged;
   private long nextCheck = CHECK_EVERY;
-  private long nextRehearsal = REHEARSE_EVERY;
-  private long lastRehearsal;
+  private long nextCrashCheck = CRASH_CHECK_EVERY;
+  private long lastCrashCheck;
 
-  /** The server for the next rehearsal, or null for a random one. */
-  private @Nullable ServerId nextRehearsed;
+  /** The server for the next crash check, or null for a random one. */
+  private @Nullable ServerId nextCrashed;
 
   private Simulation(long seed, @Nullable Consumer<String> trace, int maxFaults, long maxEvents) {
     this.seed = seed;
@@ -141,12 +168,11 @@ public final class Simulation {
     this.workloads = Workload.draw(seed);
     this.masters = SimulatedGroup.size(seed);
     this.world = new SimulatedWorld(loop, swarm, masters);
-    this.book = new RecordBook(loop);
+    this.records = new RecordLedger(loop);
     this.locks = new LockWorkload(loop, world, swarm.clocksInBound(), new SplitMixRandom(~seed));
-    this.cacheRules = new CacheRules(loop);
-    world.masters().onApply(cacheRules::applied);
-    this.rehearsing = new SplitMixRandom(seed ^ REHEARSALS);
-    this.rehearsal = new Rehearsal(loop, world.checks(), swarm, rehearsing);
+    this.cacheRules = new CacheRules(loop, world.masters());
+    this.crashChecking = new SplitMixRandom(seed ^ CRASH_CHECKS);
+    this.crashCheck = new CrashCheck(loop, world.checks(), swarm, crashChecking);
     this.fencing = new SplitMixRandom(seed ^ FENCES);
     this.keepsReaders = fencing.nextInt(3) == 0 || !swarm.clocksInBound();
     if (fencing.nextInt(4) == 0) {
@@ -183,7 +209,13 @@ public final class Simulation {
     this.restore =
         runs(Workload.RESTORE)
             ? new RestoreWorkload(
-                loop, world, swarm, book, ledgers.values(), streamOf(RESTORE), new RestoreDriver())
+                loop,
+                world,
+                swarm,
+                records,
+                ledgers.values(),
+                streamOf(RESTORE),
+                new RestoreDriver())
             : null;
     loop.note(swarm + " " + workloads);
   }
@@ -209,11 +241,11 @@ public final class Simulation {
       world.repeatReads(new SplitMixRandom(late.nextLong()));
     }
     if (late.nextInt(4) == 0) {
-      world.wires().holdAnswers(new SplitMixRandom(late.nextLong()));
+      world.network().holdAnswers(new SplitMixRandom(late.nextLong()));
     }
     if (late.nextInt(4) == 0) {
       world
-          .wires()
+          .network()
           .onFullList(
               new LateLeaseLists(loop, world, new SplitMixRandom(late.nextLong()))::sending);
     }
@@ -331,7 +363,7 @@ public final class Simulation {
   /** After the faults, all clients must finish and the cluster must converge. */
   private void recover() {
     for (Host host : world.clientHosts()) {
-      if (host.life() == null) {
+      if (host.process() == null) {
         startClient(host);
       }
     }
@@ -456,27 +488,27 @@ public final class Simulation {
         nextCheck = loop.steps() + CHECK_EVERY;
         check();
       }
-      rehearse();
+      checkCrash();
     }
     return !loop.isOver();
   }
 
-  private void rehearse() {
+  private void checkCrash() {
     Optional<ServerId> turned = world.checks().replicas.turned();
-    if (loop.steps() >= nextRehearsal) {
-      if (nextRehearsed == null) {
-        world.chunkServers().rehearse(rehearsal, rehearsing);
+    if (loop.steps() >= nextCrashCheck) {
+      if (nextCrashed == null) {
+        world.chunkServers().checkCrash(crashCheck, crashChecking);
       } else {
-        world.chunkServers().rehearse(rehearsal, nextRehearsed);
+        world.chunkServers().checkCrash(crashCheck, nextCrashed);
       }
-      nextRehearsed = null;
-      lastRehearsal = loop.steps();
-      nextRehearsal = lastRehearsal + REHEARSE_EVERY;
-    } else if (nextRehearsed == null
+      nextCrashed = null;
+      lastCrashCheck = loop.steps();
+      nextCrashCheck = lastCrashCheck + CRASH_CHECK_EVERY;
+    } else if (nextCrashed == null
         && turned.isPresent()
-        && loop.steps() >= lastRehearsal + REHEARSE_AT_MOST_EVERY) {
-      nextRehearsed = turned.get();
-      nextRehearsal = Math.min(nextRehearsal, loop.steps() + rehearsing.nextInt(SOON));
+        && loop.steps() >= lastCrashCheck + CRASH_CHECK_AT_MOST_EVERY) {
+      nextCrashed = turned.get();
+      nextCrashCheck = Math.min(nextCrashCheck, loop.steps() + crashChecking.nextInt(SOON));
     }
   }
 
@@ -503,9 +535,9 @@ public final class Simulation {
 
   private void startClient(Host host) {
     writers++;
-    Life life = host.begin(this);
+    SimulatedProcess process = host.begin(this);
     SimulatedClient client =
-        new SimulatedClient(loop, world, life, swarm, book, writers, keepsReaders, spares);
+        new SimulatedClient(loop, world, process, swarm, records, writers, keepsReaders, spares);
     clients.put(host.name(), client);
     List<FilePath> files = new ArrayList<>();
     files.add(FilePath.parse("/shared"));
@@ -519,7 +551,7 @@ public final class Simulation {
     }
     client.work(files);
     if (runs(Workload.LOCKS)) {
-      locks.start(life);
+      locks.start(process);
     }
     if (edited != null) {
       client.edit(edited, streamOf(EDITS));
@@ -532,14 +564,14 @@ public final class Simulation {
       new CacheWorkload(
               world,
               cacheRules,
-              life,
+              process,
               swarm,
               position == 0 ? 100 : 4,
               new SplitMixRandom(-seed * 1_000 - writers))
           .runUntil(() -> finishing);
     }
     if (runs(Workload.REBALANCE) && position == 0) {
-      rebalance(life);
+      rebalance(process);
     }
     if (runs(Workload.SMALL_FILES)) {
       client.writeSmallFiles(new SplitMixRandom(seed * 1_000 + writers));
@@ -576,7 +608,7 @@ public final class Simulation {
     List<SimulatedClient> alive = new ArrayList<>();
     for (Host host : world.clientHosts()) {
       SimulatedClient client = clients.get(host.name());
-      if (host.life() != null && client != null) {
+      if (host.process() != null && client != null) {
         alive.add(client);
       }
     }
@@ -586,7 +618,7 @@ public final class Simulation {
     loop.post((50 + fencing.nextInt(1_500)) * MILLI, "take over", this::takeOver);
   }
 
-  private void rebalance(Life operator) {
+  private void rebalance(SimulatedProcess operator) {
     if (!finishing) {
       var start = new Rebalance.Request(Rebalance.Action.START, 1, 1 << 20);
       world
@@ -607,7 +639,7 @@ public final class Simulation {
         loop.random().nextInt(2_000) * MILLI,
         "client starts again",
         () -> {
-          if (!finishing && host.life() == null) {
+          if (!finishing && host.process() == null) {
             startClient(host);
           }
         });
@@ -621,7 +653,7 @@ public final class Simulation {
     }
     clients.values().forEach(SimulatedClient::leave);
     SimulatedClient reader = clients.values().iterator().next();
-    for (FilePath file : book.files()) {
+    for (FilePath file : records.files()) {
       if (!awaitRead(file.text(), done -> reader.read(file, ReadMode.DEFAULT, true, done))) {
         return;
       }
@@ -717,7 +749,7 @@ public final class Simulation {
         loop.violated("I22", "no order explains the edited file:" + edited.history);
       }
     }
-    for (FileHistory history : book.histories()) {
+    for (FileHistory history : records.histories()) {
       Linearizability.Verdict verdict = Linearizability.check(history, LINEARIZABILITY_STEPS);
       histories++;
       switch (verdict.kind()) {
@@ -779,13 +811,13 @@ public final class Simulation {
   private Outcome outcome(Chaos chaos) {
     loop.note(
         "END acknowledged="
-            + book.acknowledged()
+            + records.acknowledged()
             + " unknown="
-            + book.unknown()
+            + records.unknown()
             + " refused="
-            + book.refused()
+            + records.refused()
             + " messages="
-            + world.wires().messages()
+            + world.network().messages()
             + " faults="
             + chaos.counts());
     Map<String, Integer> faults = new TreeMap<>();
@@ -796,8 +828,8 @@ public final class Simulation {
         loop.digest(),
         loop.steps(),
         loop.sinceTheBeginning(),
-        book.acknowledged(),
-        book.unknown(),
+        records.acknowledged(),
+        records.unknown(),
         world.checks().leases.grants(),
         world.checks().acknowledgements.tenures(),
         world.checks().leases.failovers(),

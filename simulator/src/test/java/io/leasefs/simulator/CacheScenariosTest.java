@@ -13,6 +13,9 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.StateView;
+import io.leasefs.simulator.runtime.SplitMixRandom;
+import io.leasefs.simulator.workload.CacheRules;
+import io.leasefs.simulator.workload.CacheWorkload;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,11 +29,13 @@ class CacheScenariosTest {
   private static final FilePath CACHED = new FilePath("/c/a/x");
 
   private Script script;
+  private CacheRules rules;
   private CacheWorkload reader;
   private CacheWorkload writer;
 
   private void start(Script started) {
     script = started;
+    rules = new CacheRules(script.loop, script.world.masters());
     reader = client(1);
     writer = client(2);
     await(SECOND, mkdir(CACHED));
@@ -180,6 +185,7 @@ class CacheScenariosTest {
   private CacheWorkload client(int host) {
     return new CacheWorkload(
         script.world,
+        rules,
         script.clientHost(host).begin(this),
         script.swarm,
         10_000,

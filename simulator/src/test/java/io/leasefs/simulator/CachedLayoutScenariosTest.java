@@ -17,6 +17,7 @@ import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
+import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -185,8 +186,8 @@ class CachedLayoutScenariosTest {
     private final ClientEdges edges;
 
     Client(int host) {
-      Life life = script.clientHost(host).begin(script);
-      edges = new ClientEdges(life, life, life, script.world.clientNetwork(life));
+      SimulatedProcess process = script.clientHost(host).begin(script);
+      edges = new ClientEdges(process, process, process, script.world.clientNetwork(process));
     }
 
     MasterRouter router() {

@@ -20,7 +20,7 @@ class ComesToRestTest {
     try (Script script = new Script(3, 3)) {
       Writer writer = script.writer(1);
       writer.appendAndWait(SECOND);
-      script.cut(writer.life.host(), script.world.masters().first());
+      script.cut(writer.process.host(), script.world.masters().first());
       script.pass(20 * SECOND);
       script.heal();
       script.pass(SECOND);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.world.ChunkNode;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 

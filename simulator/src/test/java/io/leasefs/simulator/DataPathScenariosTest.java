@@ -13,6 +13,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
 import io.leasefs.simulator.disk.SimulatedDisk;
+import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -43,7 +44,7 @@ class DataPathScenariosTest {
       script.pass(MILLI);
       ChunkEntry chunk = script.chunk();
       assertThat(writer.isAnswered()).as("some are under way").isFalse();
-      long acknowledged = script.book.mustReach(FILE);
+      long acknowledged = script.records.mustReach(FILE);
       assertThat(acknowledged).isPositive();
       for (ChunkNode node : script.world.chunkServers().nodes()) {
         if (durability == Durability.SYNCED) {
@@ -92,7 +93,7 @@ class DataPathScenariosTest {
       for (int i = 0; i < 10; i++) {
         writer.appendAndWait(SECOND);
       }
-      long acknowledged = script.book.mustReach(FILE);
+      long acknowledged = script.records.mustReach(FILE);
       script.world.kill(primary.host());
       for (int i = 0; i < 2; i++) {
         script.world.power().cut(secondaries.get(i));
@@ -168,7 +169,7 @@ class DataPathScenariosTest {
       ChunkNode primary = script.primary(chunk);
       ChunkNode cut = script.secondaries(chunk).getFirst();
 
-      script.world.wires().cut(primary.host(), cut.host());
+      script.world.network().cut(primary.host(), cut.host());
       Appended record = writer.append(300);
       script.until(
           2 * LeaseTerms.WRITE_TIMEOUT_NANOS, "the record is taken", record::isAcknowledged);
@@ -197,7 +198,7 @@ class DataPathScenariosTest {
       ChunkEntry chunk = script.chunk();
       ChunkNode first = script.primary(chunk);
 
-      requireNonNull(first.host().life()).stallDisk(60 * SECOND);
+      requireNonNull(first.host().process()).stallDisk(60 * SECOND);
       Appended record = writer.append(300);
       long stall = script.world.terms().stallNanos();
       script.readWhole(FILE, ReadMode.DEFAULT, false);
@@ -212,7 +213,7 @@ class DataPathScenariosTest {
           () -> script.chunk(chunk.handle()).active().members().size() == 3);
       ChunkEntry second = script.chunk(chunk.handle());
       ChunkNode secondary = script.secondaries(second).getLast();
-      requireNonNull(secondary.host().life()).stallDisk(60 * SECOND);
+      requireNonNull(secondary.host().process()).stallDisk(60 * SECOND);
       Appended other = writer.append(300);
       script.until(2 * SECOND, "it is left behind", other::isAcknowledged);
       assertThat(script.primary(script.chunk(chunk.handle()))).isEqualTo(script.primary(second));

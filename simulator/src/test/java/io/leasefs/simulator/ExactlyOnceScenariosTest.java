@@ -15,6 +15,7 @@ import io.leasefs.common.model.Member;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.world.ChunkNode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,11 +35,11 @@ class ExactlyOnceScenariosTest {
         .world
         .chunkServers()
         .nodes()
-        .forEach(node -> script.world.wires().cut(node.host(), writer.life.host()));
+        .forEach(node -> script.world.network().cut(node.host(), writer.process.host()));
   }
 
   private static void mend(Script script) {
-    script.world.wires().mendAll();
+    script.world.network().mendAll();
   }
 
   private static ReplicaImage.Snapshot snapshot(Script script, ChunkNode node, ChunkHandle chunk) {
@@ -207,12 +208,12 @@ class ExactlyOnceScenariosTest {
       loseAnswers(script, asleep);
       Appended lost = asleep.append(500);
       script.pass(50 * MILLI);
-      asleep.life.host().freeze();
+      asleep.process.host().freeze();
       script
           .world
           .chunkServers()
           .nodes()
-          .forEach(node -> script.world.wires().reset(node.host(), asleep.life.host()));
+          .forEach(node -> script.world.network().reset(node.host(), asleep.process.host()));
       int rowsBefore = snapshot(script, script.primary(script.chunk()), chunk).rows().size();
       boolean[] goesOn = {true};
       busy.appendEvery(20 * SECOND, () -> goesOn[0]);
@@ -229,7 +230,7 @@ class ExactlyOnceScenariosTest {
       }
 
       mend(script);
-      asleep.life.host().thaw();
+      asleep.process.host().thaw();
       script.until(60 * SECOND, "it has an answer", lost::isAnswered);
       assertThat(lost.failure).isEqualTo(ErrorCode.OUTCOME_UNKNOWN);
       resting.appendAndWait(5 * SECOND);

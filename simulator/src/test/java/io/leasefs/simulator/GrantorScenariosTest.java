@@ -9,6 +9,8 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.world.ChunkNode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -42,7 +44,7 @@ class GrantorScenariosTest {
         token = chunk.lease().orElseThrow().token();
         ChunkNode primary = script.primary(chunk);
         for (Host host : script.world.hosts()) {
-          if (host != writer.life.host()) {
+          if (host != writer.process.host()) {
             script.world.kill(host);
           }
         }
@@ -130,9 +132,9 @@ class GrantorScenariosTest {
       ChunkEntry chunk = script.chunk();
       ChunkNode primary = script.primary(chunk);
       for (Host far : script.world.hosts()) {
-        if (far != primary.host() && far != inside.life.host()) {
+        if (far != primary.host() && far != inside.process.host()) {
           script.cut(primary.host(), far);
-          script.cut(inside.life.host(), far);
+          script.cut(inside.process.host(), far);
         }
       }
       long cutAt = script.loop.now();
@@ -150,7 +152,7 @@ class GrantorScenariosTest {
       assertThat(other.place().version()).isGreaterThan(chunk.active().version());
       assertThat(script.report(primary, chunk.handle()).lastSerial()).isEqualTo(tail);
       assertThat(tail).isGreaterThan(script.report(primary, chunk.handle()).committedSerial());
-      long committed = script.book.mustReach(FILE);
+      long committed = script.records.mustReach(FILE);
       script.heal();
       outside.appendAndWait(10 * SECOND);
       script.until(

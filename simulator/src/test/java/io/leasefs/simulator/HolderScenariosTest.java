@@ -12,6 +12,8 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.world.ChunkNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -41,7 +43,7 @@ class HolderScenariosTest {
       Writer first = script.writer(1, FILE, 33);
       first.appendAndWait(SECOND);
       if (cutOff) {
-        script.cut(first.life.host(), script.world.masters().first());
+        script.cut(first.process.host(), script.world.masters().first());
       }
       first.appendEvery(7 * MILLI, () -> true);
       script.pass(200 * MILLI);
@@ -67,7 +69,7 @@ class HolderScenariosTest {
       first.kill();
       second.close();
       script.pass(20 * SECOND); // the first one's session runs out
-      assertThat(script.book.mustReach(FILE)).isEqualTo(end);
+      assertThat(script.records.mustReach(FILE)).isEqualTo(end);
       assertThat(script.chunk().seal().orElseThrow().lengthBytes()).isEqualTo(end);
       script.readWhole(FILE, ReadMode.DEFAULT, true);
     }
@@ -91,15 +93,15 @@ class HolderScenariosTest {
       for (int i = 0; i < 300; i++) {
         ChunkNode node = script.world.chunkServers().nodes().get(i % 3);
         if (i % 2 == 0) {
-          script.world.wires().cut(node.host(), master);
+          script.world.network().cut(node.host(), master);
         } else {
-          script.world.wires().cut(master, node.host());
+          script.world.network().cut(master, node.host());
         }
         script.pass(half);
         assertThat(script.server(primary).validLeases()).isNotEmpty();
-        script.world.wires().mend(node.host(), master);
-        script.world.wires().mend(master, node.host());
-        script.world.wires().reset(node.host(), master);
+        script.world.network().mend(node.host(), master);
+        script.world.network().mend(master, node.host());
+        script.world.network().reset(node.host(), master);
         writer.append(100);
         script.pass(half);
       }
@@ -129,23 +131,23 @@ class HolderScenariosTest {
       List<ChunkNode> nodes = script.world.chunkServers().nodes();
       for (ChunkNode from : nodes) {
         for (ChunkNode to : nodes) {
-          script.world.wires().slow(from.host(), to.host(), 200 * MILLI);
+          script.world.network().slow(from.host(), to.host(), 200 * MILLI);
         }
       }
       for (int i = 0; i < 12; i++) {
         for (ChunkNode node : nodes) {
-          requireNonNull(node.host().life()).stallDisk(3 * SECOND);
+          requireNonNull(node.host().process()).stallDisk(3 * SECOND);
         }
         script.pass(6 * SECOND);
       }
       goesOn[0] = false;
-      script.world.wires().mendAll();
+      script.world.network().mendAll();
       assertThat(script.told("why=session over")).isZero();
       assertThat(script.told("SESSION_ENDED")).isZero();
       assertThat(script.told("LEASE_EXPIRED")).isZero();
       assertThat(script.told("LEASE_RELEASED")).isPositive();
       script.atRest();
-      assertThat(script.book.acknowledged()).isGreaterThan(1_000);
+      assertThat(script.records.acknowledged()).isGreaterThan(1_000);
     }
   }
 
@@ -166,7 +168,7 @@ class HolderScenariosTest {
       long began = script.loop.now();
       long earliest =
           began + Math.min(hangsMillis * MILLI, script.world.terms().stallNanos() * 99 / 100);
-      requireNonNull(primary.host().life()).stallDisk(hangsMillis * MILLI);
+      requireNonNull(primary.host().process()).stallDisk(hangsMillis * MILLI);
       writer.append(300);
       script.pass(5 * MILLI);
 
@@ -276,7 +278,7 @@ class HolderScenariosTest {
       Writer other = script.writer(2);
       evicted.appendAndWait(SECOND);
       other.appendAndWait(SECOND);
-      script.cut(evicted.life.host(), script.world.masters().first());
+      script.cut(evicted.process.host(), script.world.masters().first());
       evicted.appendEvery(20 * MILLI, () -> true);
       script.until(
           40 * SECOND,
@@ -313,13 +315,13 @@ class HolderScenariosTest {
       ChunkEntry chunk = script.chunk();
       Host primary = script.primary(chunk).host();
       Host master = script.world.masters().first();
-      script.cut(evicted.life.host(), master);
+      script.cut(evicted.process.host(), master);
       evicted.appendEvery(20 * MILLI, () -> true);
       script.until(
           40 * SECOND,
           "the master ends its session",
           () -> script.world.state().read(view -> view.endedClients()).size() == 1);
-      script.world.wires().clog(master, primary);
+      script.world.network().clog(master, primary);
       long endedAt = script.loop.now();
       boolean lasts = unheardMillis * MILLI < script.world.terms().ttlNanos();
       script.pass(unheardMillis * MILLI);
@@ -328,11 +330,11 @@ class HolderScenariosTest {
       if (lasts) {
         assertThat(script.chunk(chunk.handle()).isSealed()).isFalse();
       }
-      script.world.wires().unclog(master, primary, false);
+      script.world.network().unclog(master, primary, false);
       script.until(
           10 * SECOND, "its file is closed", () -> script.chunk(chunk.handle()).isSealed());
       long closedAt = script.loop.now();
-      long acknowledged = script.book.mustReach(FILE);
+      long acknowledged = script.records.mustReach(FILE);
       long length = script.chunk(chunk.handle()).seal().orElseThrow().lengthBytes();
       assertThat(length).isGreaterThanOrEqualTo(acknowledged);
 
@@ -400,7 +402,7 @@ class HolderScenariosTest {
       writer.appendAndWait(SECOND);
       ChunkEntry chunk = script.chunk();
       ChunkNode primary = script.primary(chunk);
-      script.world.wires().cut(script.world.masters().first(), primary.host());
+      script.world.network().cut(script.world.masters().first(), primary.host());
       script.until(
           script.world.terms().ttlNanos(),
           "its own end",
@@ -409,7 +411,7 @@ class HolderScenariosTest {
       Appended late = writer.append(300);
       script.pass(50 * MILLI);
       assertThat(script.server(primary).validLeases()).isEmpty();
-      script.world.wires().mendAll();
+      script.world.network().mendAll();
       script.until(
           SECOND,
           "it is renewed",

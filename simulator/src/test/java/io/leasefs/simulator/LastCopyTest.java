@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.SimulatedWorld;
 import org.junit.jupiter.api.Test;
 
 /** Heartbeats that reach the master in a later term than the grants that overtook them. */
@@ -20,7 +22,7 @@ class LateHeartbeatTest {
       SimulatedWorld world = script.world;
       script.pass(3 * SECOND);
       for (ChunkNode node : world.chunkServers().nodes()) {
-        world.wires().clog(node.host(), world.masters().first());
+        world.network().clog(node.host(), world.masters().first());
       }
       script.pass(4 * SECOND);
       Writer writer = script.writer(1);
@@ -33,19 +35,19 @@ class LateHeartbeatTest {
       // From here on the leader has no heartbeat of the holder to answer with a revocation.
       beginNewTerm(script);
       for (ChunkNode secondary : script.secondaries(script.chunk())) {
-        world.wires().unclog(secondary.host(), world.masters().first(), false);
+        world.network().unclog(secondary.host(), world.masters().first(), false);
       }
       script.until(SECOND, "the seal is logged", () -> script.chunk().lease().isEmpty());
       assertThat(holder.validLeases()).hasSize(1);
 
       beginNewTerm(script);
       long end = holder.leaseEndNanos();
-      long delivered = world.wires().messages();
-      world.wires().unclog(primary.host(), world.masters().first(), false);
-      script.until(MILLI, "one heartbeat arrives", () -> world.wires().messages() > delivered);
-      world.wires().clog(primary.host(), world.masters().first());
+      long delivered = world.network().messages();
+      world.network().unclog(primary.host(), world.masters().first(), false);
+      script.until(MILLI, "one heartbeat arrives", () -> world.network().messages() > delivered);
+      world.network().clog(primary.host(), world.masters().first());
       script.pass(100 * MILLI);
-      world.wires().mendAll();
+      world.network().mendAll();
       script.until(SECOND, "a renewal", () -> holder.leaseEndNanos() > end);
 
       assertThat(holder.validLeases()).isEmpty();

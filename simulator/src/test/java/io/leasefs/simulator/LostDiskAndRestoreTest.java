@@ -6,6 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.simulator.disk.SimulatedDisk;
+import io.leasefs.simulator.log.MasterBackup;
+import io.leasefs.simulator.runtime.Violation;
+import io.leasefs.simulator.workload.ClientStack;
+import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.SimulatedWorld;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 

@@ -24,6 +24,13 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.disk.SimulatedDisk.Operation;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.workload.RecordLedger;
+import io.leasefs.simulator.workload.SimulatedClient;
+import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -72,7 +79,7 @@ class NeedsCopyTest {
 
   private EventLoop loop = new EventLoop(0, null);
   private SimulatedWorld world = new SimulatedWorld(loop, THREE);
-  private RecordBook book = new RecordBook(loop);
+  private RecordLedger records = new RecordLedger(loop);
   private @Nullable AsyncAppender appender;
   private boolean writing;
   private int underWay;
@@ -101,7 +108,7 @@ class NeedsCopyTest {
   private void begin(long seed) {
     loop = new EventLoop(seed, null);
     world = new SimulatedWorld(loop, THREE);
-    book = new RecordBook(loop);
+    records = new RecordLedger(loop);
     appender = null;
     writing = false;
     underWay = 0;
@@ -110,8 +117,8 @@ class NeedsCopyTest {
     world.startAll();
     passUntil(10 * SECOND, "three servers", () -> live() == 3);
     pass(2 * SECOND);
-    Life life = world.clientHosts().get(0).begin(this);
-    ClientEdges edges = new ClientEdges(life, life, life, world.clientNetwork(life));
+    SimulatedProcess process = world.clientHosts().get(0).begin(this);
+    ClientEdges edges = new ClientEdges(process, process, process, world.clientNetwork(process));
     MasterRouter router =
         new MasterRouter(
             world.masters().addresses(),
@@ -149,7 +156,7 @@ class NeedsCopyTest {
     begin(seed);
     writing = true;
     pump();
-    passUntil(5 * SECOND, "the first records", () -> book.acknowledged() > 100);
+    passUntil(5 * SECOND, "the first records", () -> records.acknowledged() > 100);
     ServerId holder = chunk().lease().orElseThrow().server();
     List<ChunkNode> others =
         world.chunkServers().nodes().stream().filter(node -> !node.id().equals(holder)).toList();
@@ -188,8 +195,8 @@ class NeedsCopyTest {
     writing = false;
     passUntil(10 * SECOND, "all answers", () -> underWay == 0);
     boolean[] read = {false};
-    Life life = requireNonNull(world.clientHosts().get(0).life());
-    new SimulatedClient(loop, world, life, THREE, book, 99)
+    SimulatedProcess process = requireNonNull(world.clientHosts().get(0).process());
+    new SimulatedClient(loop, world, process, THREE, records, 99)
         .read(FILE, ReadMode.STRICT, true, () -> read[0] = true);
     passUntil(30 * SECOND, "the file's content", () -> read[0]);
     passUntil(
@@ -200,7 +207,7 @@ class NeedsCopyTest {
                 == null);
     world.checks().all();
     assertThat(loop.violation()).isNull();
-    assertThat(book.refused()).isZero();
+    assertThat(records.refused()).isZero();
   }
 
   // ------------------------------------------------------------------ small parts
@@ -208,7 +215,7 @@ class NeedsCopyTest {
   private void pump() {
     AsyncAppender to = requireNonNull(appender);
     while (writing && underWay < WINDOW) {
-      RecordBook.Entry record = book.submit(FILE, 1, ++submitted, RECORD_BYTES);
+      RecordLedger.Entry record = records.submit(FILE, 1, ++submitted, RECORD_BYTES);
       long at = loop.now();
       underWay++;
       Futures.onDone(
@@ -216,12 +223,12 @@ class NeedsCopyTest {
           written -> {
             underWay--;
             newestSubmitted = Math.max(newestSubmitted, at);
-            book.acknowledged(record, written.result().orElseThrow());
+            records.acknowledged(record, written.result().orElseThrow());
             pump();
           },
           failure -> {
             underWay--;
-            book.failed(record, failure.code());
+            records.failed(record, failure.code());
             pump();
           });
     }

@@ -12,6 +12,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
 import io.leasefs.simulator.disk.SimulatedDisk;
+import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,7 +69,7 @@ class OldImageTest {
 
   @Test
   void acceptedOldImagesKeepWhatIsSealedAndWaitForTheRest() {
-    long acknowledged = script.book.mustReach(FILE);
+    long acknowledged = script.records.mustReach(FILE);
     secondaries.forEach(ChunkNode::acceptOldImage);
     secondaries.forEach(script.world.chunkServers()::restart);
     Appended waiting = writer.append(300);

@@ -1,5 +1,6 @@
 package io.leasefs.simulator;
 
+import io.leasefs.simulator.workload.Workload;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;

@@ -11,6 +11,8 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -41,12 +43,12 @@ class RebalanceScenariosTest {
     }
     script.world.masters().drain(empty, true);
     script.pass(2 * SECOND);
-    Life life = script.clientHost(2).begin(this);
+    SimulatedProcess process = script.clientHost(2).begin(this);
     router =
         new MasterRouter(
             script.world.masters().addresses(),
             new ClientId(1, 1),
-            new ClientEdges(life, life, life, script.world.clientNetwork(life)),
+            new ClientEdges(process, process, process, script.world.clientNetwork(process)),
             RetryPolicy.DEFAULT,
             10 * SECOND);
   }

@@ -16,6 +16,8 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.world.ChunkNode;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -100,8 +102,9 @@ class ReopeningScenariosTest {
   }
 
   private static CompletableFuture<AsyncEditor> openEditor(Script script) {
-    Life life = script.clientHost(2).begin(script);
-    ClientEdges edges = new ClientEdges(life, life, life, script.world.clientNetwork(life));
+    SimulatedProcess process = script.clientHost(2).begin(script);
+    ClientEdges edges =
+        new ClientEdges(process, process, process, script.world.clientNetwork(process));
     MasterRouter router =
         new MasterRouter(
             script.world.masters().addresses(),

@@ -25,6 +25,14 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.workload.RecordLedger;
+import io.leasefs.simulator.workload.SimulatedClient;
+import io.leasefs.simulator.world.ChunkNode;
+import io.leasefs.simulator.world.SimulatedWorld;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +59,7 @@ final class Script implements AutoCloseable {
   final EventLoop loop;
   final Swarm swarm;
   final SimulatedWorld world;
-  final RecordBook book;
+  final RecordLedger records;
 
   /** What was noted, each with its time: events of the servers, grants, acknowledgements. */
   final List<String> told = new ArrayList<>();
@@ -116,7 +124,7 @@ final class Script implements AutoCloseable {
             false);
     loop = new EventLoop(seed, this::note);
     world = new SimulatedWorld(loop, swarm, masters);
-    book = new RecordBook(loop);
+    records = new RecordLedger(loop);
     world.startAll();
     until(10 * SECOND, "all servers live", () -> liveServers() == chunkServers);
   }
@@ -227,7 +235,7 @@ final class Script implements AutoCloseable {
 
   /** The chunkserver's process that runs there. */
   ChunkServer server(ChunkNode node) {
-    return requireNonNull(requireNonNull(node.host().life()).service(ChunkServer.class));
+    return requireNonNull(requireNonNull(node.host().process()).service(ChunkServer.class));
   }
 
   /** The core of its copy of this chunk. */
@@ -249,8 +257,8 @@ final class Script implements AutoCloseable {
 
   /** Nothing passes between the two, either way. */
   void cut(Host one, Host other) {
-    world.wires().cut(one, other);
-    world.wires().cut(other, one);
+    world.network().cut(one, other);
+    world.network().cut(other, one);
   }
 
   void restart(ChunkNode node) {
@@ -263,7 +271,7 @@ final class Script implements AutoCloseable {
 
   /** All harm is undone. */
   void heal() {
-    world.wires().mendAll();
+    world.network().mendAll();
     world.hosts().forEach(Host::thaw);
     world.startAll();
   }
@@ -291,7 +299,7 @@ final class Script implements AutoCloseable {
   /** Another process with the identity of one that has ended, which does the same as that did. */
   Writer sameAgain(Writer before) {
     Writer again =
-        opened(new Writer(before.life.host(), before.path, before.token, before.identity));
+        opened(new Writer(before.process.host(), before.path, before.token, before.identity));
     before.all.forEach(appended -> again.append(appended.record));
     return again;
   }
@@ -302,12 +310,12 @@ final class Script implements AutoCloseable {
 
   /** One record and what became of it. */
   static final class Appended {
-    final RecordBook.Entry record;
+    final RecordLedger.Entry record;
     @Nullable AppendResult result;
     @Nullable ErrorCode failure;
     long answeredAt;
 
-    Appended(RecordBook.Entry record) {
+    Appended(RecordLedger.Entry record) {
       this.record = record;
     }
 
@@ -326,7 +334,7 @@ final class Script implements AutoCloseable {
 
   /** A client process that appends to one file what it is told to. */
   final class Writer {
-    final Life life;
+    final SimulatedProcess process;
     final int number = writers.size() + 1;
     final List<Appended> all = new ArrayList<>();
     private final FilePath path;
@@ -340,8 +348,8 @@ final class Script implements AutoCloseable {
       this.path = path;
       this.token = token;
       this.identity = identity;
-      life = host.begin(this);
-      ClientEdges edges = new ClientEdges(life, life, life, world.clientNetwork(life));
+      process = host.begin(this);
+      ClientEdges edges = new ClientEdges(process, process, process, world.clientNetwork(process));
       MasterRouter router =
           new MasterRouter(
               world.masters().addresses(), identity, edges, RetryPolicy.DEFAULT, 20 * SECOND);
@@ -368,16 +376,16 @@ final class Script implements AutoCloseable {
                   files.create(request),
                   opened -> appender = opened,
                   failure -> {
-                    var _ = life.after(200 * MILLI, this::open);
+                    var _ = process.after(200 * MILLI, this::open);
                   }));
     }
 
     /** Begins to append one record. */
     Appended append(int length) {
-      return append(book.submit(path, number, all.size() + 1, length));
+      return append(records.submit(path, number, all.size() + 1, length));
     }
 
-    private Appended append(RecordBook.Entry record) {
+    private Appended append(RecordLedger.Entry record) {
       Appended appended = new Appended(record);
       all.add(appended);
       Futures.onDone(
@@ -385,12 +393,12 @@ final class Script implements AutoCloseable {
           written -> {
             appended.result = written.result().orElseThrow();
             appended.answeredAt = loop.now();
-            book.acknowledged(appended.record, appended.result);
+            records.acknowledged(appended.record, appended.result);
           },
           failure -> {
             appended.failure = failure.code();
             appended.answeredAt = loop.now();
-            book.failed(appended.record, failure.code());
+            records.failed(appended.record, failure.code());
           });
       return appended;
     }
@@ -404,9 +412,9 @@ final class Script implements AutoCloseable {
 
     /** Appends a record every so often, until told to stop or the process has gone. */
     void appendEvery(long nanos, BooleanSupplier goesOn) {
-      if (goesOn.getAsBoolean() && life.isAlive()) {
+      if (goesOn.getAsBoolean() && process.isAlive()) {
         append(200);
-        var _ = life.after(nanos, () -> appendEvery(nanos, goesOn));
+        var _ = process.after(nanos, () -> appendEvery(nanos, goesOn));
       }
     }
 
@@ -415,7 +423,7 @@ final class Script implements AutoCloseable {
     }
 
     void kill() {
-      world.kill(life.host());
+      world.kill(process.host());
     }
 
     void close() {
@@ -423,8 +431,8 @@ final class Script implements AutoCloseable {
           requireNonNull(appender).close(Optional.empty(), false),
           status -> closed = true,
           failure -> {
-            if (life.isAlive()) {
-              var _ = life.after(200 * MILLI, this::close);
+            if (process.isAlive()) {
+              var _ = process.after(200 * MILLI, this::close);
             }
           });
       until(20 * SECOND, this + " closes", () -> closed);
@@ -441,9 +449,9 @@ final class Script implements AutoCloseable {
   /** Reads the file from its start, by a process of its own, and has every record checked. */
   void readWhole(FilePath path, ReadMode mode, boolean whole) {
     Host host = clientHost(CLIENTS);
-    Life life = host.begin(this);
+    SimulatedProcess process = host.begin(this);
     boolean[] read = {false};
-    new SimulatedClient(loop, world, life, swarm, book, 1_000)
+    new SimulatedClient(loop, world, process, swarm, records, 1_000)
         .read(path, mode, whole, () -> read[0] = true);
     until(30 * SECOND, path + " is read", () -> read[0]);
     world.kill(host);
@@ -455,14 +463,14 @@ final class Script implements AutoCloseable {
    */
   void atRest() {
     for (Writer writer : writers) {
-      if (writer.life.isAlive()) {
+      if (writer.process.isAlive()) {
         until(30 * SECOND, writer + " has its answers", writer::isAnswered);
         if (!writer.closed) {
           writer.close();
         }
       }
     }
-    for (FilePath path : book.files()) {
+    for (FilePath path : records.files()) {
       readWhole(path, ReadMode.DEFAULT, true);
     }
     long limit = loop.now() + 30 * SECOND;

@@ -13,6 +13,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.world.ChunkNode;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -40,7 +41,7 @@ class SealedHolderTest {
           SECOND,
           "the primary has sealed",
           () -> script.report(holder, chunk.handle()).state() == Heartbeat.ReplicaState.SEALED);
-      script.world.wires().cut(script.world.masters().first(), holder.host());
+      script.world.network().cut(script.world.masters().first(), holder.host());
       script.until(
           SECOND, "the master has it", () -> script.chunk(chunk.handle()).seal().isPresent());
       assertThat(script.chunk(chunk.handle()).lease()).isEmpty();

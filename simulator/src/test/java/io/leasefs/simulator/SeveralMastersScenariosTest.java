@@ -23,6 +23,11 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.simulator.Script.Appended;
 import io.leasefs.simulator.Script.Writer;
+import io.leasefs.simulator.log.SimulatedGroup;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.workload.SimulatedClient;
+import io.leasefs.simulator.world.ChunkNode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -58,7 +63,10 @@ class SeveralMastersScenariosTest {
 
   /** What one master alone says to a question, as long as nobody asks another one instead. */
   private static <T> CompletableFuture<T> ask(
-      Script script, Life from, Host master, Function<MasterApi, CompletableFuture<T>> question) {
+      Script script,
+      SimulatedProcess from,
+      Host master,
+      Function<MasterApi, CompletableFuture<T>> question) {
     return question.apply(script.world.clientNetwork(from).master(address(master)));
   }
 
@@ -67,11 +75,11 @@ class SeveralMastersScenariosTest {
   }
 
   /** A client process that asks whichever master answers. */
-  private static MasterRouter router(Script script, Life life) {
+  private static MasterRouter router(Script script, SimulatedProcess process) {
     return new MasterRouter(
         script.world.masters().addresses(),
         new ClientId(7, 7),
-        new ClientEdges(life, life, life, script.world.clientNetwork(life)),
+        new ClientEdges(process, process, process, script.world.clientNetwork(process)),
         RetryPolicy.DEFAULT,
         20 * SECOND);
   }
@@ -105,15 +113,15 @@ class SeveralMastersScenariosTest {
       writer.appendAndWait(10 * SECOND);
       script.writer(2, LATE, 0).appendAndWait(10 * SECOND);
 
-      Life life = readers.begin(script);
+      SimulatedProcess process = readers.begin(script);
       List<CompletableFuture<?>> answers =
           List.of(
-              ask(script, life, old, master -> master.layout(FILE, 0, 10)),
-              ask(script, life, old, master -> master.stat(FILE)),
-              ask(script, life, old, master -> master.stat(LATE)),
-              ask(script, life, old, master -> master.list(FilePath.parse("/"), "", 10)));
+              ask(script, process, old, master -> master.layout(FILE, 0, 10)),
+              ask(script, process, old, master -> master.stat(FILE)),
+              ask(script, process, old, master -> master.stat(LATE)),
+              ask(script, process, old, master -> master.list(FilePath.parse("/"), "", 10)));
       boolean[] read = {false};
-      new SimulatedClient(script.loop, script.world, life, script.swarm, script.book, 900)
+      new SimulatedClient(script.loop, script.world, process, script.swarm, script.records, 900)
           .read(FILE, ReadMode.STRICT, false, () -> read[0] = true);
       script.pass(4 * SECOND);
 
@@ -149,16 +157,17 @@ class SeveralMastersScenariosTest {
       late.appendAndWait(SECOND);
       late.close();
       script.pass(SECOND); // until the log has the length
-      long length = script.book.mustReach(LATE);
+      long length = script.records.mustReach(LATE);
       assertThat(group.behind(next)).as("entries that it does not have").isPositive();
-      script.world.wires().mendAll();
+      script.world.network().mendAll();
 
       group.hold(true);
       group.elect(next);
-      Life life = script.clientHost(3).begin(script);
-      CompletableFuture<FileStatus> direct = ask(script, life, next, master -> master.stat(LATE));
+      SimulatedProcess process = script.clientHost(3).begin(script);
+      CompletableFuture<FileStatus> direct =
+          ask(script, process, next, master -> master.stat(LATE));
       CompletableFuture<FileStatus> patient =
-          router(script, life).ask("stat", master -> master.stat(LATE));
+          router(script, process).ask("stat", master -> master.stat(LATE));
       script.pass(2 * SECOND);
       assertThat(group.leads(next)).isTrue();
       assertThat(group.isReady(next)).isFalse();
@@ -278,8 +287,8 @@ class SeveralMastersScenariosTest {
       Host third = otherMasters(script, first).getLast();
       script.cut(first, third);
       int elections = script.world.masters().elections();
-      Life life = script.clientHost(3).begin(script);
-      Maker maker = new Maker(script, life);
+      SimulatedProcess process = script.clientHost(3).begin(script);
+      Maker maker = new Maker(script, process);
       int rounds = 200;
       List<Appended> records = new ArrayList<>();
       List<Long> submitted = new ArrayList<>();
@@ -320,12 +329,13 @@ class SeveralMastersScenariosTest {
     /** Files that were there within a second. */
     private int inTime;
 
-    Maker(Script script, Life life) {
+    Maker(Script script, SimulatedProcess process) {
       this.script = script;
-      this.router = router(script, life);
+      this.router = router(script, process);
       this.session =
           new ClientSession(
-              new ClientEdges(life, life, life, script.world.clientNetwork(life)), router);
+              new ClientEdges(process, process, process, script.world.clientNetwork(process)),
+              router);
     }
 
     void make(FilePath path) {

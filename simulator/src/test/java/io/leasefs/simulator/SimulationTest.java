@@ -1,20 +1,24 @@
 package io.leasefs.simulator;
 
-import static io.leasefs.simulator.Swarm.Fault.BIT_FLIP;
-import static io.leasefs.simulator.Swarm.Fault.CLOG;
-import static io.leasefs.simulator.Swarm.Fault.DISK_FULL;
-import static io.leasefs.simulator.Swarm.Fault.FSYNC_ERROR;
-import static io.leasefs.simulator.Swarm.Fault.GC_PAUSE;
-import static io.leasefs.simulator.Swarm.Fault.JOURNAL_ROT;
-import static io.leasefs.simulator.Swarm.Fault.PAUSE_INSIDE;
-import static io.leasefs.simulator.Swarm.Fault.ROLL_BACK;
-import static io.leasefs.simulator.Swarm.Fault.SUSPEND;
-import static io.leasefs.simulator.Swarm.Fault.WALL_STEP;
-import static io.leasefs.simulator.Swarm.Fault.WIPE;
+import static io.leasefs.simulator.runtime.Swarm.Fault.BIT_FLIP;
+import static io.leasefs.simulator.runtime.Swarm.Fault.CLOG;
+import static io.leasefs.simulator.runtime.Swarm.Fault.DISK_FULL;
+import static io.leasefs.simulator.runtime.Swarm.Fault.FSYNC_ERROR;
+import static io.leasefs.simulator.runtime.Swarm.Fault.GC_PAUSE;
+import static io.leasefs.simulator.runtime.Swarm.Fault.JOURNAL_ROT;
+import static io.leasefs.simulator.runtime.Swarm.Fault.PAUSE_INSIDE;
+import static io.leasefs.simulator.runtime.Swarm.Fault.ROLL_BACK;
+import static io.leasefs.simulator.runtime.Swarm.Fault.SUSPEND;
+import static io.leasefs.simulator.runtime.Swarm.Fault.WALL_STEP;
+import static io.leasefs.simulator.runtime.Swarm.Fault.WIPE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.leasefs.simulator.log.SimulatedGroup;
+import io.leasefs.simulator.runtime.SplitMixRandom;
+import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.workload.Workload;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.simulator.Outcome;
 import io.leasefs.simulator.Simulation;
-import io.leasefs.simulator.Violation;
+import io.leasefs.simulator.runtime.Violation;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

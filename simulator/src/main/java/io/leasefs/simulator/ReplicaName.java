@@ -1,8 +1,0 @@
-package io.leasefs.simulator;
-
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ReplicaId;
-import io.leasefs.common.model.ServerId;
-
-/** One replica of a chunk on a server. */
-record ReplicaName(ServerId server, ChunkHandle chunk, ReplicaId replica) {}

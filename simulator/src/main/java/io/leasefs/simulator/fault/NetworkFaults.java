@@ -1,0 +1,114 @@
+package io.leasefs.simulator.fault;
+
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+
+/** Cuts, slows and clogs the links between hosts. */
+final class NetworkFaults {
+  private static final long MILLI = 1_000_000;
+
+  private final EventLoop loop;
+  private final SimulatedWorld world;
+  private final Swarm swarm;
+  private final FaultSchedule schedule;
+  private final FaultTargets targets;
+
+  NetworkFaults(
+      EventLoop loop,
+      SimulatedWorld world,
+      Swarm swarm,
+      FaultSchedule schedule,
+      FaultTargets targets) {
+    this.loop = loop;
+    this.world = world;
+    this.swarm = swarm;
+    this.schedule = schedule;
+    this.targets = targets;
+  }
+
+  void cutAnyLink() {
+    cut(targets.anyHost(), targets.anyHost(), loop.random().nextBoolean());
+  }
+
+  void isolate(Host host) {
+    world.hosts().forEach(other -> cut(host, other, true));
+  }
+
+  void cut(Host one, Host other, boolean both) {
+    if (one == other) {
+      return;
+    }
+    loop.note("CUT " + one + (both ? " and " : " to ") + other);
+    world.network().cut(one, other);
+    if (both) {
+      world.network().cut(other, one);
+    }
+    schedule.undo(
+        () -> {
+          loop.note("MEND " + one + " " + other);
+          world.network().mend(one, other);
+          if (both) {
+            world.network().mend(other, one);
+          }
+        });
+  }
+
+  void reset(Host one, Host other) {
+    loop.note("RESET " + one + " " + other);
+    world.network().reset(one, other);
+  }
+
+  void slow(Host from, Host to) {
+    loop.note("SLOW " + from + " to " + to);
+    world.network().slow(from, to, loop.random().nextInt(1_500) * MILLI);
+    schedule.undo(() -> world.network().slow(from, to, 0));
+  }
+
+  void clog(Host from, Host to) {
+    boolean shuffled = loop.random().nextBoolean();
+    loop.note("CLOG " + from + " to " + to);
+    world.network().clog(from, to);
+    schedule.undo(
+        () -> {
+          loop.note("UNCLOG " + from + " to " + to + (shuffled ? " in any order" : ""));
+          world.network().unclog(from, to, shuffled);
+        });
+  }
+
+  /**
+   * Partitions one chunkserver, often a primary, and a random set of other servers from the rest.
+   */
+  void split() {
+    Set<Host> here = new LinkedHashSet<>(List.of(targets.anyChunkNode().host()));
+    Set<Host> there = new LinkedHashSet<>();
+    for (Host host : world.hosts()) {
+      if (host.role() != Host.Role.CLIENT && !here.contains(host)) {
+        (loop.random().nextInt(4) == 0 ? here : there).add(host);
+      }
+    }
+    loop.note("SPLIT " + here + " from " + there);
+    both(here, there, world.network()::cut);
+    // Longer than a lease, so that another server is granted it.
+    schedule.undoAfter(
+        swarm.ttlNanos() + schedule.duration(),
+        () -> {
+          loop.note("MEND " + here + " and " + there);
+          both(here, there, world.network()::mend);
+        });
+  }
+
+  private static void both(Set<Host> here, Set<Host> there, BiConsumer<Host, Host> way) {
+    for (Host one : here) {
+      for (Host other : there) {
+        way.accept(one, other);
+        way.accept(other, one);
+      }
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package io.leasefs.simulator.log;
+
+import io.leasefs.master.replicated.ReplicatedState;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+
+/** A checkpoint of the masters' state, as an operator's backup holds it. */
+public final class MasterBackup {
+  private final byte[] checkpoint;
+  private final long term;
+  private final long step;
+
+  /**
+   * @param term the term of the last entry in the state
+   * @param step the number of the event in which the backup is taken
+   */
+  public MasterBackup(ReplicatedState state, long term, long step) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try {
+      state.writeCheckpoint(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    this.checkpoint = out.toByteArray();
+    this.term = term;
+    this.step = step;
+  }
+
+  long term() {
+    return term;
+  }
+
+  public long step() {
+    return step;
+  }
+
+  public void loadInto(ReplicatedState state) {
+    try {
+      state.readCheckpoint(new ByteArrayInputStream(checkpoint));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,224 @@
+package io.leasefs.simulator.rules;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.FrameAnswer;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.rules.ClusterView.Version;
+import io.leasefs.simulator.runtime.EventLoop;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Checks every acknowledgement against the state of the replicas that must hold the mutation. */
+public final class AcknowledgementRules {
+  private final EventLoop loop;
+  private final ClusterView cluster;
+  private final ReadRules reads;
+  private final RefusalRules refusals;
+  private final int minReplicas;
+
+  private record FrameId(ChunkHandle chunk, long session, long sequence) {}
+
+  /** Servers that may have lost acknowledged data, which their files' durability policy allows. */
+  private final Set<ServerId> mayHaveLostData = new TreeSet<>();
+
+  /** Every frame that has reached a chunkserver, with the number of bytes that it writes. */
+  private final Map<FrameId, Integer> arrived = new HashMap<>();
+
+  /** Frames that first arrived after their chunk was purged. */
+  private final Set<FrameId> late = new HashSet<>();
+
+  /** The first "applied" answer sent for each frame. */
+  private final Map<FrameId, FrameAnswer.Applied> firstAnswers = new HashMap<>();
+
+  /** The highest serial acknowledged to a client while each replica was a member. */
+  private final Map<ReplicaName, Long> acknowledged = new HashMap<>();
+
+  private final Map<Version, ServerId> primaries = new LinkedHashMap<>();
+
+  AcknowledgementRules(
+      EventLoop loop,
+      ClusterView cluster,
+      ReadRules reads,
+      RefusalRules refusals,
+      int minReplicas) {
+    this.loop = loop;
+    this.cluster = cluster;
+    this.reads = reads;
+    this.refusals = refusals;
+    this.minReplicas = minReplicas;
+  }
+
+  /** Allows the server to have lost the data that it has acknowledged so far. */
+  public void forgets(ServerId id) {
+    mayHaveLostData.add(id);
+    acknowledged.keySet().removeIf(name -> name.server().equals(id));
+  }
+
+  /** Returns the highest serial acknowledged while the replica was a member, or 0 if none. */
+  long acknowledged(ReplicaName name) {
+    return acknowledged.getOrDefault(name, 0L);
+  }
+
+  /**
+   * Records a frame's arrival. A chunk is sealed before it is purged (protocol section 8), so a
+   * frame that arrived before the purge may be acknowledged after it: the seal includes it.
+   */
+  void arrives(Frame frame) {
+    refusals.arrives(frame);
+    FrameId asked = new FrameId(frame.chunk(), frame.session().value(), frame.sequence());
+    boolean writes = frame.kind() == MutationKind.WRITE || frame.kind() == MutationKind.APPEND;
+    int bytes = writes ? frame.payload().remaining() : 0;
+    if (arrived.putIfAbsent(asked, bytes) == null && cluster.isPurged(frame.chunk())) {
+      late.add(asked);
+    }
+    if (frame.kind() == MutationKind.TRUNCATE) {
+      reads.cut(frame.chunk());
+    }
+  }
+
+  void acknowledges(ServerId server, NamedAnswer answer) {
+    if (!(answer.answer() instanceof FrameAnswer.Applied applied)) {
+      refusals.leaves(cluster.core(server, answer.chunk()), answer);
+      return;
+    }
+    FrameAnswer.Applied before =
+        firstAnswers.putIfAbsent(
+            new FrameId(answer.chunk(), answer.session(), answer.sequence()), applied);
+    if (before != null
+        && (before.offset() != applied.offset()
+            || before.version() != applied.version()
+            || before.serial() != applied.serial())) {
+      loop.violated(
+          "I9", server + " answers " + applied + " to what was answered " + before + ": " + answer);
+    }
+    if (late.contains(new FrameId(answer.chunk(), answer.session(), answer.sequence()))) {
+      loop.violated(
+          "I6", server + " acknowledges " + answer + ", which came when its chunk was dropped");
+    }
+    // A mutation recovered into a later version is acknowledged by that version's members.
+    Heartbeat.ReplicaReport responder = cluster.reportOf(server, answer.chunk());
+    long at = responder == null ? 0 : responder.accepted();
+    if (responder != null) {
+      int bytes =
+          arrived.getOrDefault(new FrameId(answer.chunk(), answer.session(), answer.sequence()), 0);
+      reads.acknowledged(
+          answer.chunk(),
+          at,
+          responder.state() == Heartbeat.ReplicaState.SEALED,
+          bytes == 0 ? 0 : applied.offset() + bytes,
+          applied.version());
+    }
+    Version version = new Version(answer.chunk(), at);
+    List<Member> chain = cluster.chains.get(version);
+    if (chain == null) {
+      return;
+    }
+    // A replica that holds a version's start may acknowledge committed mutations that it recovered
+    // into it, even if the version continued without it. A replica created after the seal joins
+    // without a new version (section 4), and a removed member that has not learned of its removal
+    // still has all sealed data.
+    if (applied.version() == at
+        && !holdsWhatIsSealed(server, answer.chunk())
+        && chain.stream()
+            .noneMatch(
+                member ->
+                    cluster.report(member, answer.chunk()) != null
+                        && member.server().equals(server))) {
+      loop.violated(
+          "I11",
+          server + " acknowledges " + applied + " in " + version + ", which it is no member of");
+    }
+    long promised =
+        chain.stream()
+            .filter(member -> member.server().equals(server))
+            .map(member -> cluster.report(member, answer.chunk()))
+            .mapToLong(own -> own == null ? 0 : own.promised())
+            .max()
+            .orElse(0);
+    // Mutations from earlier versions stay committed once this version's start commits. An answer
+    // may also be decided before the promise and sent after it: one thread sends all of a stream's
+    // answers, for all chunks, and may pause. Every member then had the mutation before its own
+    // promise, so the next version has it too. To the client this looks like network delay.
+    boolean decidedEarlier = loop.hasBeenStopped();
+    // A sealed replica may answer late requests (I7 exempts sealed bytes): the seal and everything
+    // before it are committed, so every later version has them.
+    boolean sealed =
+        chain.stream()
+            .filter(member -> member.server().equals(server))
+            .map(member -> cluster.report(member, answer.chunk()))
+            .anyMatch(own -> own != null && own.state() == Heartbeat.ReplicaState.SEALED);
+    if (before == null && applied.version() == at && promised > at && !decidedEarlier && !sealed) {
+      loop.violated(
+          "I7",
+          server + " acknowledges " + applied + " in " + version + " and has promised " + promised);
+    }
+    if (chain.size() < minReplicas) {
+      loop.violated("I18", server + " acknowledges " + applied + " with no more than " + chain);
+    }
+    for (Member member : chain) {
+      Heartbeat.ReplicaReport report = cluster.report(member, answer.chunk());
+      if (report != null
+          && !mayHaveLostData.contains(member.server())
+          && report.state() != Heartbeat.ReplicaState.DAMAGED
+          && report.accepted() == at
+          && report.lastSerial() < applied.serial()) {
+        loop.violated(
+            "I6",
+            server
+                + " acknowledges "
+                + applied
+                + " of chunk "
+                + answer.chunk()
+                + " in version "
+                + at
+                + ", and "
+                + member
+                + " holds no more than "
+                + report.lastSerial());
+      }
+      if (report != null && report.accepted() == at && report.lastSerial() >= applied.serial()) {
+        acknowledged.merge(
+            new ReplicaName(member.server(), answer.chunk(), member.replica()),
+            applied.serial(),
+            Math::max);
+      }
+    }
+    if (primaries.putIfAbsent(version, chain.getFirst().server()) == null) {
+      loop.note("FIRST ACKNOWLEDGEMENT chunk " + answer.chunk() + " version " + at);
+    }
+  }
+
+  private boolean holdsWhatIsSealed(ServerId server, ChunkHandle chunk) {
+    ChunkServer holder = cluster.servers.get(server);
+    return holder != null
+        && cluster
+            .logged(chunk)
+            .filter(ChunkEntry::isSealed)
+            .flatMap(entry -> ReplicaProbe.find(holder, chunk).filter(name -> hasSeal(name, entry)))
+            .isPresent();
+  }
+
+  private static boolean hasSeal(ChunkServer.Copy name, ChunkEntry entry) {
+    Heartbeat.ReplicaReport report = name.core().report();
+    return report.state() == Heartbeat.ReplicaState.SEALED && report.seal().equals(entry.seal());
+  }
+
+  /**
+   * Returns the number of chunk versions with an acknowledgement: per chunk, failovers plus one.
+   */
+  public long tenures() {
+    return primaries.size();
+  }
+}

@@ -1,0 +1,259 @@
+package io.leasefs.simulator.rules;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.common.api.ChunkApi.NamedAnswer;
+import io.leasefs.common.api.ChunkApi.ReadEnd;
+import io.leasefs.common.api.ChunkApi.ReadRequest;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationLog.Committed;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.StateView;
+import io.leasefs.simulator.rules.ClusterView.Version;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Routes what the simulator observes to the rules that check protocol section 10. */
+public final class Checks implements MessageObserver {
+  private final EventLoop loop;
+  private final SessionRules sessions;
+  private final ReplyRules replies;
+  private final List<LogObserver> observers = new ArrayList<>();
+  private final SeedRules seeds;
+  private final ReadRules reads;
+  public final SealRules seals;
+  public final ForceRules forces;
+  public final FailedForces failedForces;
+  public final CreationRules creations;
+  public final LayoutRules layouts;
+
+  public final ClusterView cluster = new ClusterView();
+  public final LeaseRules leases;
+  public final ReplicaRules replicas;
+  public final AcknowledgementRules acknowledgements;
+  public final ConvergenceRules convergence = new ConvergenceRules(cluster);
+
+  /** The ordinal of the newest log entry that any master has applied. */
+  private long applied;
+
+  private long newestTerm;
+
+  /**
+   * @param minReplicas the minimum number of replicas for an acknowledgement
+   * @param clocksInBound whether clock drift is bounded, so that leases are exclusive; otherwise
+   *     writes must be safe without that
+   */
+  public Checks(EventLoop loop, LeaseTerms terms, int minReplicas, boolean clocksInBound) {
+    this.loop = loop;
+    this.replies = new ReplyRules(loop);
+    observers.add(replies);
+    this.seeds = new SeedRules(loop);
+    this.sessions = new SessionRules(loop, terms, clocksInBound);
+    this.reads = new ReadRules(loop, clocksInBound);
+    this.seals = new SealRules(loop);
+    this.forces = new ForceRules(loop);
+    this.failedForces = new FailedForces(loop);
+    this.creations = new CreationRules(loop);
+    this.layouts = new LayoutRules(loop);
+    this.leases = new LeaseRules(loop, cluster, sessions, reads, terms.guardNanos(), clocksInBound);
+    this.replicas = new ReplicaRules(loop, cluster, seals, seeds, forces, creations);
+    this.acknowledgements =
+        new AcknowledgementRules(loop, cluster, reads, new RefusalRules(loop), minReplicas);
+  }
+
+  @Override
+  public SessionRules sessions() {
+    return sessions;
+  }
+
+  @Override
+  public ReplyRules replies() {
+    return replies;
+  }
+
+  /** Records that the server's disk was wiped or rolled back, losing everything it has reported. */
+  public void lostDisk(ServerId id) {
+    creations.lostDisk(id);
+    acknowledgements.forgets(id);
+    replicas.forgetsPromises(id);
+    leases.lostDisk(id);
+  }
+
+  public void started(ServerId id, ChunkServer server, Host host) {
+    cluster.servers.put(id, server);
+    cluster.hosts.put(id, host);
+    leases.started(id);
+    replicas.started(id);
+  }
+
+  public void ended(ServerId id) {
+    cluster.servers.remove(id);
+    leases.ended(id);
+  }
+
+  /** Checks the invariants that hold at all times. */
+  public void all() {
+    leases.onePrimary();
+    replicas.checkAll();
+    replicas.histories();
+    failedForces.check();
+  }
+
+  /** Read access to a master's state. */
+  public interface Read {
+    <R> R of(Function<? super StateView, ? extends R> reader);
+  }
+
+  /** Sees each logged operation once, with the state directly after it. */
+  public interface LogObserver {
+    void applied(Operation operation, OperationResult result, StateView view);
+  }
+
+  /** The term of the newest applied entry. */
+  public long newestTerm() {
+    return newestTerm;
+  }
+
+  /** A single master starts from a backup, so ordinals and terms go back. */
+  public void logReplaced() {
+    leases.logRestored();
+    applied = 0;
+    leases.renewalsNeed(null);
+    sessions.logReplaced();
+    replies.logReplaced();
+    replicas.logReplaced();
+  }
+
+  public void observe(LogObserver observer) {
+    observers.add(observer);
+  }
+
+  /** Checks a log entry the first time that any master applies it. */
+  public void applied(Committed entry, Operation operation, Read now) {
+    if (entry.ordinal() <= applied) {
+      return;
+    }
+    applied = entry.ordinal();
+    newestTerm = entry.term();
+    var _ =
+        now.of(
+            view -> {
+              observers.forEach(observer -> observer.applied(operation, entry.result(), view));
+              return true;
+            });
+    if (!(entry.result() instanceof OperationResult.Applied)) {
+      return;
+    }
+    seals.applied(operation, now);
+    switch (operation) {
+      case Operation.RecoverChange recover ->
+          seeds.named(recover, now.of(view -> view.chunk(recover.chunk())).orElseThrow());
+      case Operation.Activate activate ->
+          replicas.haveStarted(activate.chunk(), activate.version(), activate.members(), now);
+      case Operation.SealChunk seal -> replicas.sealed(seal, now);
+      case Operation.EndSessions ends -> {
+        leases.endedInLog();
+        ends.sessions().forEach(sessions::expired);
+      }
+      case Operation.Truncate _ -> now.of(StateView::fixedChunks).forEach(reads::cut);
+      case Operation.EndLeases ends -> leases.endedInLog();
+      case Operation.ExpireRevocation ends -> leases.endedInLog();
+      default -> {}
+    }
+  }
+
+  @Override
+  public void renews(Heartbeat.Response response, long receivedNanos) {
+    leases.renews(response, receivedNanos);
+  }
+
+  @Override
+  public @Nullable Set<ChunkHandle> given(ServerId to) {
+    return leases.given(to);
+  }
+
+  @Override
+  public void heard(
+      ServerId by,
+      long incarnation,
+      long sentBootNanos,
+      Heartbeat.Response response,
+      @Nullable Set<ChunkHandle> given) {
+    leases.heard(by, incarnation, sentBootNanos, response, given);
+  }
+
+  @Override
+  public void answered(ServerId to, long incarnation, Heartbeat.Response response) {
+    leases.answered(to, incarnation, response);
+  }
+
+  @Override
+  public void sent(Heartbeat.Request request) {
+    leases.sent(request);
+    replicas.sent(request);
+  }
+
+  @Override
+  public void arrives(Frame frame) {
+    acknowledgements.arrives(frame);
+  }
+
+  @Override
+  public void acknowledges(ServerId server, NamedAnswer answer) {
+    acknowledgements.acknowledges(server, answer);
+  }
+
+  @Override
+  public void asksForLayout(Host client) {
+    layouts.asks(client);
+  }
+
+  @Override
+  public void sends(ServerId from, PeerMessage message) {
+    seals.sends(message);
+    forces.sends(message);
+    if (message instanceof PeerMessage.CommittedQuery) {
+      reads.sends(from, cluster.core(from, message.chunk()), message);
+    } else if (message instanceof PeerMessage.CommittedAnswer answer && answer.valid()) {
+      reads.answers(cluster.core(from, answer.chunk()), answer);
+    }
+  }
+
+  @Override
+  public void arrives(ServerId at, PeerMessage message) {
+    reads.arrives(at, message);
+  }
+
+  @Override
+  public ReadRules.ReadArrival arrives(ServerId at, ReadRequest request) {
+    return reads.arrives(at, request);
+  }
+
+  @Override
+  public void served(ReadRules.ReadArrival read, ReadEnd end) {
+    ReadRequest request = read.request();
+    List<Member> chain = cluster.chains.get(new Version(request.chunk(), request.version()));
+    reads.served(read, chain, end, this::holdsSince);
+  }
+
+  private boolean holdsSince(ServerId primary, ReadRules.ReadArrival read) {
+    ChunkServer server = cluster.servers.get(primary);
+    return server != null
+        && server.leasesValidAgo(loop.now() - read.nanos()).stream()
+            .anyMatch(
+                lease ->
+                    lease.chunk().equals(read.request().chunk())
+                        && lease.version() == read.request().version());
+  }
+}

@@ -1,0 +1,137 @@
+package io.leasefs.simulator.rules;
+
+import static java.util.Objects.requireNonNull;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.chunkserver.replica.ReplicaCore;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.simulator.runtime.Host;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** What the invariant checks observe: running chunkservers, granted chains and the newest log. */
+public final class ClusterView {
+  record Version(ChunkHandle chunk, long version) {}
+
+  /** A chunk version at one incarnation of a server. */
+  record ServerVersion(ServerId server, long incarnation, Heartbeat.LeaseName lease) {}
+
+  final Map<ServerId, ChunkServer> servers = new TreeMap<>();
+  final Map<ServerId, Host> hosts = new TreeMap<>();
+  final Map<Version, List<Member>> chains = new LinkedHashMap<>();
+
+  private @Nullable Supplier<ReplicatedState> log;
+
+  /** The highest ordinal that any master was seen to have applied. */
+  private long mostApplied;
+
+  /** Sets the source of the newest replicated state. */
+  public void newestLogIs(Supplier<ReplicatedState> newest) {
+    log = newest;
+  }
+
+  /**
+   * Returns the chunk's logged entry, or empty if it has none or the newest state is unavailable.
+   */
+  Optional<ChunkEntry> logged(ChunkHandle chunk) {
+    return isNewest() ? newestLog().read(view -> view.chunk(chunk)) : Optional.empty();
+  }
+
+  ReplicatedState newestLog() {
+    return requireNonNull(log).get();
+  }
+
+  /** Returns false while a restarted master has not yet replayed everything it had applied. */
+  boolean isNewest() {
+    if (log == null) {
+      return false;
+    }
+    long now = newestLog().read(StateView::lastApplied);
+    mostApplied = Math.max(mostApplied, now);
+    return now == mostApplied;
+  }
+
+  boolean isPurged(ChunkHandle chunk) {
+    return isNewest()
+        && chunk.value() <= mostApplied
+        && newestLog().read(view -> view.chunk(chunk)).isEmpty();
+  }
+
+  /** A corrupt replica serves no requests and does not report whether it was sealed. */
+  boolean isDamaged(ServerId server, ChunkHandle chunk) {
+    return requireNonNull(servers.get(server))
+        .copy(chunk)
+        .filter(held -> held.core().report().state() == Heartbeat.ReplicaState.DAMAGED)
+        .isPresent();
+  }
+
+  /**
+   * Returns whether the holder's own replica is sealed in its lease's version or a later one. Such
+   * a seal was acknowledged, so it is committed and durable at every member, the holder first. The
+   * seal ends the lease, although the holder learns of the log entry later (E3: "seal
+   * acknowledgement" shortens a session's claim; protocol section 8: the master logs the length and
+   * ends the lease in one entry). {@link ReplicaRules} and the core's own invariant check that the
+   * holder no longer acts under the lease. A holder that has not sealed its replica is never
+   * exempt: only the lease gate ends its lease.
+   */
+  boolean hasSealed(ServerId holder, ChunkHandle chunk, long version) {
+    ChunkServer server = servers.get(holder);
+    return server != null
+        && ReplicaProbe.find(server, chunk)
+            .map(held -> held.core().report())
+            .filter(report -> report.state() == Heartbeat.ReplicaState.SEALED)
+            .filter(report -> report.accepted() >= version)
+            .isPresent();
+  }
+
+  Heartbeat.@Nullable ReplicaReport reportOf(ServerId id, ChunkHandle chunk) {
+    ReplicaCore core = core(id, chunk);
+    return core == null ? null : core.report();
+  }
+
+  @Nullable ReplicaCore core(ServerId id, ChunkHandle chunk) {
+    ChunkServer server = servers.get(id);
+    return server == null
+        ? null
+        : ReplicaProbe.find(server, chunk).map(ChunkServer.Copy::core).orElse(null);
+  }
+
+  /**
+   * Returns a granted version's members, primary first, or an empty list if it was never granted.
+   */
+  public List<ServerId> membersOf(ChunkHandle chunk, long version) {
+    return chains.getOrDefault(new Version(chunk, version), List.of()).stream()
+        .map(Member::server)
+        .toList();
+  }
+
+  Heartbeat.@Nullable ReplicaReport report(Member member, ChunkHandle chunk) {
+    ChunkServer server = servers.get(member.server());
+    if (server == null) {
+      return null;
+    }
+    ChunkServer.Copy held = ReplicaProbe.find(server, chunk).orElse(null);
+    return held != null && held.core().self().equals(member) ? held.core().report() : null;
+  }
+
+  ChunkServer.@Nullable Copy replica(Member member, ChunkHandle chunk) {
+    ChunkServer server = servers.get(member.server());
+    if (server == null) {
+      return null;
+    }
+    return ReplicaProbe.find(server, chunk)
+        .filter(held -> held.core().self().replica().equals(member.replica()))
+        .orElse(null);
+  }
+}

@@ -1,0 +1,103 @@
+package io.leasefs.simulator.rules;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.common.api.Heartbeat;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.Member;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Checks that replicas are equal, intact and accounted for once the cluster is idle. */
+public final class ConvergenceRules {
+  private final ClusterView cluster;
+
+  ConvergenceRules(ClusterView cluster) {
+    this.cluster = cluster;
+  }
+
+  /**
+   * Describes an orphan replica, which its chunk does not list or whose chunk is gone; else null.
+   */
+  public @Nullable String ownerless() {
+    for (Map.Entry<ServerId, ChunkServer> each : cluster.servers.entrySet()) {
+      for (ChunkServer.Copy held : ReplicaProbe.all(each.getValue())) {
+        Heartbeat.ReplicaReport report = held.core().report();
+        Optional<ChunkEntry> entry = cluster.logged(report.spec().handle());
+        boolean owned =
+            entry.isPresent()
+                && (!areAllActive(entry.get())
+                    || entry.get().learner(each.getKey(), report.replica()).isPresent()
+                    || entry
+                        .get()
+                        .active()
+                        .memberAt(each.getKey())
+                        .filter(member -> member.replica().equals(report.replica()))
+                        .isPresent());
+        if (!owned) {
+          return each.getKey() + " has a copy that nobody counts: " + report + ", chunk " + entry;
+        }
+      }
+    }
+    return null;
+  }
+
+  /** An orphan replica is deleted only while enough members are known to be healthy. */
+  private boolean areAllActive(ChunkEntry entry) {
+    return entry.active().members().stream()
+        .map(member -> cluster.report(member, entry.handle()))
+        .allMatch(report -> report != null && report.accepted() >= entry.active().version());
+  }
+
+  /** Returns whether the chunk has a running member that is neither corrupt nor uncertain. */
+  public boolean hasGoodMember(ChunkEntry entry) {
+    return entry.active().members().stream()
+        .map(member -> cluster.replica(member, entry.handle()))
+        .anyMatch(held -> held != null && held.core().certainty() == Heartbeat.Certainty.CERTAIN);
+  }
+
+  /** I10: describes a difference between the chunk's members, or returns null if they are equal. */
+  public @Nullable String difference(ChunkHandle chunk, List<Member> members) {
+    Snapshot first = null;
+    Integer content = null;
+    Member by = null;
+    for (Member member : members) {
+      ChunkServer.Copy held = cluster.replica(member, chunk);
+      if (held == null) {
+        return "chunk " + chunk + " is not at " + member;
+      }
+      Snapshot snapshot = held.core().snapshot();
+      int checksum = held.stored().checksum();
+      if (first == null || content == null) {
+        first = snapshot;
+        content = checksum;
+        by = member;
+      } else if (!first.equals(snapshot)) {
+        return "chunk " + chunk + ": " + by + " has " + first + ", " + member + " has " + snapshot;
+      } else if (content != checksum) {
+        return "chunk " + chunk + ": content differs between " + by + " and " + member;
+      }
+    }
+    return null;
+  }
+
+  /** Describes a member whose content fails its checksums, or returns null if there is none. */
+  public @Nullable String damage(ChunkHandle chunk, List<Member> members) {
+    for (Member member : members) {
+      ChunkServer.Copy held = cluster.replica(member, chunk);
+      try {
+        if (held != null && !held.stored().badBlocks(0, Long.MAX_VALUE).isEmpty()) {
+          return "chunk " + chunk + " is damaged at " + member + " and nobody has noticed";
+        }
+      } catch (IOException e) {
+        return "chunk " + chunk + " cannot be read at " + member + ": " + e.getMessage();
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,8 @@
+package io.leasefs.simulator.rules;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+
+/** One replica of a chunk on a server. */
+record ReplicaName(ServerId server, ChunkHandle chunk, ReplicaId replica) {}

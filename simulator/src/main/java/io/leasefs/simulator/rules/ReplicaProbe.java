@@ -1,0 +1,53 @@
+package io.leasefs.simulator.rules;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.chunkserver.pack.PackEntry;
+import io.leasefs.chunkserver.pack.PackStore;
+import io.leasefs.common.edge.DiskFile;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.simulator.disk.SimulatedDisk;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Lets the checks inspect replicas. Inspecting one in the pack store reads the disk. The server
+ * does not make those reads, so no fault is injected into them.
+ */
+public final class ReplicaProbe {
+  private static final ScopedValue<Boolean> LOOKING = ScopedValue.newInstance();
+
+  private ReplicaProbe() {}
+
+  public static boolean isLooking() {
+    return LOOKING.isBound();
+  }
+
+  static List<ChunkServer.Copy> all(ChunkServer server) {
+    return ScopedValue.where(LOOKING, true).call(server::copies);
+  }
+
+  static Optional<ChunkServer.Copy> find(ChunkServer server, ChunkHandle chunk) {
+    return ScopedValue.where(LOOKING, true).call(() -> server.copy(chunk));
+  }
+
+  /** The chunks that a restart would find in the packs of this disk. */
+  static List<ChunkHandle> inPacks(SimulatedDisk disk) {
+    SimulatedDisk fork = disk.fork(0);
+    try {
+      PackStore packs = new PackStore(fork, name -> open(fork, name), Runnable::run, () -> 0);
+      return packs.after(0, Integer.MAX_VALUE).stream().map(PackEntry::handle).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static DiskFile open(SimulatedDisk disk, String name) {
+    try {
+      return disk.open(name, false);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,668 @@
+package io.leasefs.simulator.runtime;
+
+import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.edge.Scheduler.Cancellable;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The simulated network. Each direction between two hosts can be cut or clogged independently.
+ * Calls are lost and duplicated, streams stall and break, and different streams are not ordered.
+ */
+public final class SimulatedNetwork {
+  /** The message name of a client's mutation. */
+  public static final String FRAME = "frame";
+
+  /** The message name of a primary's answer to a query for the committed length. */
+  private static final String ANSWER = PeerMessage.CommittedAnswer.class.getSimpleName();
+
+  private static final int ANSWERS_HELD_ONE_IN = 12;
+  private static final int MAX_HELD_MILLIS = 700;
+
+  private static final long MICRO = 1_000;
+  private static final long MILLI = 1_000_000;
+
+  /** One direction between two hosts. */
+  private record Pair(Host from, Host to) {}
+
+  private final EventLoop loop;
+  private final long usualNanos;
+  private final Map<String, Host> hosts = new TreeMap<>();
+  private final Set<Pair> cuts = new LinkedHashSet<>();
+  private final Map<Pair, Long> slow = new LinkedHashMap<>();
+
+  /** The messages held on each clogged link, in arrival order. */
+  private final Map<Pair, List<Runnable>> clogged = new LinkedHashMap<>();
+
+  private final List<Line> lines = new ArrayList<>();
+
+  /** The probability that a call's message is lost. A stream only stalls. */
+  private double loss;
+
+  /** The probability that a call is duplicated. */
+  private double doubling;
+
+  /** Whether a stream's messages may still arrive after its client side breaks. */
+  private boolean lingers;
+
+  /** How many streams are to break directly after their next frame. */
+  private int framesToBreakBehind;
+
+  /** The random source for delaying primaries' answers to secondaries; null if disabled. */
+  private @Nullable Random holding;
+
+  /** Receives the stream on which a server is about to list its leases. */
+  private Consumer<Line> listing = line -> {};
+
+  private long messages;
+
+  /**
+   * @param usualNanos the maximum delay of a message without faults
+   */
+  public SimulatedNetwork(EventLoop loop, long usualNanos) {
+    this.loop = loop;
+    this.usualNanos = usualNanos;
+  }
+
+  public void add(Host host) {
+    hosts.put(host.name(), host);
+  }
+
+  public void setRates(double newLoss, double newDoubling) {
+    loss = newLoss;
+    doubling = newDoubling;
+  }
+
+  /**
+   * Occasionally stalls a stream at a primary's answer about the committed length.
+   *
+   * @param random a separate random source
+   */
+  public void holdAnswers(Random random) {
+    holding = random;
+  }
+
+  /** Sets the listener for streams on which a server is about to list its leases. */
+  public void onFullList(Consumer<Line> listener) {
+    listing = listener;
+  }
+
+  /** Called before a heartbeat that lists all of its server's leases is sent. */
+  public void listsLeases(Line line) {
+    listing.accept(line);
+  }
+
+  /** Sets whether the server side of a broken stream keeps processing its messages for a while. */
+  public void setLingers(boolean lingers) {
+    this.lingers = lingers;
+  }
+
+  /** Returns whether messages may currently be duplicated. */
+  public boolean doubles() {
+    return doubling > 0;
+  }
+
+  /** Returns the true time. */
+  public long now() {
+    return loop.now();
+  }
+
+  public long messages() {
+    return messages;
+  }
+
+  /** The host at an address. */
+  Host host(ServerAddress address) {
+    Host host = hosts.get(address.host());
+    if (host == null) {
+      throw new IllegalArgumentException("no host " + address);
+    }
+    return host;
+  }
+
+  // ---- faults -------------------------------------------------------------------------------
+
+  /** Drops all messages in one direction. */
+  public void cut(Host from, Host to) {
+    cuts.add(new Pair(from, to));
+  }
+
+  public void mend(Host from, Host to) {
+    cuts.remove(new Pair(from, to));
+  }
+
+  /** Adds up to this much delay in one direction; 0 removes it. */
+  public void slow(Host from, Host to, long nanos) {
+    if (nanos == 0) {
+      slow.remove(new Pair(from, to));
+    } else {
+      slow.put(new Pair(from, to), nanos);
+    }
+  }
+
+  /** Holds all messages in one direction until {@link #unclog}. */
+  public void clog(Host from, Host to) {
+    clogged.putIfAbsent(new Pair(from, to), new ArrayList<>());
+  }
+
+  /**
+   * Delivers all held messages at once.
+   *
+   * @param shuffled whether to reorder them; each stream keeps its own order
+   */
+  public void unclog(Host from, Host to, boolean shuffled) {
+    List<Runnable> held = clogged.remove(new Pair(from, to));
+    if (held == null) {
+      return;
+    }
+    if (shuffled) {
+      Collections.shuffle(held, loop.random());
+    }
+    long after = 0;
+    for (Runnable arrival : held) {
+      after += MICRO;
+      loop.post(to, after, "arrive", arrival);
+    }
+  }
+
+  /** Holds an arriving message if its link is clogged, and returns whether it did. */
+  private boolean holds(Host from, Host to, Runnable arrival) {
+    List<Runnable> held = clogged.isEmpty() ? null : clogged.get(new Pair(from, to));
+    return held != null && held.add(arrival);
+  }
+
+  /** Returns whether the running task's process has died, so that its messages are dropped. */
+  public boolean isEnding() {
+    return loop.isEnding();
+  }
+
+  public void mendAll() {
+    cuts.clear();
+    slow.clear();
+    framesToBreakBehind = 0;
+    holding = null;
+    for (Pair way : List.copyOf(clogged.keySet())) {
+      unclog(way.from(), way.to(), false);
+    }
+  }
+
+  /**
+   * Breaks the client side of the next stream that carries a frame, and delivers the frame late.
+   */
+  public void breakBehindFrame() {
+    framesToBreakBehind++;
+  }
+
+  /** Resets all streams between two hosts, dropping their messages in flight. */
+  public void reset(Host one, Host other) {
+    for (Line line : List.copyOf(lines)) {
+      Host from = line.client.host();
+      if ((from == one && line.far == other) || (from == other && line.far == one)) {
+        line.cut("reset by the network");
+      }
+    }
+  }
+
+  /** Ends a dead process's streams at the other side, by a reset or after a timeout. */
+  public void gone(SimulatedProcess process, boolean answered) {
+    for (Line line : List.copyOf(lines)) {
+      if (line.client == process || line.server == process) {
+        Host other = line.client == process ? line.far : line.client.host();
+        boolean notified = answered && passes(process.host(), other);
+        long after = notified ? delay(process.host(), other) : missedNanos();
+        lines.remove(line);
+        line.over(after, false, notified ? "reset by peer" : "keepalive timed out");
+      }
+    }
+  }
+
+  private long missedNanos() {
+    return 500 * MILLI + loop.random().nextInt(4_000) * MILLI;
+  }
+
+  /** Returns whether messages pass in this direction. */
+  public boolean passes(Host from, Host to) {
+    return cuts.isEmpty() || !cuts.contains(new Pair(from, to));
+  }
+
+  private boolean lost() {
+    return loss > 0 && loop.random().nextDouble() < loss;
+  }
+
+  /** Draws whether a stream stalls to retransmit a lost packet. */
+  private boolean falters() {
+    return loss > 0 && loop.random().nextDouble() < loss / 10;
+  }
+
+  private long delay(Host from, Host to) {
+    Random random = loop.random();
+    long usual = 40 * MICRO + (long) (random.nextDouble() * usualNanos);
+    long late = random.nextInt(100) == 0 ? random.nextInt(60) * MILLI : 0;
+    Long slower = slow.isEmpty() ? null : slow.get(new Pair(from, to));
+    return usual + late + (slower == null ? 0 : (long) (random.nextDouble() * slower));
+  }
+
+  // ---- calls --------------------------------------------------------------------------------
+
+  /** The server-side handler of a call. */
+  public interface Served<S, T> extends Function<S, CompletableFuture<T>> {}
+
+  /** Makes a unary call with a deadline. */
+  public <S, T> CompletableFuture<T> call(
+      SimulatedProcess from,
+      ServerAddress address,
+      Class<S> service,
+      String what,
+      long timeoutNanos,
+      Served<S, T> served) {
+    loop.pass(from.host(), PausePoint.BEFORE_SEND, what, "");
+    Host to = host(address);
+    CompletableFuture<T> answer = new CompletableFuture<>();
+    Cancellable deadline =
+        loop.post(
+            from,
+            timeoutNanos,
+            "timeout " + what,
+            () -> {
+              var _ =
+                  answer.completeExceptionally(
+                      new LeaseFsException(
+                          ErrorCode.TIMED_OUT, address + " has not answered " + what));
+            });
+    var _ = answer.whenComplete((value, failure) -> deadline.cancel());
+    int copies = doubling > 0 && loop.random().nextDouble() < doubling ? 2 : 1;
+    for (int i = 0; i < copies; i++) {
+      if (passes(from.host(), to) && !lost()) {
+        long late = i == 0 ? 0 : loop.random().nextInt(1_000) * MILLI;
+        loop.post(
+            to,
+            delay(from.host(), to) + late,
+            what,
+            () -> arrived(from, to, address, service, what, served, answer));
+      }
+    }
+    loop.pass(from.host(), PausePoint.AFTER_SEND, what, "");
+    return answer;
+  }
+
+  private <S, T> void arrived(
+      SimulatedProcess from,
+      Host to,
+      ServerAddress address,
+      Class<S> service,
+      String what,
+      Served<S, T> served,
+      CompletableFuture<T> answer) {
+    if (holds(from.host(), to, () -> arrived(from, to, address, service, what, served, answer))) {
+      return;
+    }
+    messages++;
+    SimulatedProcess process = to.process();
+    S found = process == null ? null : process.service(service);
+    if (found == null) {
+      if (process != null || to.isPowered()) {
+        LeaseFsException refused =
+            new LeaseFsException(ErrorCode.UNREACHABLE, address + ": connection refused");
+        back(to, from, what, () -> answer.completeExceptionally(refused));
+      }
+      return;
+    }
+    CompletableFuture<T> result;
+    try {
+      result = served.apply(found);
+    } catch (LeaseFsException refused) {
+      back(to, from, what, () -> answer.completeExceptionally(refused));
+      return;
+    }
+    var _ =
+        result.whenComplete(
+            (value, failure) -> {
+              if (loop.isEnding()) {
+                return;
+              }
+              if (failure == null) {
+                back(to, from, what, () -> answer.complete(value));
+              } else {
+                LeaseFsException error = wireError(to, what, failure);
+                back(to, from, what, () -> answer.completeExceptionally(error));
+              }
+            });
+  }
+
+  /** Converts a failure to what the client receives. An internal or foreign exception is a bug. */
+  private LeaseFsException wireError(Host at, String what, Throwable failure) {
+    Throwable cause =
+        failure instanceof CompletionException && failure.getCause() != null
+            ? failure.getCause()
+            : failure;
+    if (cause instanceof LeaseFsException known && known.code() != ErrorCode.INTERNAL) {
+      loop.mix(known.code().name().hashCode());
+      loop.remember(
+          () -> at + " answers " + what + " with " + known.code() + ": " + known.getMessage());
+      return new LeaseFsException(known.code(), String.valueOf(known.getMessage()), known.hint());
+    }
+    loop.violated("BUG", at + " answered " + what + " with " + cause);
+    return new LeaseFsException(ErrorCode.INTERNAL, String.valueOf(cause));
+  }
+
+  private void back(Host from, SimulatedProcess to, String what, Runnable task) {
+    loop.pass(from, PausePoint.BEFORE_SEND, "answer", what);
+    if (passes(from, to.host()) && !lost()) {
+      var _ =
+          loop.post(to, delay(from, to.host()), "answer " + what, () -> deliver(from, to, task));
+    }
+    loop.pass(from, PausePoint.AFTER_SEND, "answer", what);
+  }
+
+  private void deliver(Host from, SimulatedProcess to, Runnable task) {
+    if (!holds(from, to.host(), () -> ifAlive(to, task))) {
+      task.run();
+    }
+  }
+
+  /** Drops a held message if its process has died since. */
+  private static void ifAlive(SimulatedProcess to, Runnable task) {
+    if (to.isAlive()) {
+      task.run();
+    }
+  }
+
+  // ---- streams ------------------------------------------------------------------------------
+
+  /** Notifies one side that its stream has broken. */
+  public interface Broken {
+    void broken(String why);
+  }
+
+  /** The server's side of a stream, once it has been accepted. */
+  public record Accepted<E>(E end, Runnable close) {}
+
+  /** A stream from a process to the server at an address. */
+  public final class Line {
+    private final SimulatedProcess client;
+    private final Host far;
+    private final String what;
+    private final Direction down;
+    private final Direction up;
+    private final Broken clientBroken;
+    private @Nullable SimulatedProcess server;
+    private @Nullable Runnable serverBroken;
+    private boolean ended;
+
+    /** Whether the client side has broken while the server side still receives what was sent. */
+    private boolean lingering;
+
+    private Line(SimulatedProcess client, Host far, String what, Broken clientBroken) {
+      this.client = client;
+      this.far = far;
+      this.what = what;
+      this.clientBroken = clientBroken;
+      this.down = new Direction(this, client.host(), far);
+      this.up = new Direction(this, far, client.host());
+    }
+
+    public Host far() {
+      return far;
+    }
+
+    /** Delays all messages to the server, including new ones, until this much time has passed. */
+    public void holdDown(long nanos) {
+      down.heldUntil = Math.max(down.heldUntil, loop.now() + nanos);
+    }
+
+    public boolean isEnded() {
+      return ended;
+    }
+
+    /** Sends from the client to the server. */
+    void down(String message, Runnable task) {
+      down.put(message, task);
+    }
+
+    /** Sends from the server to the client. */
+    public void up(String message, Runnable task) {
+      up.put(message, task);
+    }
+
+    /** Closes the client side. The server sees the close after all earlier messages. */
+    public void close() {
+      down.put(
+          "close " + what,
+          () -> {
+            lines.remove(this);
+            ended = true;
+            Runnable listener = serverBroken;
+            if (listener != null) {
+              listener.run();
+            }
+          });
+    }
+
+    /** Completes the stream after the server's last message. */
+    public void done() {
+      lines.remove(this);
+      ended = true;
+    }
+
+    /** Breaks the stream. Both sides detect that independently. */
+    public void cut(String why) {
+      lines.remove(this);
+      over(loop.random().nextInt(2_000) * MICRO, false, why);
+    }
+
+    /** Breaks the client side, and delivers its messages in flight late. */
+    private void breakLate() {
+      lines.remove(this);
+      over(loop.random().nextInt(2_000) * MICRO, true, "keepalive timed out");
+    }
+
+    private void over(long afterNanos, boolean late, String why) {
+      if (ended) {
+        return;
+      }
+      ended = true;
+      var _ = loop.post(client, afterNanos, "broken " + what, () -> clientBroken.broken(why));
+      SimulatedProcess serving = server;
+      Runnable listener = serverBroken;
+      if (serving != null && listener != null) {
+        lingering = late || (lingers && loop.random().nextBoolean());
+        long later = lingering ? loop.random().nextInt(4_000) * MILLI : 0;
+        down.holdBack(later, late);
+        var _ =
+            loop.post(
+                serving,
+                afterNanos + later,
+                "broken " + what,
+                () -> {
+                  lingering = false;
+                  listener.run();
+                });
+      }
+    }
+  }
+
+  /** One direction of a stream. Messages arrive in order or not at all. */
+  private final class Direction {
+    private record Message(long due, String what, Runnable task) {}
+
+    private final Line line;
+    private final Host from;
+    private final Host to;
+    private final List<Message> queue = new ArrayList<>();
+    private long last;
+    private long stalledSince = -1;
+    private long heldUntil;
+    private long stallLimitNanos;
+
+    Direction(Line line, Host from, Host to) {
+      this.line = line;
+      this.from = from;
+      this.to = to;
+    }
+
+    void put(String what, Runnable task) {
+      loop.pass(from, PausePoint.BEFORE_SEND, what, "");
+      if (line.ended) {
+        return;
+      }
+      Random held = holding;
+      if (held != null && what.equals(ANSWER) && held.nextInt(ANSWERS_HELD_ONE_IN) == 0) {
+        heldUntil = Math.max(heldUntil, loop.now() + held.nextInt(MAX_HELD_MILLIS) * MILLI);
+      }
+      last = Math.max(last + 1, loop.now() + delay(from, to));
+      queue.add(new Message(last, what, task));
+      if (queue.size() == 1) {
+        pump(last - loop.now());
+      }
+      if (framesToBreakBehind > 0 && what.equals(FRAME) && line.serverBroken != null) {
+        framesToBreakBehind--;
+        line.breakLate();
+      }
+      loop.pass(from, PausePoint.AFTER_SEND, what, "");
+    }
+
+    /** Delays the messages in flight. */
+    void holdBack(long maxNanos, boolean surely) {
+      if (maxNanos > 0 && (surely || loop.random().nextBoolean())) {
+        heldUntil = loop.now() + (long) (loop.random().nextDouble() * maxNanos);
+      }
+    }
+
+    private void pump(long delayNanos) {
+      // Posted to the host, because the serving process is unknown until the stream arrives.
+      loop.post(to, delayNanos, "arrive", this::arrive);
+    }
+
+    private void arrive() {
+      if ((line.ended && !(line.lingering && to == line.far))
+          || queue.isEmpty()
+          || holds(from, to, this::arrive)) {
+        return;
+      }
+      if (loop.now() < heldUntil) {
+        pump(heldUntil - loop.now());
+        return;
+      }
+      if (!passes(from, to) || falters()) {
+        stalled();
+        return;
+      }
+      stalledSince = -1;
+      Message message = queue.removeFirst();
+      SimulatedProcess receiver = to == line.far ? accepting() : line.client;
+      if (receiver == null || !receiver.isAlive()) {
+        return;
+      }
+      messages++;
+      loop.mix(message.what().hashCode());
+      if (!queue.isEmpty()) {
+        pump(queue.getFirst().due() - loop.now());
+      }
+      message.task().run();
+    }
+
+    /** Returns the server process, or refuses the stream and returns null if none is running. */
+    private @Nullable SimulatedProcess accepting() {
+      if (line.server != null) {
+        return line.server;
+      }
+      SimulatedProcess here = line.far.process();
+      if (here == null) {
+        lines.remove(line);
+        line.over(
+            line.far.isPowered() ? delay(line.far, line.client.host()) : missedNanos(),
+            false,
+            line.far.isPowered() ? "reset: connection refused" : "no route");
+        return null;
+      }
+      line.server = here;
+      return here;
+    }
+
+    private void stalled() {
+      long now = loop.now();
+      if (stalledSince < 0) {
+        stalledSince = now;
+        stallLimitNanos = missedNanos();
+      }
+      if (line.ended) {
+        pump(20 * MILLI + loop.random().nextInt(180) * MILLI); // still lingering
+        return;
+      }
+      if (now - stalledSince > stallLimitNanos) {
+        line.cut("keepalive timed out");
+      } else {
+        pump(20 * MILLI + loop.random().nextInt(180) * MILLI);
+      }
+    }
+  }
+
+  /** Opens a stream. Its first message binds it to the server process. */
+  public <S, E> Stream<E> open(
+      SimulatedProcess from,
+      ServerAddress address,
+      Class<S> service,
+      String what,
+      Broken broken,
+      Function<Line, Function<S, Accepted<E>>> accept) {
+    Host to = host(address);
+    Line line = new Line(from, to, what, broken);
+    lines.add(line);
+    Stream<E> stream = new Stream<>(line);
+    Function<S, Accepted<E>> accepts = accept.apply(line);
+    line.down(
+        "open " + what,
+        () -> {
+          SimulatedProcess serving = line.server;
+          S found = serving == null ? null : serving.service(service);
+          if (found == null) {
+            line.cut("reset: connection refused");
+            return;
+          }
+          Accepted<E> accepted = accepts.apply(found);
+          stream.end = accepted.end();
+          line.serverBroken = accepted.close();
+        });
+    return stream;
+  }
+
+  /** The client side of a stream. Its messages reach the server side in order. */
+  public static final class Stream<E> {
+    private final Line line;
+    private @Nullable E end;
+
+    private Stream(Line line) {
+      this.line = line;
+    }
+
+    public Line line() {
+      return line;
+    }
+
+    public void send(String message, java.util.function.Consumer<E> task) {
+      line.down(
+          message,
+          () -> {
+            E open = end;
+            if (open != null) {
+              task.accept(open);
+            }
+          });
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.master.state.StateView;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.world.SimulatedMasters;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * I15: whenever a client could answer from its cache, the answer equals the newest logged state.
+ */
+public final class CacheRules {
+  private final EventLoop loop;
+  private final Map<FilePath, Optional<FileStatus>> logged = new TreeMap<>();
+  private final List<CacheWorkload> clients = new ArrayList<>();
+  private long newestOrdinal;
+
+  public CacheRules(EventLoop loop, SimulatedMasters masters) {
+    this.loop = loop;
+    masters.onApply(this::applied);
+  }
+
+  void watch(CacheWorkload client) {
+    clients.add(client);
+  }
+
+  /** Called by every master for every operation; only the first to apply it counts. */
+  private void applied(StateView view) {
+    if (clients.isEmpty() || view.lastApplied() <= newestOrdinal) {
+      return;
+    }
+    newestOrdinal = view.lastApplied();
+    for (FilePath path : CacheWorkload.READ) {
+      Optional<FileStatus> status =
+          view.exists(path) ? Optional.of(view.stat(path)) : Optional.empty();
+      if (!status.equals(logged.put(path, status))) {
+        clients.forEach(client -> client.verify(path));
+      }
+    }
+  }
+
+  void answered(Host host, FilePath path, Optional<FileStatus> cached) {
+    if (!cached.equals(logged.get(path))) {
+      loop.violated(
+          "I15",
+          host + " caches " + path + " as " + cached + ", but the log has " + logged.get(path));
+    }
+  }
+}

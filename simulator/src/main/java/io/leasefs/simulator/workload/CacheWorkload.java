@@ -1,0 +1,178 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.meta.MetadataCache;
+import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.runtime.SplitMixRandom;
+import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+
+/** One caching client, which looks up and changes a few paths that all such clients share. */
+public final class CacheWorkload {
+  private static final long MILLI = 1_000_000;
+  private static final List<FilePath> CHANGED =
+      Stream.of("/c/a", "/c/b", "/c/a/x", "/c/b/x", "/c/a/x/y").map(FilePath::new).toList();
+
+  /** Includes files that {@link SmallFileWorkload} writes, reopens and deletes. */
+  static final List<FilePath> READ =
+      Stream.concat(
+              CHANGED.stream(),
+              Stream.of("/c", "/small", "/small/1-1", "/small/2-1").map(FilePath::new))
+          .toList();
+
+  public final MasterRouter router;
+  public final MetadataCache cache;
+  private final SimulatedProcess process;
+  private final Swarm swarm;
+  private final CacheRules rules;
+  private final Random random;
+  private final List<MasterApi> masters;
+  private boolean changing;
+  private int lookups;
+
+  public CacheWorkload(
+      SimulatedWorld world,
+      CacheRules rules,
+      SimulatedProcess process,
+      Swarm swarm,
+      int maxEntries,
+      Random seeds) {
+    this.process = process;
+    this.swarm = swarm;
+    this.rules = rules;
+    this.random =
+        new SplitMixRandom(seeds.nextLong()); // Consecutive seeds give overlapping streams.
+    // The checks read this clock from a master's task, which must not be paused by the read.
+    Clock clock =
+        new Clock() {
+          @Override
+          public long nanos() {
+            return process.host().monotonicNanos();
+          }
+
+          @Override
+          public long wallMillis() {
+            return process.wallMillis();
+          }
+        };
+    ClientEdges edges = new ClientEdges(clock, process, process, world.clientNetwork(process));
+    masters = world.masters().addresses().stream().map(edges.network()::master).toList();
+    router =
+        new MasterRouter(
+            world.masters().addresses(),
+            new ClientId(random.nextLong(), random.nextLong()),
+            edges,
+            RetryPolicy.DEFAULT,
+            10_000 * MILLI);
+    cache = new MetadataCache(edges, router, process.host().name(), maxEntries);
+    rules.watch(this);
+  }
+
+  public void runUntil(BooleanSupplier done) {
+    if (done.getAsBoolean()) {
+      Futures.ignore(cache.close());
+      return;
+    }
+    if (!changing && random.nextInt(4) == 0) {
+      changing = true;
+      Futures.ignore(change(pick(CHANGED), pick(CHANGED)).whenComplete((_, _) -> changing = false));
+    }
+    if (masters.size() > 1) {
+      // Any master, so that deposed leaders are asked too.
+      Futures.ignore(masters.get(random.nextInt(masters.size())).stat(new FilePath("/")));
+    }
+    for (int i = 0; i < 2 && lookups < 4; i++) {
+      lookUp(pick(READ));
+    }
+    var _ = process.after(random.nextInt(300) * MILLI, () -> runUntil(done));
+  }
+
+  void verify(FilePath path) {
+    FileStatus status = cache.cachedStatus(path.text());
+    if (status != null) {
+      check(path, Optional.of(status));
+    }
+  }
+
+  private void lookUp(FilePath path) {
+    long misses = cache.misses();
+    CompletableFuture<FileStatus> answer = cache.stat(path);
+    // A miss can be done too, if this task was paused until the master had replied.
+    boolean hit = answer.isDone() && cache.misses() == misses;
+    lookups++;
+    Futures.ignore(
+        answer.whenComplete(
+            (_, failure) -> {
+              lookups--;
+              verify(path);
+              if (hit
+                  && failure != null
+                  && Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND) {
+                check(path, Optional.empty());
+              }
+            }));
+  }
+
+  private void check(FilePath path, Optional<FileStatus> cached) {
+    // After a suspension, only the client's wall clock shows how much time has passed.
+    boolean noClock =
+        swarm.faults().contains(Swarm.Fault.WALL_STEP)
+            && process.host().monotonicNanos() != process.host().bootNanos();
+    if (process.isAlive() && swarm.clocksInBound() && !noClock) {
+      rules.answered(process.host(), path, cached);
+    }
+  }
+
+  private CompletableFuture<?> change(FilePath path, FilePath other) {
+    var attributes =
+        new MasterApi.Attributes(
+            Optional.empty(), Optional.of(random.nextInt(0777)), Optional.empty());
+    return switch (random.nextInt(9)) {
+      case 0, 1 -> router.change("rename", (master, id) -> master.rename(id, path, other, true));
+      case 2 -> router.change("delete", (master, id) -> master.delete(id, path, true, false));
+      case 3 -> router.change("restore", (master, id) -> master.restore(id, path));
+      case 4 -> router.change("chmod", (master, id) -> master.setAttributes(id, path, attributes));
+      case 5 -> put(path.parent().child(FilePath.HIDDEN_PREFIX + random.nextInt(1_000)), other);
+      default -> router.change("mkdir", (master, id) -> master.mkdir(id, path, true, 0755));
+    };
+  }
+
+  /** If publishing fails, the hidden file stays until this client's session expires. */
+  private CompletableFuture<?> put(FilePath hidden, FilePath target) {
+    var create = new MasterApi.CreateFile(hidden, true, 0, 0, swarm.durability(), 0644, false);
+    var publication = Optional.of(new MasterApi.Publication(target, true, Optional.empty()));
+    return router
+        .change("create", (master, id) -> master.create(id, create))
+        .thenCompose(
+            open ->
+                router.change(
+                    "publish",
+                    (master, id) ->
+                        master.close(
+                            id,
+                            open.status().id(),
+                            open.openNumber(),
+                            Optional.empty(),
+                            publication,
+                            false)));
+  }
+
+  private FilePath pick(List<FilePath> paths) {
+    return paths.get(random.nextInt(paths.size()));
+  }
+}

@@ -1,0 +1,240 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.data.AsyncEditor;
+import io.leasefs.client.data.AsyncReader;
+import io.leasefs.client.data.WriteCore;
+import io.leasefs.client.data.Written;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.MasterApi.CreateFile;
+import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.workload.CellLedger.Write;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** One client's writes and reads of cells, each reported to a {@link CellLedger}. */
+final class CellFiles {
+  static final int CHUNK_BYTES = 1 << 20;
+
+  private final ClientStack client;
+  private final SmallFileClient smallFiles;
+  private final CellLedger ledger;
+  private final Random random;
+  private final Consumer<LeaseFsException> openingFailed;
+
+  /**
+   * @param openingFailed receives failures that may leave a file open until the session ends
+   */
+  CellFiles(
+      ClientStack client,
+      CellLedger ledger,
+      Random random,
+      Consumer<LeaseFsException> openingFailed) {
+    this.client = client;
+    this.smallFiles = client.newSmallFileClient();
+    this.ledger = ledger;
+    this.random = random;
+    this.openingFailed = openingFailed;
+  }
+
+  /** Creates a file of one cell atomically, in one of the three ways that the client has. */
+  CompletableFuture<Write> put(FilePath path, boolean deletable) {
+    Write write = ledger.put(deletable);
+    Publication publication = new Publication(path, deletable, Optional.empty());
+    CompletableFuture<?> stored =
+        switch (random.nextInt(4)) {
+          case 0 -> putStream(write, publication);
+          case 1 -> putOnClose(write, publication);
+          default -> smallFiles.put(create(path), write.bytes(), deletable, Optional.empty());
+        };
+    return refusedIf(stored, write, code -> code.reaction() == ErrorCode.Reaction.TELL)
+        .thenApply(
+            _ -> {
+              write.acknowledged();
+              return write;
+            });
+  }
+
+  private CompletableFuture<?> putStream(Write write, Publication publication) {
+    Swarm swarm = client.swarm;
+    FilePath hidden = hiddenName(publication);
+    var create =
+        new CreateFile(
+            hidden, false, swarm.replication(), CHUNK_BYTES, swarm.durability(), 0644, true);
+    return publish(
+        client.openFiles.create(create), appender -> writeAndClose(appender, write, publication));
+  }
+
+  private CompletableFuture<?> putOnClose(Write write, Publication publication) {
+    return publish(
+        smallFiles.create(create(hiddenName(publication))),
+        appender ->
+            smallFiles
+                .close(appender, write.bytes(), Optional.of(publication), false, () -> {})
+                .thenCompose(
+                    closed ->
+                        closed.isPresent()
+                            ? CompletableFuture.completedFuture(true)
+                            : writeAndClose(appender, write, publication).thenApply(_ -> true)));
+  }
+
+  private CompletableFuture<?> writeAndClose(
+      AsyncAppender appender, Write write, Publication publication) {
+    return send(appender, write, true)
+        .thenCompose(written -> appender.close(written.seal(), Optional.of(publication), false));
+  }
+
+  /** Removes the hidden file if the put fails. */
+  private CompletableFuture<?> publish(
+      CompletableFuture<AsyncAppender> created, Function<AsyncAppender, CompletableFuture<?>> put) {
+    return opening(created)
+        .thenCompose(
+            appender ->
+                put.apply(appender)
+                    .whenComplete(
+                        (_, failure) -> {
+                          if (failure != null) {
+                            discard(appender);
+                          }
+                        }));
+  }
+
+  private void discard(AsyncAppender appender) {
+    FilePath path = appender.status().path();
+    Futures.ignore(
+        opening(appender.close(Optional.empty(), false))
+            .thenCompose(
+                _ ->
+                    client.router.change(
+                        "delete " + path, (master, id) -> master.delete(id, path, false, true))));
+  }
+
+  /** Opens a file, appends one or two cells, and closes it. */
+  CompletableFuture<?> append(FilePath path, boolean deletable) {
+    return opening(client.openFiles.openForWrite(path, 0))
+        .thenCompose(
+            appender -> {
+              CompletableFuture<Written> appended = append(appender, deletable);
+              if (random.nextBoolean()) {
+                appended = appended.thenCompose(_ -> append(appender, deletable));
+              }
+              return andFinally(
+                  appended,
+                  written -> opening(appender.close(written.flatMap(Written::seal), false)));
+            });
+  }
+
+  private CompletableFuture<Written> append(AsyncAppender appender, boolean deletable) {
+    Write write = ledger.append(appender.status().id(), deletable);
+    return refusedIf(
+            send(appender, write, random.nextBoolean()),
+            write,
+            code -> !WriteCore.leavesDoubt(code))
+        .thenApply(
+            written -> {
+              write.acknowledgedAt(written.result().orElseThrow().fileOffset());
+              return written;
+            });
+  }
+
+  /** Overwrites a cell of a file whose cells never move. */
+  CompletableFuture<?> overwrite(FilePath path, int index, Write cell) {
+    return edit(
+        path,
+        editor -> {
+          Write write = ledger.overwrite(editor.file(), cell);
+          return refusedIf(
+                  editor.write((long) index * ledger.cellBytes(), write.bytes()),
+                  write,
+                  code -> code != ErrorCode.OUTCOME_UNKNOWN && code != ErrorCode.FENCED)
+              .thenRun(write::acknowledged);
+        });
+  }
+
+  CompletableFuture<?> truncate(FilePath path, int cells) {
+    return edit(path, editor -> editor.truncate((long) cells * ledger.cellBytes()));
+  }
+
+  private CompletableFuture<?> edit(
+      FilePath path, Function<AsyncEditor, CompletableFuture<Void>> change) {
+    MasterRouter own = client.router.forSpareClient();
+    return AsyncEditor.open(client.edges, own, path, 0, ClientStack.TIMEOUT_NANOS)
+        .thenCompose(editor -> andFinally(change.apply(editor), _ -> editor.close()));
+  }
+
+  CompletableFuture<List<Write>> read(FilePath path) {
+    return AsyncReader.open(path, client.source, client.safeReadMode())
+        .thenCompose(ClientStack::readAll)
+        .thenApply(content -> ledger.read(path, content));
+  }
+
+  CompletableFuture<?> mkdir(FilePath path) {
+    return client.router.change(
+        "mkdir " + path, (master, id) -> master.mkdir(id, path, true, 0755));
+  }
+
+  CompletableFuture<?> rename(FilePath from, FilePath to, boolean replace) {
+    return client.router.change(
+        "rename " + from, (master, id) -> master.rename(id, from, to, replace));
+  }
+
+  CompletableFuture<?> concat(FilePath target, List<FilePath> sources) {
+    return client.router.change(
+        "concat to " + target, (master, id) -> master.concat(id, target, sources));
+  }
+
+  private static CompletableFuture<Written> send(
+      AsyncAppender appender, Write write, boolean endsChunk) {
+    ByteBuffer bytes = write.bytes();
+    return appender.append(bytes, Checksums.of(bytes, Frame.PIECE), endsChunk);
+  }
+
+  private SmallFiles.Create create(FilePath path) {
+    Swarm swarm = client.swarm;
+    return new SmallFiles.Create(
+        path, false, swarm.replication(), CHUNK_BYTES, swarm.durability(), 0644);
+  }
+
+  private FilePath hiddenName(Publication publication) {
+    return publication.target().parent().child(FilePath.HIDDEN_PREFIX + random.nextLong(1L << 62));
+  }
+
+  private <T> CompletableFuture<T> opening(CompletableFuture<T> request) {
+    Futures.onDone(request, _ -> {}, openingFailed);
+    return request;
+  }
+
+  private static <T> CompletableFuture<T> refusedIf(
+      CompletableFuture<T> request, Write write, Predicate<ErrorCode> definite) {
+    return request.whenComplete(
+        (_, failure) -> {
+          if (failure != null && definite.test(Futures.failureOf(failure).code())) {
+            write.refused();
+          }
+        });
+  }
+
+  /** Runs {@code last} with the result of {@code first}, if any, and fails if either does. */
+  private static <T> CompletableFuture<T> andFinally(
+      CompletableFuture<T> first, Function<Optional<T>, CompletableFuture<?>> last) {
+    return first
+        .handle((value, _) -> Optional.ofNullable(value))
+        .thenCompose(last::apply)
+        .thenCompose(_ -> first);
+  }
+}

@@ -1,0 +1,93 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.data.AsyncReader;
+import io.leasefs.client.data.ChunkReads;
+import io.leasefs.client.data.OpenFiles;
+import io.leasefs.client.data.WriteLimits;
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.meta.ClientSession;
+import io.leasefs.client.meta.LocationCache;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.simulator.rules.SmallFileRules;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.runtime.Swarm;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.nio.ByteBuffer;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+
+/** The production client's parts, wired together for one simulated process. */
+public final class ClientStack {
+  static final long TIMEOUT_NANOS = 20_000_000_000L;
+
+  final SimulatedProcess process;
+  final Swarm swarm;
+  final ClientEdges edges;
+  public final MasterRouter router;
+  final ClientSession session;
+  final OpenFiles openFiles;
+  final AsyncReader.Source source;
+  private final WriteLimits limits;
+
+  public ClientStack(SimulatedWorld world, SimulatedProcess process, Swarm swarm) {
+    this.process = process;
+    this.swarm = swarm;
+    EventLoop loop = process.host().loop();
+    Random random = loop.random();
+    edges =
+        new ClientEdges(
+            process, process, process, new SmallFileRules(loop, world.clientNetwork(process)));
+    ClientId id = new ClientId(random.nextLong(), random.nextLong());
+    router =
+        new MasterRouter(
+            world.masters().addresses(), id, edges, RetryPolicy.DEFAULT, TIMEOUT_NANOS);
+    session = new ClientSession(edges, router);
+    limits =
+        new WriteLimits(
+            WriteLimits.DEFAULT.inFlightBytes(),
+            WriteLimits.DEFAULT.silentNanos(),
+            swarm.writesOn(),
+            TIMEOUT_NANOS);
+    openFiles = new OpenFiles(edges, router, session, limits);
+    source =
+        new AsyncReader.Source(
+            edges,
+            router,
+            new LocationCache(100),
+            new ChunkReads(edges, router),
+            RetryPolicy.DEFAULT,
+            swarm.ttlNanos(),
+            TIMEOUT_NANOS);
+  }
+
+  SmallFileClient newSmallFileClient() {
+    return new SmallFileClient(edges, router, session, openFiles, limits);
+  }
+
+  /** Default reads are only safe while clocks keep their bound. */
+  ReadMode safeReadMode() {
+    return swarm.clocksInBound() ? ReadMode.DEFAULT : ReadMode.STRICT;
+  }
+
+  /** Reads a whole file, which may be in the trash. */
+  CompletableFuture<ByteBuffer> readAll(FileId file, FilePath path) {
+    return readAll(new AsyncReader(file, path, source, safeReadMode()));
+  }
+
+  static CompletableFuture<ByteBuffer> readAll(AsyncReader reader) {
+    return reader
+        .length()
+        .thenCompose(
+            length -> {
+              ByteBuffer content = ByteBuffer.allocate(Math.toIntExact(length));
+              return reader.read(0, content).thenApply(_ -> content.flip());
+            });
+  }
+}

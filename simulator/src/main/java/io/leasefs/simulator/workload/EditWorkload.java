@@ -1,0 +1,344 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.data.AsyncEditor;
+import io.leasefs.client.data.AsyncReader;
+import io.leasefs.client.data.OpenFiles;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.meta.LocationCache;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.simulator.history.EditHistory;
+import io.leasefs.simulator.history.EditHistory.Call;
+import io.leasefs.simulator.history.EditHistory.Kind;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.runtime.Swarm;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One client's writes at offsets, appends, truncates and reads of a file that all clients share,
+ * through the production client. The file starts packed, and appends that seal give it many short
+ * chunks.
+ */
+public final class EditWorkload {
+  private static final FilePath PATH = FilePath.parse("/edited");
+  private static final int MAX_STEPS = 70;
+  private static final int MAX_CELLS = 3;
+
+  /** What the clients of one run share. */
+  public static final class Shared {
+    public final EditHistory history = new EditHistory();
+
+    /** A divisor of the checksum block size, so that a cell is read atomically. */
+    private final int cellBytes;
+
+    private final boolean fences;
+    private int steps;
+    private int nextId = 1;
+    private int lengthGuess = 1;
+    private long token;
+    private boolean exists;
+
+    public Shared(Random random) {
+      cellBytes = random.nextInt(4) == 0 ? 32 << 10 : 64;
+      fences = random.nextInt(3) == 0;
+    }
+  }
+
+  private final SimulatedProcess process;
+  private final EventLoop loop;
+  private final Swarm swarm;
+  private final Shared shared;
+  private final EditHistory history;
+  private final AsyncReader.Source source;
+  private final OpenFiles openFiles;
+  private final SimulatedClient client;
+  private final Random random;
+  private @Nullable AsyncEditor editor;
+  private @Nullable AsyncAppender appender;
+  private long token;
+  private boolean finishing;
+  private boolean done;
+
+  EditWorkload(
+      SimulatedProcess process,
+      Swarm swarm,
+      Shared shared,
+      AsyncReader.Source source,
+      OpenFiles openFiles,
+      SimulatedClient client,
+      Random random) {
+    this.process = process;
+    this.loop = process.host().loop();
+    this.swarm = swarm;
+    this.shared = shared;
+    this.history = shared.history;
+    this.source =
+        new AsyncReader.Source(
+            source.edges(),
+            source.router(),
+            new LocationCache(1),
+            source.reads(),
+            source.policy(),
+            0,
+            source.timeoutNanos());
+    this.openFiles = openFiles;
+    this.client = client;
+    this.random = random;
+  }
+
+  /** The first client creates the file. */
+  void begin(SmallFileClient files) {
+    if (shared.nextId > 1) {
+      next();
+      return;
+    }
+    Call call = new Call(Kind.WRITE, 0, MAX_CELLS, shared.nextId++, 0);
+    long start = history.begin(call);
+    var create =
+        new SmallFiles.Create(PATH, false, swarm.replication(), 1 << 20, swarm.durability(), 0644);
+    await(
+        files.put(create, bytes(call), false, Optional.empty()),
+        _ -> {
+          history.end(start, call);
+          shared.exists = true;
+        });
+  }
+
+  void finish() {
+    finishing = true;
+  }
+
+  boolean isDone() {
+    return done;
+  }
+
+  private void next() {
+    long mean =
+        random.nextInt(3) == 0
+            ? swarm.wireNanos()
+            : swarm.loadNanos() * swarm.clients() / MAX_STEPS;
+    var _ = process.after(random.nextLong(1 + 3 * mean), this::step);
+  }
+
+  private void step() {
+    boolean stops = finishing || shared.steps >= MAX_STEPS;
+    if (stops || random.nextInt(20) == 0) {
+      close(
+          () -> {
+            done = stops;
+            if (!stops) {
+              next();
+            }
+          });
+    } else if (!shared.exists) {
+      next();
+    } else if (editor == null) {
+      open();
+    } else {
+      shared.steps++;
+      switch (random.nextInt(10)) {
+        case 0, 1, 2, 3 -> write(editor);
+        case 4, 5, 6 -> append();
+        case 7 -> truncate(editor);
+        default -> await(read(), _ -> {});
+      }
+    }
+  }
+
+  private void open() {
+    shared.steps++;
+    token = shared.fences && random.nextInt(3) == 0 ? ++shared.token : shared.token;
+    MasterRouter own = source.router().forSpareClient();
+    long start = history.now();
+    await(
+        AsyncEditor.open(source.edges(), own, PATH, token, source.timeoutNanos()),
+        opened -> {
+          editor = opened;
+          if (token > 0) {
+            history.end(start, new Call(Kind.FENCE, 0, 0, 0, token));
+          }
+        });
+  }
+
+  private void write(AsyncEditor to) {
+    int at = random.nextInt(shared.lengthGuess + 2);
+    Call call = new Call(Kind.WRITE, at, 1 + random.nextInt(MAX_CELLS), shared.nextId++, token);
+    long start = history.begin(call);
+    change(
+        start,
+        call,
+        to.write((long) at * shared.cellBytes, bytes(call)),
+        part -> {
+          int count = part.bytes() / shared.cellBytes;
+          shared.lengthGuess = Math.max(shared.lengthGuess, at + count);
+          return new Call(
+              part.place().isPresent() ? Kind.WRITE : Kind.DISCARDED_WRITE,
+              at,
+              count,
+              call.value(),
+              token);
+        });
+  }
+
+  private void truncate(AsyncEditor to) {
+    int length = Math.max(0, shared.lengthGuess + 1 - random.nextInt(7));
+    Call call = new Call(Kind.TRUNCATE, length, 0, 0, token);
+    change(
+        history.begin(call),
+        call,
+        to.truncate((long) length * shared.cellBytes),
+        _ -> {
+          shared.lengthGuess = length;
+          return call;
+        });
+  }
+
+  private void append() {
+    if (appender == null) {
+      await(openFiles.openForWrite(PATH, token), opened -> appender = opened);
+      return;
+    }
+    Call call = new Call(Kind.APPEND, 0, 1, shared.nextId++, token);
+    ByteBuffer bytes = bytes(call);
+    change(
+        history.begin(call),
+        call,
+        appender.append(bytes, Checksums.of(bytes, Frame.PIECE), random.nextBoolean()),
+        written -> {
+          int at = (int) (written.result().orElseThrow().fileOffset() / shared.cellBytes);
+          shared.lengthGuess = at + 1;
+          return new Call(Kind.APPEND, at, 1, call.value(), token);
+        });
+  }
+
+  private <T> void change(
+      long start, Call call, CompletableFuture<T> answer, Function<T, Call> result) {
+    loop.note(process.host() + " EDIT " + start + " begins " + call);
+    Futures.onDone(
+        answer,
+        value -> {
+          loop.note(process.host() + " EDIT " + start + " done " + value);
+          history.end(start, result.apply(value));
+          next();
+        },
+        failure -> {
+          ErrorCode code = failure.code();
+          if (code == ErrorCode.INVALID_ARGUMENT) {
+            history.end(start, new Call(Kind.SHORTER, call.at(), 0, 0, 0));
+            next();
+          } else if (code == ErrorCode.NOT_FOUND && call.kind() == Kind.APPEND) {
+            next(); // Its chunk was truncated away while the outcome was unknown.
+          } else {
+            if (code != ErrorCode.OUTCOME_UNKNOWN && code != ErrorCode.FENCED) {
+              history.cancel(start);
+            }
+            failed(failure);
+          }
+        });
+  }
+
+  /** Reads the length and then every cell. */
+  private CompletableFuture<Void> read() {
+    long start = history.now();
+    ReadMode mode =
+        swarm.clocksInBound() && random.nextBoolean() ? ReadMode.DEFAULT : ReadMode.STRICT;
+    return AsyncReader.open(PATH, source, mode)
+        .thenCompose(
+            reader ->
+                reader
+                    .length()
+                    .thenCompose(
+                        length -> {
+                          history.end(
+                              start,
+                              new Call(Kind.LENGTH, (int) (length / shared.cellBytes), 0, 0, 0));
+                          long from = history.now();
+                          ByteBuffer content =
+                              ByteBuffer.allocate(length.intValue() + shared.cellBytes);
+                          return reader.read(0, content).thenAccept(_ -> saw(from, content));
+                        }));
+  }
+
+  private void saw(long start, ByteBuffer content) {
+    int cells = Math.ceilDiv(content.position(), shared.cellBytes);
+    for (int at = 0; at < cells; at++) {
+      ByteBuffer cell = content.slice(at * shared.cellBytes, shared.cellBytes);
+      Call call = new Call(Kind.READ, at, 1, cell.getInt(0), 0);
+      if (!cell.equals(bytes(call))) {
+        loop.violated("I22", "cell " + at + " of " + PATH + " is torn");
+      }
+      history.end(start, call);
+    }
+    if (content.hasRemaining()) {
+      history.end(start, new Call(Kind.SHORTER, cells + 1, 0, 0, 0));
+    }
+  }
+
+  /** Reads the final content, retrying until that succeeds. */
+  void audit(Runnable then) {
+    if (shared.exists) {
+      Futures.onDone(read(), _ -> then.run(), _ -> process.after(200_000_000, () -> audit(then)));
+    } else {
+      then.run();
+    }
+  }
+
+  private void close(Runnable then) {
+    List<CompletableFuture<?>> closes = new ArrayList<>();
+    if (appender != null) {
+      closes.add(appender.close(Optional.empty(), false));
+    }
+    if (editor != null) {
+      closes.add(editor.close());
+    }
+    appender = null;
+    editor = null;
+    Futures.onDone(
+        CompletableFuture.allOf(closes.toArray(CompletableFuture<?>[]::new)),
+        _ -> then.run(),
+        failure -> {
+          client.gaveUpOpening(failure);
+          then.run();
+        });
+  }
+
+  private <T> void await(CompletableFuture<T> step, Consumer<T> then) {
+    Futures.onDone(step.thenAccept(then), _ -> next(), this::failed);
+  }
+
+  private void failed(LeaseFsException failure) {
+    loop.note(process.host() + " EDIT failed: " + failure);
+    boolean fenced = failure.code() == ErrorCode.FENCED && token < shared.token;
+    if (failure.code().reaction() == ErrorCode.Reaction.TELL && !fenced) {
+      loop.violated("I22", PATH + " failed with " + failure.code() + ": " + failure.getMessage());
+    }
+    // An open that was fenced after it was logged stays open until the session ends.
+    client.gaveUpOpening(new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "open"));
+    close(this::next);
+  }
+
+  private ByteBuffer bytes(Call call) {
+    ByteBuffer bytes = ByteBuffer.allocate(call.count() * shared.cellBytes);
+    while (bytes.hasRemaining()) {
+      bytes.putInt(call.value());
+    }
+    return bytes.flip();
+  }
+}

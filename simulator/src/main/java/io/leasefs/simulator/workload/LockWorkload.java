@@ -1,0 +1,197 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.lock.LockClaim;
+import io.leasefs.client.lock.LockClient;
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.edge.Clock;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.util.LinkedHashSet;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Clients compete for one lock. They release it, revoke it, stop waiting, or disconnect permanently
+ * while they hold it. Each grant is checked against all earlier holders, dead ones included.
+ */
+public final class LockWorkload {
+  static final String NAME = "lock";
+  private static final long MILLI = 1_000_000;
+  private static final int CONTENDERS = 3;
+
+  /**
+   * @param suspendedNanos how long the host had been suspended when its client started
+   */
+  private record Holder(LockClaim claim, long token, Host host, long suspendedNanos) {
+    /** A client's clock stops while its machine is suspended; only fencing covers that. */
+    boolean hasReliableClock() {
+      return suspended(host) == suspendedNanos;
+    }
+  }
+
+  private final EventLoop loop;
+  private final SimulatedWorld world;
+  private final boolean clocksInBound;
+  private final Random random;
+  private final NavigableMap<Long, Holder> holders = new TreeMap<>();
+  private final Set<SimulatedProcess> active = new LinkedHashSet<>();
+  private boolean finishing;
+
+  public LockWorkload(EventLoop loop, SimulatedWorld world, boolean clocksInBound, Random random) {
+    this.loop = loop;
+    this.world = world;
+    this.clocksInBound = clocksInBound;
+    this.random = random;
+  }
+
+  public void start(SimulatedProcess process) {
+    active.removeIf(other -> !other.isAlive());
+    if (active.size() < CONTENDERS) {
+      active.add(process);
+      new Contender(process).next();
+    }
+  }
+
+  public void finish() {
+    finishing = true;
+  }
+
+  /** Whether every waiter has been served and the lock is free. */
+  public boolean isDone() {
+    return active.stream().noneMatch(SimulatedProcess::isAlive)
+        && world.state().read(view -> view.locks().heldCount()) == 0;
+  }
+
+  private void check(Holder holder) {
+    loop.note(holder.host() + " holds the lock with token " + holder.token());
+    if (clocksInBound && holder.hasReliableClock()) {
+      for (Holder earlier : holders.values()) {
+        if (earlier.hasReliableClock() && earlier.claim().isHeld()) {
+          loop.violated("I1", earlier.host() + " and " + holder.host() + " both hold the lock");
+        }
+        if (earlier.token() > holder.token()) {
+          loop.violated("I3", "lock token " + holder.token() + " follows " + earlier.token());
+        }
+      }
+    }
+    if (holders.put(holder.token(), holder) != null) {
+      loop.violated("I3", "lock token " + holder.token() + " was granted twice");
+    }
+  }
+
+  private static long suspended(Host host) {
+    return host.bootNanos() - host.monotonicNanos();
+  }
+
+  /**
+   * Unlike the clock of a {@link SimulatedProcess}, reading this one never pauses a task, so checks
+   * can use it.
+   */
+  private record HostClock(SimulatedProcess process) implements Clock {
+    @Override
+    public long nanos() {
+      return process.host().monotonicNanos();
+    }
+
+    @Override
+    public long wallMillis() {
+      return process.wallMillis();
+    }
+  }
+
+  private final class Contender {
+    private final SimulatedProcess process;
+    private final MasterRouter router;
+    private final LockClient client;
+    private final LockClient.Settings settings;
+    private final long suspendedNanos;
+
+    Contender(SimulatedProcess process) {
+      this.process = process;
+      ClientEdges edges =
+          new ClientEdges(new HostClock(process), process, process, world.clientNetwork(process));
+      router =
+          new MasterRouter(
+              world.masters().addresses(),
+              new ClientId(random.nextLong(), random.nextLong()),
+              edges,
+              RetryPolicy.DEFAULT,
+              20_000 * MILLI);
+      client = new LockClient(edges, router);
+      settings = new LockClient.Settings(process.host().name(), 1_000 * MILLI + upTo(2_000), false);
+      suspendedNanos = suspended(process.host());
+    }
+
+    void next() {
+      process.after(upTo(300), this::claim);
+    }
+
+    private void claim() {
+      if (finishing) {
+        active.remove(process);
+        Futures.ignore(client.close());
+        return;
+      }
+      long waitNanos =
+          switch (random.nextInt(6)) {
+            case 0 -> 0;
+            case 1 -> upTo(500);
+            default -> Long.MAX_VALUE;
+          };
+      LockClaim claim = client.claim(NAME, "", settings, waitNanos);
+      Futures.onDone(claim.granted(), token -> hold(claim, token), this::failed);
+    }
+
+    private void failed(LeaseFsException failure) {
+      if (failure.code().reaction() == ErrorCode.Reaction.TELL) {
+        loop.violated("I19", "a lock request failed: " + failure);
+      }
+      next();
+    }
+
+    private void hold(LockClaim claim, long token) {
+      if (token == 0) {
+        next();
+        return;
+      }
+      check(new Holder(claim, token, process.host(), suspendedNanos));
+      switch (finishing ? -1 : random.nextInt(8)) {
+        case 0 -> process.after(upTo(500), this::disconnect);
+        case 1 -> {
+          Futures.ignore(router.ask("revoke", master -> master.revokeLock(NAME, token)));
+          releaseAfter(claim, upTo(1_000));
+        }
+        case 2 -> releaseAfter(claim, upTo(4_000));
+        default -> releaseAfter(claim, upTo(200));
+      }
+    }
+
+    private void disconnect() {
+      router.close();
+      new Contender(process).next();
+    }
+
+    private void releaseAfter(LockClaim claim, long nanos) {
+      process.after(
+          nanos,
+          () -> {
+            Futures.ignore(claim.release());
+            next();
+          });
+    }
+
+    private long upTo(int millis) {
+      return random.nextInt(millis) * MILLI;
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.StateView;
+import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.runtime.EventLoop;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Compares a restored cluster with the history that the restore has discarded: nothing is logged
+ * before the generation is raised, lock tokens keep increasing, and a file holds only its own
+ * bytes.
+ */
+final class RestoreRules implements Checks.LogObserver {
+  static final String NAME = "RESTORE";
+
+  private final EventLoop loop;
+  private final RecordLedger records;
+  private final Collection<CellLedger> ledgers;
+
+  /** The ordinal of each file's last truncation. */
+  private final Map<FileId, Long> truncations = new HashMap<>();
+
+  /** The content of the backup's surviving files just before an idle cluster is restored. */
+  private final Map<FileId, ByteBuffer> lastContents = new HashMap<>();
+
+  private long backupOrdinal;
+  private long backupStep;
+  private long lastLostOrdinal;
+  private boolean awaitsGeneration;
+
+  RestoreRules(EventLoop loop, RecordLedger records, Collection<CellLedger> ledgers) {
+    this.loop = loop;
+    this.records = records;
+    this.ledgers = ledgers;
+  }
+
+  void heldBeforeRestore(FileId file, ByteBuffer content) {
+    lastContents.put(file, content);
+  }
+
+  /** Called when the log is replaced by a backup. */
+  void restoring(long backupOrdinal, long backupStep, long lastLostOrdinal) {
+    this.backupOrdinal = backupOrdinal;
+    this.backupStep = backupStep;
+    this.lastLostOrdinal = lastLostOrdinal;
+    awaitsGeneration = true;
+  }
+
+  boolean awaitsGeneration() {
+    return awaitsGeneration;
+  }
+
+  @Override
+  public void applied(Operation operation, OperationResult result, StateView view) {
+    if (!result.isApplied()) {
+      return;
+    }
+    switch (operation) {
+      case Operation.Barrier _, Operation.MarkRestored _ -> {}
+      case Operation.RaiseGeneration _ -> awaitsGeneration = false;
+      default -> {
+        if (awaitsGeneration) {
+          violated(operation + " is applied before the generation is raised");
+        }
+      }
+    }
+    if (operation instanceof Operation.Truncate truncate) {
+      truncations.put(truncate.file(), view.lastApplied());
+    }
+  }
+
+  /** Any ordinal of the lost log may have been a token. */
+  void lockGranted(long token) {
+    if (token <= lastLostOrdinal) {
+      violated("lock token " + token + " is granted, and the lost log reached " + lastLostOrdinal);
+    }
+  }
+
+  /** Whether the lost history has neither removed nor shortened the file, so it must survive. */
+  boolean isIntact(FileStatus file) {
+    return lastContents.containsKey(file.id())
+        && truncations.getOrDefault(file.id(), 0L) <= backupOrdinal;
+  }
+
+  boolean hasCells(FileStatus file) {
+    return ledgers.stream().anyMatch(ledger -> ledger.covers(file.path()));
+  }
+
+  /**
+   * Checks the bytes that a read returned, even if it failed later.
+   *
+   * @param file the file's status in the backup
+   * @param complete whether the read reached the end of the file
+   */
+  void read(FileStatus file, ByteBuffer content, boolean complete) {
+    for (CellLedger ledger : ledgers) {
+      if (ledger.covers(file.path())) {
+        ledger.checkRestored(file, content, backupStep);
+      }
+    }
+    records.checkRestored(file.path(), content);
+    // After an idle cluster is restored, each surviving chunk has its last content.
+    ByteBuffer last = lastContents.get(file.id());
+    int mismatch = last == null ? -1 : content.mismatch(last);
+    if (mismatch >= 0 && mismatch < content.limit()) {
+      violated(file.path() + " differs from its last content at byte " + mismatch);
+    }
+    if (complete && isIntact(file) && content.limit() < file.lengthBytes()) {
+      violated(file.path() + " has " + content.limit() + " bytes, and the backup has " + file);
+    }
+  }
+
+  private void violated(String message) {
+    loop.violated(NAME, message);
+  }
+}

@@ -1,0 +1,86 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.simulator.runtime.Host;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** A client's workload that takes a bounded number of random steps, one after another. */
+abstract class SteppedWorkload {
+  protected final ClientStack client;
+  protected final Random random;
+  private final String name;
+  private final Set<ErrorCode> expected;
+  private final long meanPauseNanos;
+  private int stepsLeft;
+  private boolean done;
+
+  /**
+   * @param name the invariant name under which unexpected errors are reported
+   * @param expected the definite errors that a step may end with
+   */
+  SteppedWorkload(
+      String name, ClientStack client, Random random, int steps, Set<ErrorCode> expected) {
+    this.name = name;
+    this.client = client;
+    this.random = random;
+    this.stepsLeft = steps;
+    this.expected = expected;
+    this.meanPauseNanos = client.swarm.loadNanos() / steps;
+  }
+
+  protected abstract CompletableFuture<?> prepare();
+
+  protected abstract CompletableFuture<?> step();
+
+  final void begin() {
+    await(prepare());
+  }
+
+  final void finish() {
+    stepsLeft = 0;
+  }
+
+  final boolean isDone() {
+    return done;
+  }
+
+  protected final <T> T pick(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
+  private void await(CompletableFuture<?> step) {
+    Futures.onDone(step, _ -> pause(), this::failed);
+  }
+
+  private void pause() {
+    long maxNanos = random.nextInt(3) == 0 ? client.swarm.wireNanos() : 2 * meanPauseNanos;
+    var _ = client.process.after(random.nextLong(1 + maxNanos), this::next);
+  }
+
+  private void next() {
+    done = stepsLeft-- <= 0;
+    if (!done) {
+      await(step());
+    }
+  }
+
+  private void failed(LeaseFsException failure) {
+    Host host = client.process.host();
+    host.loop().note(host + " " + name + " step failed: " + failure);
+    if (failure.code().reaction() == ErrorCode.Reaction.TELL
+        && !expected.contains(failure.code())) {
+      host.loop().violated(name, "a step failed with " + failure.code() + ": " + failure);
+    }
+    pause();
+  }
+
+  @Override
+  public final String toString() {
+    return name;
+  }
+}

@@ -1,0 +1,50 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.simulator.runtime.SplitMixRandom;
+import java.util.EnumSet;
+import java.util.Random;
+import java.util.Set;
+
+/** What a run may do besides appending and reading records. A seed draws each independently. */
+public enum Workload {
+  SMALL_FILES(4),
+  LOCKS(4),
+  /** Overwrites and truncates. */
+  EDITS(4),
+  CACHE_LEASES(4),
+  EXCLUSIVE_WRITERS(4),
+  REBALANCE(4),
+  /** Clients take a file from each other with growing fencing tokens. */
+  FENCING(3),
+  /** Files are deleted while others write to them. */
+  DELETIONS(2),
+  /** Mutations of all kinds are sent without the client library. */
+  RAW_FRAMES(4),
+  /** Reads, answers and lease lists arrive late. */
+  LATE_MESSAGES(3),
+  CONCAT(4),
+  QUOTAS(4),
+  /** A backup from the middle of the run is restored at its end. */
+  RESTORE(4);
+
+  private static final long STREAM = 0x776f726b6c6f6164L;
+
+  private final int oneIn;
+
+  Workload(int oneIn) {
+    this.oneIn = oneIn;
+  }
+
+  /** The workloads of a seed. Adding a constant at the end does not change the earlier draws. */
+  public static Set<Workload> draw(long seed) {
+    // The streams of consecutive seeds overlap, so the seed is hashed first.
+    Random random = new SplitMixRandom(new SplitMixRandom(seed ^ STREAM).nextLong());
+    Set<Workload> drawn = EnumSet.noneOf(Workload.class);
+    for (Workload workload : values()) {
+      if (random.nextInt(workload.oneIn) == 0) {
+        drawn.add(workload);
+      }
+    }
+    return drawn;
+  }
+}

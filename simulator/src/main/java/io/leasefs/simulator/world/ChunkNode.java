@@ -1,0 +1,102 @@
+package io.leasefs.simulator.world;
+
+import io.leasefs.chunkserver.store.directory.DiskHealth;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.simulator.disk.SimulatedDisk;
+import io.leasefs.simulator.rules.DiskSnapshot;
+import io.leasefs.simulator.runtime.Host;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/** A chunkserver's machine. */
+public final class ChunkNode {
+  static final long DISK_BYTES = 4L << 30;
+
+  // Patterns for the names of files on the disk.
+  static final String ALL_FILES = "";
+  static final String CHUNKS = "chunks/";
+  static final String CONTENT = ".data";
+
+  private static final String STATE_FILE = "disk";
+
+  final ServerId id;
+  final Host host;
+  final SimulatedDisk disk;
+  int boot = 1;
+
+  /** Disk operations left until the process dies, or negative for never. */
+  long dieIn = -1;
+
+  /** Whether a disk error may occur at any time, including during start-up. */
+  boolean hasDiskFaults;
+
+  @Nullable DiskHealth health;
+
+  @Nullable DiskSnapshot snapshot;
+
+  /** Whether the disk was ever rolled back, so that masters may refuse the server. */
+  boolean putBack;
+
+  boolean acceptsOldImage;
+
+  ChunkNode(ServerId id, Host host, SimulatedDisk disk) {
+    this.id = id;
+    this.host = host;
+    this.disk = disk;
+  }
+
+  public Host host() {
+    return host;
+  }
+
+  public ServerId id() {
+    return id;
+  }
+
+  public SimulatedDisk disk() {
+    return disk;
+  }
+
+  /** Identifies the running kernel, as Linux's boot id does. */
+  String bootId() {
+    return "boot-" + id + "-" + boot;
+  }
+
+  /** Makes the server accept an old disk image from its next start on, as an operator would. */
+  public void acceptOldImage() {
+    acceptsOldImage = true;
+  }
+
+  /** Clears any scheduled crash and all disk faults. */
+  public void spare() {
+    dieIn = -1;
+    hasDiskFaults = false;
+    disk.failForces(ALL_FILES, 0);
+    disk.failForces(CHUNKS, 0);
+    disk.loseWrites(CONTENT, 0);
+    disk.setTotalBytes(DISK_BYTES);
+  }
+
+  /** Describes an image that equals the current content of the disk. */
+  DiskSnapshot describe(SimulatedDisk.Image image) {
+    return new DiskSnapshot(
+        id, new DiskId(stateField("id")), Long.parseLong(stateField("incarnation")), image);
+  }
+
+  /** Whether the disk is formatted and the server is not in the middle of a registration. */
+  boolean hasConfirmedIncarnation() {
+    return disk.exists(STATE_FILE) && stateField("incarnation").equals(stateField("confirmed"));
+  }
+
+  private String stateField(String name) {
+    try {
+      String text = new String(disk.bytes(STATE_FILE), StandardCharsets.UTF_8);
+      return text.split("(?m)^" + name + " ", 2)[1].split("\n", 2)[0];
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,416 @@
+package io.leasefs.simulator.world;
+
+import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.Mutation;
+import io.leasefs.common.api.PeerMessage;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.simulator.rules.MessageObserver;
+import io.leasefs.simulator.rules.ReadRules;
+import io.leasefs.simulator.runtime.SimulatedNetwork;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** A chunkserver stub that sends every call and stream over the simulated network. */
+final class ChunkServerStub implements ChunkApi {
+  private static final long CALL_NANOS = 5_000_000_000L;
+
+  private final SimulatedNetwork network;
+  private final SimulatedProcess from;
+  private final ServerAddress address;
+  private final MessageObserver watch;
+  private final BooleanSupplier refusesRead;
+  private final Consumer<ReadRequest> readSent;
+
+  ChunkServerStub(
+      SimulatedNetwork network,
+      SimulatedProcess from,
+      ServerAddress address,
+      MessageObserver watch) {
+    this(network, from, address, watch, () -> false, request -> {});
+  }
+
+  /**
+   * @param refusesRead whether to fail the next read, so that the client tries another server
+   * @param readSent receives each read request that is sent
+   */
+  ChunkServerStub(
+      SimulatedNetwork network,
+      SimulatedProcess from,
+      ServerAddress address,
+      MessageObserver watch,
+      BooleanSupplier refusesRead,
+      Consumer<ReadRequest> readSent) {
+    this.readSent = readSent;
+    this.refusesRead = refusesRead;
+    this.network = network;
+    this.from = from;
+    this.address = address;
+    this.watch = watch;
+  }
+
+  @Override
+  public FrameStream mutate(Consumer<NamedAnswer> answers, Consumer<String> broken) {
+    ServerId server = new ServerId(address.host());
+    SimulatedNetwork.Stream<FrameStream> stream =
+        network.open(
+            from,
+            address,
+            ChunkApi.class,
+            "frames",
+            broken::accept,
+            line ->
+                chunks -> {
+                  FrameStream end =
+                      chunks.mutate(
+                          answer -> {
+                            if (network.isEnding()) {
+                              return;
+                            }
+                            watch.acknowledges(server, answer);
+                            line.up(
+                                answer.answer().getClass().getSimpleName(),
+                                () -> answers.accept(answer));
+                          },
+                          line::cut);
+                  return new SimulatedNetwork.Accepted<>(end, end::close);
+                });
+    return new FrameStream() {
+      @Override
+      public void send(Frame frame) {
+        stream.send(
+            SimulatedNetwork.FRAME,
+            end -> {
+              watch.arrives(frame);
+              end.send(received(frame));
+            });
+      }
+
+      @Override
+      public boolean isReady() {
+        return true;
+      }
+
+      @Override
+      public void onReady(Runnable task) {}
+
+      @Override
+      public void close() {
+        stream.line().close();
+      }
+    };
+  }
+
+  /** Copies the payload, because a receiver has its own buffer. */
+  private static Frame received(Frame frame) {
+    return new Frame(
+        frame.file(),
+        frame.chunk(),
+        frame.version(),
+        frame.token(),
+        frame.session(),
+        frame.sequence(),
+        frame.floor(),
+        frame.after(),
+        frame.kind(),
+        frame.offset(),
+        frame.seals(),
+        frame.checksums(),
+        copy(frame.payload()),
+        frame.birth());
+  }
+
+  private static ByteBuffer copy(ByteBuffer payload) {
+    if (payload.hasArray()) {
+      // Avoids zeroing the new array first.
+      int from = payload.arrayOffset() + payload.position();
+      return ByteBuffer.wrap(Arrays.copyOfRange(payload.array(), from, from + payload.remaining()));
+    }
+    ByteBuffer copy = ByteBuffer.allocate(payload.remaining());
+    copy.put(payload.duplicate());
+    return copy.flip();
+  }
+
+  private static PeerMessage received(PeerMessage message) {
+    if (message instanceof PeerMessage.Forward forward) {
+      return new PeerMessage.Forward(
+          forward.spec(), forward.chain(), forward.committedSerial(), received(forward.mutation()));
+    }
+    if (message instanceof PeerMessage.Recovery recovery) {
+      return new PeerMessage.Recovery(
+          recovery.chunk(), recovery.version(), recovery.seed(), received(recovery.mutation()));
+    }
+    return message;
+  }
+
+  private static Mutation received(Mutation mutation) {
+    return new Mutation(
+        mutation.version(),
+        mutation.serial(),
+        mutation.kind(),
+        mutation.offset(),
+        mutation.file(),
+        mutation.session(),
+        mutation.sequence(),
+        mutation.floor(),
+        mutation.chunkLength(),
+        mutation.detail(),
+        mutation.checksums(),
+        copy(mutation.payload()),
+        mutation.payloadBytes());
+  }
+
+  @Override
+  public PeerStream peer(Consumer<PeerMessage> answers, Consumer<String> broken) {
+    ServerId sender = new ServerId(from.host().name());
+    ServerId server = new ServerId(address.host());
+    StaleAnswers up = new StaleAnswers(network);
+    StaleAnswers down = new StaleAnswers(network);
+    SimulatedNetwork.Stream<PeerStream> stream =
+        network.open(
+            from,
+            address,
+            ChunkApi.class,
+            "peer",
+            broken::accept,
+            line ->
+                chunks -> {
+                  PeerStream end =
+                      chunks.peer(
+                          answer -> {
+                            if (!network.isEnding()) {
+                              watch.sends(server, answer);
+                            }
+                            line.up(
+                                answer.getClass().getSimpleName(),
+                                () -> {
+                                  PeerMessage delivered = up.arriving(answer);
+                                  watch.arrives(sender, delivered);
+                                  answers.accept(delivered);
+                                });
+                          },
+                          line::cut);
+                  return new SimulatedNetwork.Accepted<>(end, end::close);
+                });
+    return new PeerStream() {
+      @Override
+      public void introduce(ServerId sender, Map<ServerId, ServerAddress> listening) {
+        stream.send("introduction", end -> end.introduce(sender, listening));
+      }
+
+      @Override
+      public void send(PeerMessage message) {
+        PeerMessage sent = received(message);
+        if (!network.isEnding()) {
+          watch.sends(sender, sent);
+        }
+        stream.send(
+            sent.getClass().getSimpleName(),
+            end -> {
+              PeerMessage delivered = down.arriving(sent);
+              watch.arrives(server, delivered);
+              end.send(delivered);
+            });
+      }
+
+      @Override
+      public boolean isReady() {
+        return true;
+      }
+
+      @Override
+      public void onReady(Runnable task) {}
+
+      @Override
+      public void close() {
+        stream.line().close();
+      }
+    };
+  }
+
+  @Override
+  public CompletableFuture<ReadEnd> read(ReadRequest request, Sink<ReadPart> parts) {
+    if (refusesRead.getAsBoolean()) {
+      return CompletableFuture.failedFuture(
+          new LeaseFsException(ErrorCode.UNREACHABLE, address + ": takes no more reads"));
+    }
+    readSent.accept(request);
+    return fetch(
+        "read",
+        (chunks, sink) ->
+            served(chunks, new ServerId(address.host()), request, sink, watch, network::isEnding),
+        part -> new ReadPart(part.offset(), part.checksums(), copy(part.payload())),
+        parts);
+  }
+
+  /** Delivers a read to a chunkserver and checks how it is served. */
+  static CompletableFuture<ReadEnd> served(
+      ChunkApi chunks,
+      ServerId server,
+      ReadRequest request,
+      Sink<ReadPart> sink,
+      MessageObserver watch,
+      BooleanSupplier isEnding) {
+    ReadRules.ReadArrival read = watch.arrives(server, request);
+    return chunks
+        .read(request, sink)
+        .whenComplete(
+            (end, failure) -> {
+              if (failure == null && !isEnding.getAsBoolean()) {
+                watch.served(read, end);
+              }
+            });
+  }
+
+  @Override
+  public CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts) {
+    return fetch(
+        "copy",
+        (chunks, sink) -> chunks.copy(request, sink),
+        part -> new CopyPart(part.image(), part.offset(), part.checksums(), copy(part.payload())),
+        parts);
+  }
+
+  /** Makes a server-streaming call, which fails if the stream breaks. */
+  private <P, T> CompletableFuture<T> fetch(
+      String what,
+      BiFunction<ChunkApi, Sink<P>, CompletableFuture<T>> asks,
+      java.util.function.UnaryOperator<P> received,
+      Sink<P> parts) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    var _ =
+        network.open(
+            from,
+            address,
+            ChunkApi.class,
+            what,
+            why -> {
+              var _ =
+                  result.completeExceptionally(
+                      new LeaseFsException(ErrorCode.UNREACHABLE, address + ": " + why));
+            },
+            line ->
+                chunks -> {
+                  var _ =
+                      asks.apply(chunks, new WireSink<>(line, received, parts))
+                          .whenComplete((end, failure) -> finish(line, what, end, failure, result));
+                  return new SimulatedNetwork.Accepted<>(what, () -> {});
+                });
+    return result;
+  }
+
+  private static <T> void finish(
+      SimulatedNetwork.Line line,
+      String what,
+      T end,
+      Throwable failure,
+      CompletableFuture<T> result) {
+    if (failure == null) {
+      line.up(
+          "end of " + what,
+          () -> {
+            line.done();
+            var _ = result.complete(end);
+          });
+      return;
+    }
+    Throwable cause =
+        failure instanceof CompletionException && failure.getCause() != null
+            ? failure.getCause()
+            : failure;
+    line.up(
+        "failure of " + what,
+        () -> {
+          line.done();
+          var _ = result.completeExceptionally(cause);
+        });
+  }
+
+  private record WireSink<P>(
+      SimulatedNetwork.Line line, java.util.function.UnaryOperator<P> received, Sink<P> parts)
+      implements Sink<P> {
+    @Override
+    public void accept(P part) {
+      P sent = received.apply(part);
+      line.up("part", () -> parts.accept(sent));
+    }
+
+    @Override
+    public boolean isOpen() {
+      return !line.isEnded();
+    }
+  }
+
+  @Override
+  public CompletableFuture<ReplicaStatus> inspect(ChunkHandle chunk, boolean verify) {
+    return network.call(
+        from,
+        address,
+        ChunkApi.class,
+        "inspect",
+        CALL_NANOS,
+        (ChunkApi chunks) -> chunks.inspect(chunk, verify));
+  }
+
+  @Override
+  public CompletableFuture<List<ClusterEvent>> events(long after, int limit) {
+    return network.call(
+        from,
+        address,
+        ChunkApi.class,
+        "events",
+        CALL_NANOS,
+        (ChunkApi chunks) -> chunks.events(after, limit));
+  }
+
+  @Override
+  public CompletableFuture<List<String>> fault(String command, List<String> arguments) {
+    return network.call(
+        from,
+        address,
+        ChunkApi.class,
+        "fault",
+        CALL_NANOS,
+        (ChunkApi chunks) -> chunks.fault(command, arguments));
+  }
+
+  @Override
+  public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> batch) {
+    return network
+        .call(
+            from,
+            address,
+            ChunkApi.class,
+            "storeChunks",
+            CALL_NANOS,
+            (ChunkApi chunks) ->
+                chunks
+                    .storeChunks(
+                        disk,
+                        batch.stream()
+                            .map(
+                                one ->
+                                    new SmallFiles.Chunk(
+                                        one.spec(),
+                                        one.checksum(),
+                                        one.content().asReadOnlyBuffer()))
+                            .toList())
+                    .thenApply(stored -> true))
+        .thenAccept(stored -> {});
+  }
+}

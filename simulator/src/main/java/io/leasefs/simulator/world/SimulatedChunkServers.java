@@ -1,0 +1,295 @@
+package io.leasefs.simulator.world;
+
+import static java.util.Objects.requireNonNull;
+
+import io.leasefs.chunkserver.ChunkServer;
+import io.leasefs.chunkserver.ChunkServerConfig;
+import io.leasefs.chunkserver.session.ServerRecord;
+import io.leasefs.chunkserver.store.ChunkStore;
+import io.leasefs.chunkserver.volume.VolumeSet;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.simulator.disk.SimulatedDisk;
+import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.rules.CrashCheck;
+import io.leasefs.simulator.rules.ReplicaProbe;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.PausePoint;
+import io.leasefs.simulator.runtime.ProcessDied;
+import io.leasefs.simulator.runtime.SimulatedNetwork;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.runtime.Swarm;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+
+/** The chunkservers of a world: starts their processes, and restarts them as a supervisor would. */
+public final class SimulatedChunkServers {
+  private static final long RESTART_NANOS = 300_000_000;
+  private static final long SCRUB_BYTES_PER_SECOND = 64L << 20;
+  private static final long SCRUB_ROUND_NANOS = 1_000_000_000;
+
+  private final EventLoop loop;
+  private final Swarm swarm;
+  private final SimulatedNetwork network;
+  private final Checks checks;
+  private final Machines machines;
+  private final EventRecorder events;
+  private final SimulatedMasters masters;
+  private final Map<String, ChunkNode> nodes = new TreeMap<>();
+
+  /**
+   * How long servers remember an ended client session; 0 for the default, which outlasts any run.
+   */
+  private long forgetNanos;
+
+  SimulatedChunkServers(
+      EventLoop loop,
+      Swarm swarm,
+      SimulatedNetwork network,
+      Checks checks,
+      Machines machines,
+      EventRecorder events,
+      SimulatedMasters masters) {
+    this.loop = loop;
+    this.swarm = swarm;
+    this.network = network;
+    this.checks = checks;
+    this.machines = machines;
+    this.events = events;
+    this.masters = masters;
+    for (int i = 1; i <= swarm.chunkServers(); i++) {
+      add(new ServerId("cs" + i));
+    }
+  }
+
+  private void add(ServerId id) {
+    SimulatedDisk disk = new SimulatedDisk(loop.random().nextLong(), ChunkNode.DISK_BYTES);
+    ChunkNode node = new ChunkNode(id, machines.add(id.name(), Host.Role.CHUNKSERVER), disk);
+    disk.setHook(new DiskHook(node));
+    machines.onEnd(node.host, () -> ended(node));
+    checks.forces.watch(id, disk);
+    nodes.put(id.name(), node);
+  }
+
+  private void ended(ChunkNode node) {
+    node.disk.killProcess();
+    node.dieIn = -1;
+    checks.ended(node.id);
+  }
+
+  /** Checks whatever the task that has just run may have changed. */
+  void stepped(Host host, String what) {
+    // Only session tasks receive and renew leases.
+    boolean session = what.equals(SimulatedProcess.SESSION);
+    ChunkNode node = session || what.equals(SimulatedProcess.CORE) ? nodes.get(host.name()) : null;
+    if (node == null) {
+      return;
+    }
+    if (session) {
+      checks.leases.sessionStepped(node.id);
+    } else {
+      checks.replicas.coresStepped(node.id);
+    }
+  }
+
+  public List<ChunkNode> nodes() {
+    return List.copyOf(nodes.values());
+  }
+
+  public ChunkNode node(ServerId id) {
+    return requireNonNull(nodes.get(id.name()));
+  }
+
+  /** Returns the one server that may lose acknowledged data. */
+  public ChunkNode unlucky() {
+    return nodes.values().iterator().next();
+  }
+
+  /** Makes servers that start from now on forget a client session this long after it ends. */
+  public void setForgetting(long nanos) {
+    forgetNanos = nanos;
+  }
+
+  /** Starts the server unless it is running. */
+  public void restart(ChunkNode node) {
+    if (node.host.process() == null) {
+      start(node);
+    }
+  }
+
+  public void start(ChunkNode node) {
+    SimulatedProcess process = node.host.begin(node);
+    node.dieIn = -1;
+    takeImage(node);
+    String boot = node.bootId();
+    Executor diskPool = process.diskPool();
+    ServerAddress address = new ServerAddress(node.id.name(), 9810);
+    loop.note("START " + node.id + " " + boot);
+    try {
+      ChunkStore store =
+          ChunkStore.open(
+              new ChunkStore.Surroundings(
+                  node.disk,
+                  node.id,
+                  diskPool,
+                  tasks -> tasks.forEach(Runnable::run),
+                  process,
+                  process,
+                  process,
+                  boot,
+                  100,
+                  4));
+      ChunkServer server =
+          new ChunkServer(
+              config(node, boot),
+              new ChunkServer.Edges(
+                  process,
+                  process,
+                  process.pool(SimulatedProcess.CORE),
+                  diskPool,
+                  process.lane(SimulatedProcess.SESSION),
+                  process,
+                  (peer, at) -> new ChunkServerStub(network, process, at, checks),
+                  at -> new MasterStub(network, process, at, checks),
+                  SimulatedChunkServers::overwrite),
+              new VolumeSet(List.of(store), process),
+              ServerRecord.open(node.disk),
+              events.newLog(node.id, process),
+              Optional.empty());
+      node.health = store.health();
+      process.offer(server);
+      checks.started(node.id, server, node.host);
+      var _ =
+          server
+              .refused()
+              .thenAccept(why -> loop.post(0, "refused", () -> refused(node, process, why)));
+      server.start(Endpoints.of(address));
+    } catch (IOException | LeaseFsException e) {
+      if (!node.hasDiskFaults) {
+        loop.violated("START", node.id + " does not start: " + e);
+        return;
+      }
+      loop.note("NO START of " + node.id + ": " + e.getMessage());
+      machines.kill(node.host);
+      loop.post(RESTART_NANOS, "starts again", () -> restart(node));
+    }
+  }
+
+  private ChunkServerConfig config(ChunkNode node, String boot) {
+    ChunkServerConfig usual =
+        ChunkServerConfig.of(node.id, "rack-" + node.id, boot, masters.addresses())
+            .acceptingOldImage(node.acceptsOldImage);
+    if (forgetNanos > 0) {
+      usual = usual.withForgetting(forgetNanos);
+    }
+    return swarm.scrubs() ? usual.withScrubbing(SCRUB_BYTES_PER_SECOND, SCRUB_ROUND_NANOS) : usual;
+  }
+
+  /**
+   * May take a disk image before a server starts, but not during a registration. That image would
+   * belong to the next incarnation, and an image of the latest incarnation cannot be distinguished
+   * from the disk itself.
+   */
+  private void takeImage(ChunkNode node) {
+    if (swarm.faults().contains(Swarm.Fault.ROLL_BACK)
+        && node == unlucky()
+        && node.hasConfirmedIncarnation()
+        && (node.snapshot == null || loop.random().nextBoolean())) {
+      node.snapshot = node.describe(node.disk.image());
+    }
+  }
+
+  /**
+   * Restarts a server whose registration was refused, as its supervisor would. NAME_IN_USE is
+   * legitimate, because the previous process's heartbeats can be delayed for longer than a lease.
+   */
+  private void refused(ChunkNode node, SimulatedProcess process, LeaseFsException why) {
+    if (why.code() != ErrorCode.NAME_IN_USE && !node.putBack) {
+      loop.violated("START", node.id + " is refused: " + why.getMessage());
+    }
+    if (process.isAlive()) {
+      loop.note("REFUSED " + why.getMessage());
+      machines.kill(node.host);
+      loop.post(RESTART_NANOS, "starts again", () -> restart(node));
+    }
+  }
+
+  /** Overwrites a released payload, so that a use after release is detected. */
+  private static void overwrite(ByteBuffer payload) {
+    if (payload.hasArray()) {
+      int from = payload.arrayOffset() + payload.position();
+      Arrays.fill(payload.array(), from, from + payload.remaining(), (byte) 0x5a);
+    }
+  }
+
+  /** Runs a crash check on a random running chunkserver, if there is one. */
+  public void checkCrash(CrashCheck crashCheck, Random random) {
+    List<ChunkNode> running =
+        nodes.values().stream().filter(node -> node.host.process() != null).toList();
+    if (running.isEmpty()) {
+      return;
+    }
+    checkCrash(crashCheck, running.get(random.nextInt(running.size())));
+  }
+
+  /** Runs a crash check on this chunkserver, if it is running. */
+  public void checkCrash(CrashCheck crashCheck, ServerId id) {
+    checkCrash(crashCheck, requireNonNull(nodes.get(id.name())));
+  }
+
+  private static void checkCrash(CrashCheck crashCheck, ChunkNode node) {
+    if (node.host.process() == null) {
+      return;
+    }
+    ChunkServer server = requireNonNull(node.host.process()).service(ChunkServer.class);
+    if (server != null) {
+      crashCheck.of(node.id, server, node.host, node.disk, node.bootId());
+    }
+  }
+
+  /** Lets the process die or pause at each disk operation. */
+  private final class DiskHook implements SimulatedDisk.Hook {
+    private final ChunkNode node;
+
+    DiskHook(ChunkNode node) {
+      this.node = node;
+    }
+
+    @Override
+    public void before(SimulatedDisk.Operation operation, String name) {
+      if (ReplicaProbe.isLooking()) {
+        return;
+      }
+      loop.pass(node.host, PausePoint.BEFORE_DISK, operation.name(), name);
+      if (node.dieIn >= 0 && node.dieIn-- == 0) {
+        throw new ProcessDied(node.id.name());
+      }
+      if (operation == SimulatedDisk.Operation.FORCE) {
+        checks.forces.forces(node.id, name);
+      }
+    }
+
+    @Override
+    public void after(SimulatedDisk.Operation operation, String name) {
+      if (!ReplicaProbe.isLooking()) {
+        loop.pass(node.host, PausePoint.AFTER_DISK, operation.name(), name);
+      }
+    }
+
+    @Override
+    public void forceFails(String name) {
+      checks.failedForces.failed(node.host, name);
+    }
+  }
+}

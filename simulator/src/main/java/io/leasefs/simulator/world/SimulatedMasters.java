@@ -1,0 +1,363 @@
+package io.leasefs.simulator.world;
+
+import static java.util.Objects.requireNonNull;
+
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.model.Endpoints;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.master.Master;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationLog;
+import io.leasefs.master.log.OperationLog.Committed;
+import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.session.ServerEntry;
+import io.leasefs.master.term.ControlSettings;
+import io.leasefs.simulator.log.MasterBackup;
+import io.leasefs.simulator.log.SimulatedGroup;
+import io.leasefs.simulator.log.SimulatedLog;
+import io.leasefs.simulator.log.WatchedLog;
+import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.PausePoint;
+import io.leasefs.simulator.runtime.SimulatedNetwork;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.runtime.Swarm;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The masters of a world and their log, which is replicated if there are several. */
+public final class SimulatedMasters {
+
+  /** A master's machine. */
+  private static final class MasterNode {
+    private final ServerId id;
+    private final Host host;
+    private @Nullable AdminApi operators;
+
+    private MasterNode(ServerId id, Host host) {
+      this.id = id;
+      this.host = host;
+    }
+  }
+
+  private final EventLoop loop;
+  private final Swarm swarm;
+  private final SimulatedNetwork network;
+  private final Checks checks;
+  private final Machines machines;
+  private final EventRecorder events;
+  private final Map<String, MasterNode> nodes = new TreeMap<>();
+
+  /** Receives each operation that a master proposes. */
+  private BiConsumer<Host, Operation> proposed = (master, operation) -> {};
+
+  /** Receives a master's state after each operation that it applies. */
+  private Consumer<StateView> applied = view -> {};
+
+  /** The log of several masters, or null if there is only one. */
+  private @Nullable SimulatedGroup group;
+
+  private SimulatedLog.Kept kept = new SimulatedLog.Kept();
+  private @Nullable SimulatedLog log;
+  private @Nullable ReplicatedState state;
+
+  SimulatedMasters(
+      EventLoop loop,
+      Swarm swarm,
+      SimulatedNetwork network,
+      Checks checks,
+      Machines machines,
+      EventRecorder events) {
+    this.loop = loop;
+    this.swarm = swarm;
+    this.network = network;
+    this.checks = checks;
+    this.machines = machines;
+    this.events = events;
+  }
+
+  /** Adds a master's machine. */
+  void add() {
+    ServerId id = new ServerId("m" + (nodes.size() + 1));
+    Host host = machines.add(id.name(), Host.Role.MASTER);
+    machines.onEnd(host, this::ended);
+    nodes.put(id.name(), new MasterNode(id, host));
+    checks.sessions().addGrantor(host);
+  }
+
+  /** Called once, after all machines have been added. */
+  void formGroup() {
+    if (nodes.size() > 1) {
+      group = new SimulatedGroup(loop, network, hosts(), swarm.slowLogNanos(), swarm.ttlNanos());
+      checks.leases.renewalsNeed(group::hasCommittedSince);
+    }
+  }
+
+  private void ended() {
+    if (log != null) {
+      log.died();
+    }
+  }
+
+  /** Allows proposals with an unknown outcome to commit in a later term. */
+  public void letProposalsStray(Random random) {
+    if (group != null) {
+      group.letStray(random);
+    }
+  }
+
+  /** Returns whether proposals may commit in a later term. */
+  public boolean proposalsStray() {
+    return group != null && group.proposalsStray();
+  }
+
+  /** Sets a listener that is called just before a proposal is applied in a later term. */
+  public void onStray(Consumer<Operation> listener) {
+    if (group != null) {
+      group.onStray(listener);
+    }
+  }
+
+  /** Sets a listener that is called in a master's task for each operation that it proposes. */
+  public void onProposal(BiConsumer<Host, Operation> listener) {
+    proposed = listener;
+  }
+
+  /** Sets a listener that is called whenever any master has applied an operation. */
+  public void onApply(Consumer<StateView> listener) {
+    applied = listener;
+  }
+
+  public List<ServerAddress> addresses() {
+    return nodes.values().stream().map(node -> new ServerAddress(node.id.name(), 9800)).toList();
+  }
+
+  public List<Host> hosts() {
+    return nodes.values().stream().map(node -> node.host).toList();
+  }
+
+  public Host host(ServerId id) {
+    return requireNonNull(nodes.get(id.name())).host;
+  }
+
+  /** Returns the first master's host. */
+  public Host first() {
+    return hosts().getFirst();
+  }
+
+  /** Returns a random master, choosing the leader at least half of the time. */
+  public Host any() {
+    List<Host> all = hosts();
+    if (group == null) {
+      return all.getFirst();
+    }
+    Host any = all.get(loop.random().nextInt(all.size()));
+    return loop.random().nextBoolean() ? group.leaderHost().orElse(any) : any;
+  }
+
+  /** Returns the most recently elected master, or the only one. */
+  public Host leader() {
+    return group == null ? first() : group.leaderHost().orElse(first());
+  }
+
+  public boolean areSeveral() {
+    return group != null;
+  }
+
+  /** Returns the log of several masters, for scripted scenarios. */
+  public SimulatedGroup group() {
+    return requireNonNull(group, "there is one master");
+  }
+
+  /** How often a leader was elected among several masters. */
+  public int elections() {
+    return group == null ? 0 : group.elections();
+  }
+
+  /** Sets whether healthy leaders are replaced at random. */
+  void setRestless(boolean on) {
+    if (group != null) {
+      group.setRestless(on);
+    }
+  }
+
+  /** Returns the most advanced replicated state, or else that of the newest master process. */
+  ReplicatedState state() {
+    ReplicatedState known = group == null ? state : group.newest().orElse(state);
+    if (known == null) {
+      throw new IllegalStateException("no master has run yet");
+    }
+    return known;
+  }
+
+  /**
+   * Describes a difference between the masters' states, or returns null.
+   *
+   * @throws IllegalStateException if a master's state violates its invariant
+   */
+  public @Nullable String difference() {
+    if (group != null) {
+      return group.difference();
+    }
+    state().invariant();
+    return null;
+  }
+
+  /** Lets lagging masters catch up at the end of a run, so that all can be compared. */
+  public void catchUp() {
+    if (group != null) {
+      group.catchUp();
+    }
+  }
+
+  /** Starts every master that is not running. */
+  void startAll() {
+    for (Host host : hosts()) {
+      if (host.process() == null) {
+        start(host);
+      }
+    }
+    leadAgain();
+  }
+
+  /** Starts the first master. */
+  public void start() {
+    start(first());
+  }
+
+  public void start(Host host) {
+    MasterNode node = requireNonNull(nodes.get(host.name()));
+    ServerId self = node.id;
+    SimulatedProcess process = host.begin(this);
+    ReplicatedState fresh = new PausableState(host);
+    SimulatedLog alone =
+        group == null
+            ? new SimulatedLog(kept, fresh, self, process, loop, swarm.slowLogNanos())
+            : null;
+    OperationLog itsLog = alone == null ? requireNonNull(group).start(process, fresh) : alone;
+    OperationLog newLog =
+        new WatchedLog(
+            itsLog,
+            operation -> proposed.accept(host, operation),
+            role -> checks.sessions().told(self, role));
+    ControlSettings settings =
+        new ControlSettings(
+            self,
+            "simulated",
+            "simulated",
+            swarm.terms(),
+            swarm.clientTtlNanos(),
+            1 << 20,
+            swarm.replication(),
+            6 * 3_600_000L,
+            10_000_000_000L,
+            10_000);
+    Master master =
+        new Master(
+            settings,
+            process,
+            process.lane(SimulatedProcess.CONTROL),
+            process,
+            process,
+            newLog,
+            fresh,
+            events.newLog(self, process));
+    AdminApi ofThisMaster = master.operators(Endpoints::internal);
+    process.offer(
+        new MasterStub.Services(
+            master.clients(Endpoints::internal), ofThisMaster, master.chunkservers()));
+    node.operators = ofThisMaster;
+    log = alone;
+    state = fresh;
+    if (alone == null) {
+      loop.note("START " + host + " entries=" + newLog.lastApplied());
+    } else {
+      loop.note("START master entries=" + kept.size());
+      alone.lead();
+    }
+  }
+
+  /** Kills all masters, and starts the first one alone from a backup. */
+  public void restore(MasterBackup backup) {
+    hosts().forEach(machines::kill);
+    group = null;
+    kept = SimulatedLog.Kept.restoredFrom(backup);
+    checks.logReplaced();
+    ReplicatedState saved = new ReplicatedState();
+    backup.loadInto(saved);
+    checks.sessions().backupRestored(saved);
+    start();
+  }
+
+  /** A state with a pause point before each read, so that it can change between a task's reads. */
+  private final class PausableState extends ReplicatedState {
+    private final Host host;
+
+    PausableState(Host host) {
+      this.host = host;
+    }
+
+    @Override
+    public Committed apply(long index, long term, Operation operation) {
+      Committed entry = super.apply(index, term, operation);
+      checks.applied(entry, operation, super::read);
+      var _ =
+          super.read(
+              view -> {
+                applied.accept(view);
+                return true;
+              });
+      return entry;
+    }
+
+    @Override
+    public <R> R read(Function<? super StateView, ? extends R> reader) {
+      loop.pass(host, PausePoint.BEFORE_STATE, "state", "");
+      return super.read(reader);
+    }
+  }
+
+  /** Deposes the leader. */
+  public void stepDown() {
+    if (group != null) {
+      group.depose();
+      return;
+    }
+    SimulatedLog leading = log;
+    if (first().process() != null && leading != null && leading.role().leading()) {
+      loop.note("STEP DOWN");
+      leading.stepDown();
+    }
+  }
+
+  /** Makes a single master lead again. Several masters hold an election instead. */
+  public void leadAgain() {
+    SimulatedLog follower = log;
+    if (first().process() != null && follower != null && !follower.role().leading()) {
+      loop.note("LEAD AGAIN");
+      follower.lead();
+    }
+  }
+
+  /** Sends the request to the leader if it is running, and ignores the result. */
+  public void drain(ChunkNode node, boolean undo) {
+    Host leader = leader();
+    AdminApi asked = requireNonNull(nodes.get(leader.name())).operators;
+    if (leader.process() != null && asked != null) {
+      var _ = asked.drain(node.id(), undo);
+    }
+  }
+
+  public boolean isDraining(ChunkNode node) {
+    return state().read(view -> view.server(node.id())).filter(ServerEntry::draining).isPresent();
+  }
+}

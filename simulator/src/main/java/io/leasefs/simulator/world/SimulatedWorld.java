@@ -1,0 +1,198 @@
+package io.leasefs.simulator.world;
+
+import io.leasefs.client.edge.Network;
+import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.master.replicated.ReplicatedState;
+import io.leasefs.simulator.rules.Checks;
+import io.leasefs.simulator.runtime.EventLoop;
+import io.leasefs.simulator.runtime.Host;
+import io.leasefs.simulator.runtime.SimulatedNetwork;
+import io.leasefs.simulator.runtime.SimulatedProcess;
+import io.leasefs.simulator.runtime.Swarm;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A cluster of simulated machines that run the production classes: masters, chunkservers with their
+ * disks, and client hosts.
+ */
+public final class SimulatedWorld {
+  private final EventLoop loop;
+  private final Swarm swarm;
+  private final SimulatedNetwork network;
+  private final Checks checks;
+  private final LeaseTerms terms;
+  private final Machines machines;
+  private final SimulatedMasters masters;
+  private final SimulatedChunkServers chunkServers;
+  private final PowerFailures power;
+  private final DiskFaults disks;
+  private final Map<String, Host> clientHosts = new TreeMap<>();
+  private int refusesReadOneIn;
+
+  /** Replays reads after a delay; null if disabled. */
+  private @Nullable LateReads lateReads;
+
+  private boolean injectingFaults;
+
+  /** A world with one master. */
+  public SimulatedWorld(EventLoop loop, Swarm swarm) {
+    this(loop, swarm, 1);
+  }
+
+  /** Machines draw their clocks as they are added, so their order is part of what a seed means. */
+  public SimulatedWorld(EventLoop loop, Swarm swarm, int masterCount) {
+    this.loop = loop;
+    this.swarm = swarm;
+    this.network = new SimulatedNetwork(loop, swarm.wireNanos());
+    this.terms = swarm.terms();
+    this.checks = new Checks(loop, terms, Math.min(2, swarm.replication()), swarm.clocksInBound());
+    this.machines = new Machines(loop, swarm, network);
+    EventRecorder events = new EventRecorder(loop, checks);
+    this.masters = new SimulatedMasters(loop, swarm, network, checks, machines, events);
+    checks.cluster.newestLogIs(masters::state);
+    masters.add();
+    this.chunkServers =
+        new SimulatedChunkServers(loop, swarm, network, checks, machines, events, masters);
+    for (int i = 1; i <= swarm.clients(); i++) {
+      clientHosts.put("c" + i, machines.add("c" + i, Host.Role.CLIENT));
+    }
+    for (int i = 2; i <= masterCount; i++) {
+      masters.add();
+    }
+    masters.formGroup();
+    this.power = new PowerFailures(swarm, checks, machines, masters, chunkServers);
+    this.disks = new DiskFaults(loop, swarm, checks, machines, masters, power);
+    loop.onStep(this::stepped);
+  }
+
+  /** Checks whatever the task that has just run may have changed. */
+  private void stepped(Host host, String what) {
+    checks.leases.leasesMayHaveEnded();
+    chunkServers.stepped(host, what);
+  }
+
+  public SimulatedMasters masters() {
+    return masters;
+  }
+
+  public SimulatedChunkServers chunkServers() {
+    return chunkServers;
+  }
+
+  public DiskFaults disks() {
+    return disks;
+  }
+
+  public PowerFailures power() {
+    return power;
+  }
+
+  public SimulatedNetwork network() {
+    return network;
+  }
+
+  public Checks checks() {
+    return checks;
+  }
+
+  public LeaseTerms terms() {
+    return terms;
+  }
+
+  public List<Host> clientHosts() {
+    return List.copyOf(clientHosts.values());
+  }
+
+  public Collection<Host> hosts() {
+    List<Host> all = new ArrayList<>();
+    all.addAll(masters.hosts());
+    chunkServers.nodes().forEach(node -> all.add(node.host));
+    all.addAll(clientHosts.values());
+    return all;
+  }
+
+  /** Returns the most advanced replicated state of any master. */
+  public ReplicatedState state() {
+    return masters.state();
+  }
+
+  /** Starts every master and chunkserver that is not running. */
+  public void startAll() {
+    masters.startAll();
+    chunkServers.nodes().forEach(chunkServers::restart);
+  }
+
+  /** Kills the host's process. Its kernel resets the connections. */
+  public void kill(Host host) {
+    machines.kill(host);
+  }
+
+  /** Marks the period of faults, during which even healthy leaders are replaced at random. */
+  public void setInjectingFaults(boolean on) {
+    injectingFaults = on;
+    masters.setRestless(on);
+  }
+
+  public boolean isInjectingFaults() {
+    return injectingFaults;
+  }
+
+  /** Fails one in this many client reads, so that the next replica is tried; 0 for none. */
+  public void setRefusesReads(int oneIn) {
+    refusesReadOneIn = oneIn;
+  }
+
+  /** Replays some client reads after a delay. */
+  public void repeatReads(Random random) {
+    lateReads = new LateReads(loop, this, random, swarm.ttlNanos());
+  }
+
+  /** The network as a client's process sees it. */
+  public Network clientNetwork(SimulatedProcess client) {
+    Map<ServerAddress, MasterStub> far =
+        new TreeMap<>(java.util.Comparator.comparing(a -> a.host()));
+    return new Network() {
+      private MasterStub reach(ServerAddress address) {
+        return far.computeIfAbsent(address, a -> new MasterStub(network, client, a, checks));
+      }
+
+      @Override
+      public MasterApi master(ServerAddress address) {
+        return reach(address).clients();
+      }
+
+      @Override
+      public AdminApi admin(ServerAddress address) {
+        return reach(address).operators();
+      }
+
+      @Override
+      public ChunkApi chunkServer(ServerAddress address) {
+        return new ChunkServerStub(
+            network,
+            client,
+            address,
+            checks,
+            () -> refusesReadOneIn > 0 && loop.random().nextInt(refusesReadOneIn) == 0,
+            request -> {
+              if (lateReads != null) {
+                lateReads.sent(request);
+              }
+            });
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+}
