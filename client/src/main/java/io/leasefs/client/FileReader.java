@@ -10,6 +10,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ReadOnlyBufferException;
@@ -65,9 +66,26 @@ public final class FileReader implements AutoCloseable {
     return reader.file();
   }
 
+  /**
+   * Returns the master's status of the file at the time it was opened. Its length leaves out an
+   * open chunk; see {@link #length}.
+   */
+  public FileStatus status() {
+    return reader.openedAs().orElseThrow();
+  }
+
   /** Returns the current length in bytes, including what open writers have flushed. */
   public long length() {
     return Waits.join(reader.length());
+  }
+
+  /**
+   * Waits until the replicas have fsynced all of the file's acknowledged bytes, whoever wrote them.
+   * Unlike {@link FileWriter#sync}, it cannot have a failed replica of an open chunk replaced.
+   */
+  public void sync() {
+    checkOpen();
+    Waits.join(reader.sync());
   }
 
   // positional

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Appends a stream of bytes to a file. Writes are buffered into 1 MiB frames, several of which are
  * in flight at once. The buffer grows with use. While the client's shared buffers are all in use, a
- * writer sends 64 KiB frames, one at a time; it never waits for another writer.
+ * writer sends 64 KiB frames, one at a time and in turn with other such writers; it never waits for
+ * an idle writer.
  *
  * <p>Thread-safe; calls run one at a time. Failures are unchecked {@link LeaseFsException}s; {@link
  * LeaseFsOutputStream} throws {@code IOException} instead. After a failure or an interrupted wait
@@ -182,7 +183,7 @@ public final class FileWriter extends OutputStream {
       if (larger != null) {
         return use(larger);
       }
-      send(loan, false);
+      send(loan, false, loan.equals(unpooled));
     }
     while (underWay.size() >= maxUnderWay) {
       settleFirst();
@@ -254,7 +255,7 @@ public final class FileWriter extends OutputStream {
     return unpooled;
   }
 
-  private void send(Loan loan, boolean endsChunk) {
+  private void send(Loan loan, boolean endsChunk, boolean needsPermit) {
     smallFiles = null;
     current = null;
     ByteBuffer payload = loan.buffer().flip();
@@ -263,8 +264,7 @@ public final class FileWriter extends OutputStream {
     // The loan ends when the frame completes, so that an idle writer holds no acknowledged frames.
     // After a resend or a failure, a transport may still be reading the buffer.
     CompletableFuture<Written> completed =
-        appender
-            .appendNext(payload, Checksums.of(payload, Frame.PIECE), endsChunk)
+        append(payload, endsChunk, needsPermit)
             .whenComplete(
                 (done, failed) -> {
                   if (failed == null && done.sentOnce()) {
@@ -276,6 +276,22 @@ public final class FileWriter extends OutputStream {
     underWay.add(new UnderWay(completed, bytes));
     while (!underWay.isEmpty() && underWay.peekFirst().future().isDone()) {
       settleFirst();
+    }
+  }
+
+  private CompletableFuture<Written> append(
+      ByteBuffer payload, boolean endsChunk, boolean needsPermit) {
+    Checksums checksums = Checksums.of(payload, Frame.PIECE);
+    if (!needsPermit) {
+      return appender.appendNext(payload, checksums, endsChunk);
+    }
+    waiting = true;
+    try {
+      return buffers
+          .unpooledFrames()
+          .send(() -> appender.appendNext(payload, checksums, endsChunk));
+    } finally {
+      waiting = false;
     }
   }
 
@@ -353,7 +369,7 @@ public final class FileWriter extends OutputStream {
     }
     check();
     if (current != null) {
-      send(current, false);
+      send(current, false, false);
     }
     sentSinceFlush = 0;
     while (!underWay.isEmpty()) {
@@ -443,7 +459,7 @@ public final class FileWriter extends OutputStream {
       return;
     }
     if (failure == null && current != null) {
-      send(current, sealsAtClose);
+      send(current, sealsAtClose, false);
     } else if (failure == null && sealsAtClose && written > 0) {
       underWay.add(new UnderWay(appender.seal(), 0));
     }

@@ -95,6 +95,14 @@ public final class LeaseFsChannel implements SeekableByteChannel {
   }
 
   /**
+   * Waits until the replicas have fsynced everything that this channel has written. The bytes then
+   * survive a power failure of the whole cluster, whatever the file's durability.
+   */
+  public synchronized void sync() throws IOException {
+    checked(() -> await(editor.sync().thenApply(done -> true)));
+  }
+
+  /**
    * Returns where the primary ordered the last part that this channel wrote. Of two overlapping
    * writes, the one with the larger serial wins. Empty before the first write, and possibly if a
    * concurrent truncate removed that part.

@@ -82,6 +82,11 @@ public final class RecordAppender implements AutoCloseable {
     return submit(record, callbacks);
   }
 
+  /** Starts an append, like {@link #appendAsync(ByteBuffer)}. */
+  public CompletableFuture<AppendResult> appendAsync(byte[] record) {
+    return appendAsync(ByteBuffer.wrap(record));
+  }
+
   @SuppressWarnings("UndefinedEquals") // Futures are tracked by identity.
   private CompletableFuture<AppendResult> submit(ByteBuffer record, Executor completer) {
     int length = record.remaining();

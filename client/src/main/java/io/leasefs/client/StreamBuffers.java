@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.data.WriteLimits;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.SmallFiles;
 
@@ -10,12 +11,17 @@ import io.leasefs.common.api.SmallFiles;
  * @param frames direct buffers for full frames, which a socket can send without a copy
  * @param smallFiles buffers for new files that may still take the small-file path
  * @param reads buffers for sequential reads and read-ahead
+ * @param unpooledFrames limits the full frames that are sent from the streams' own buffers
  */
 record StreamBuffers(
-    BoundedBufferPool frames, BoundedBufferPool smallFiles, BoundedBufferPool reads) {
+    BoundedBufferPool frames,
+    BoundedBufferPool smallFiles,
+    BoundedBufferPool reads,
+    FramePermits unpooledFrames) {
   /** The largest buffer that a stream allocates for itself. With it, a stream needs no pool. */
   static final int MAX_UNPOOLED_BYTES = Frame.PIECE;
 
+  private static final int MAX_UNPOOLED_FRAMES = 32;
   private static final long MAX_TOTAL_BYTES = 256L << 20;
 
   /** Returns pools that together hold at most a quarter of the heap limit, up to 256 MiB. */
@@ -24,6 +30,7 @@ record StreamBuffers(
     return new StreamBuffers(
         new BoundedBufferPool(Frame.MAX_PAYLOAD, total / 2, true),
         new BoundedBufferPool(SmallFiles.MAX_FILE_BYTES, total / 4, false),
-        new BoundedBufferPool(Frame.MAX_PAYLOAD, total / 4, false));
+        new BoundedBufferPool(Frame.MAX_PAYLOAD, total / 4, false),
+        new FramePermits(MAX_UNPOOLED_FRAMES, WriteLimits.DEFAULT.silentNanos()));
   }
 }

@@ -132,6 +132,16 @@ class WriteContractTest extends ClientFixture {
   }
 
   @Test
+  void readerSyncsAllChunksOfAClosedFile() throws Exception {
+    write("/f", new byte[MIB + 5]);
+    try (FileReader reader = fs.open("/f")) {
+      assertThat(reader.status().lengthBytes()).isEqualTo(MIB + 5);
+      reader.sync();
+    }
+    assertThat(cluster.syncedBytes.values()).containsExactlyInAnyOrder(MIB, 5);
+  }
+
+  @Test
   void syncFailsIfAReplicaNeverConfirms() throws Exception {
     refuse("sync", ErrorCode.UNREACHABLE);
     try (LeaseFs impatient = connect(Duration.ofMillis(200))) {

@@ -15,13 +15,16 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -51,6 +54,11 @@ public final class AsyncEditor {
   private final long token;
   private final long timeoutNanos;
   private final WritableChunks cache = new WritableChunks();
+
+  /** The chunks written since the last sync, by index. Of too many, the inner ones are left out. */
+  private final ConcurrentSkipListMap<Integer, ChunkLayout> unsynced =
+      new ConcurrentSkipListMap<>();
+
   private final AtomicLong sequences = new AtomicLong();
   private volatile OpenFile opening;
   private volatile CompletableFuture<?> lastChange = CompletableFuture.completedFuture(true);
@@ -108,6 +116,30 @@ public final class AsyncEditor {
     lastChange = write.result;
     write.start();
     return write.result;
+  }
+
+  /** Has the replicas fsync everything that this editor has written. */
+  public CompletableFuture<Void> sync() {
+    if (unsynced.isEmpty() || opening.status().durability() == Durability.SYNCED) {
+      return CompletableFuture.completedFuture(null);
+    }
+    FileSync sync = new FileSync(edges, router, timeoutNanos, opening::status, this::probe);
+    return sync.sync(List.copyOf(unsynced.values())).thenRun(unsynced::clear);
+  }
+
+  /** The last chunk stays open while it is idle, so only a mutation exposes a failed member. */
+  private CompletableFuture<?> probe() {
+    ChunkLayout chunk = unsynced.lastEntry().getValue();
+    Frame abort =
+        WriteAttempt.abortFrame(file, chunk, token, opening.session(), sequences.incrementAndGet());
+    return new WriteAttempt(edges, router, streams, abort, now() + timeoutNanos, cache::clear)
+        .start(chunk.primary().orElseThrow().address());
+  }
+
+  private void noteWritten(ChunkLayout chunk) {
+    if (unsynced.put(chunk.index(), chunk) == null && unsynced.size() > FileSync.PAGE + 1) {
+      unsynced.remove(unsynced.higherKey(unsynced.firstKey()));
+    }
   }
 
   /** Shortens the file atomically. Fails with INVALID_ARGUMENT if it is shorter than the length. */
@@ -287,6 +319,7 @@ public final class AsyncEditor {
       int bytes = (int) Math.min(room, Math.min(data.remaining(), Frame.MAX_PAYLOAD));
       ByteBuffer payload = data.slice(data.position(), bytes);
       long sequence = sequences.incrementAndGet();
+      noteWritten(chunk);
       Frame frame =
           new Frame(
               file,

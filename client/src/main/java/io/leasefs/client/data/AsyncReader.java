@@ -15,7 +15,9 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,7 @@ public final class AsyncReader {
   private final Source source;
   private final ReadMode mode;
   private final long openedAt;
+  private final Optional<FileStatus> openedAs;
 
   /** The dependencies that all readers of a client share. */
   public record Source(
@@ -52,10 +55,17 @@ public final class AsyncReader {
 
   /** Creates a reader of a file whose id is already known. */
   public AsyncReader(FileId file, FilePath path, Source source, ReadMode mode) {
-    this(file, path, source, mode, source.edges().clock().nanos());
+    this(file, path, source, mode, source.edges().clock().nanos(), Optional.empty());
   }
 
-  private AsyncReader(FileId file, FilePath path, Source source, ReadMode mode, long openedAt) {
+  private AsyncReader(
+      FileId file,
+      FilePath path,
+      Source source,
+      ReadMode mode,
+      long openedAt,
+      Optional<FileStatus> openedAs) {
+    this.openedAs = openedAs;
     this.openedAt = openedAt;
     this.file = file;
     this.path = path;
@@ -79,12 +89,29 @@ public final class AsyncReader {
             throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
           }
           source.cache().put(layout, 0, askedAt);
-          return new AsyncReader(layout.file(), path, source, mode, askedAt);
+          return new AsyncReader(
+              layout.file(), path, source, mode, askedAt, Optional.of(layout.status()));
         });
   }
 
   public FileId file() {
     return file;
+  }
+
+  /** Returns the status that came with the first layout; empty unless {@link #open} made this. */
+  public Optional<FileStatus> openedAs() {
+    return openedAs;
+  }
+
+  /** Has the replicas of all chunks fsync them. Requires that {@link #open} made this reader. */
+  public CompletableFuture<Void> sync() {
+    return new FileSync(
+            source.edges(),
+            source.router(),
+            source.timeoutNanos(),
+            openedAs::orElseThrow,
+            () -> CompletableFuture.completedFuture(true))
+        .sync(Optional.empty());
   }
 
   /** Returns the path the file was opened by. */

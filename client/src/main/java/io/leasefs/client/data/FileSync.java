@@ -12,8 +12,10 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileStatus;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,12 +30,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FileSync {
   /** Chunks forced in parallel. */
-  private static final int PAGE = 16;
+  static final int PAGE = 16;
 
   private final ClientEdges edges;
   private final MasterRouter router;
   private final long timeoutNanos;
-  private final AsyncAppender appender;
+  private final Supplier<FileStatus> status;
+
+  /** Makes the chain of the last chunk notice a failed member, so that it is replaced. */
+  private final Supplier<CompletableFuture<?>> probe;
 
   /** Earlier chunks have a successor and are on disk. */
   private int firstIndex;
@@ -43,10 +48,25 @@ public final class FileSync {
 
   public FileSync(
       ClientEdges edges, MasterRouter router, long timeoutNanos, AsyncAppender appender) {
+    this(
+        edges,
+        router,
+        timeoutNanos,
+        appender::status,
+        () -> appender.append(ByteBuffer.allocate(0)));
+  }
+
+  FileSync(
+      ClientEdges edges,
+      MasterRouter router,
+      long timeoutNanos,
+      Supplier<FileStatus> status,
+      Supplier<CompletableFuture<?>> probe) {
     this.edges = edges;
     this.router = router;
     this.timeoutNanos = timeoutNanos;
-    this.appender = appender;
+    this.status = status;
+    this.probe = probe;
   }
 
   /**
@@ -55,7 +75,7 @@ public final class FileSync {
    * @param newest the writer's most recent acknowledged append, if any
    */
   public CompletableFuture<Void> sync(Optional<AppendResult> newest) {
-    Call call = new Call();
+    Call call = new Call(Integer.MAX_VALUE);
     ChunkLayout known = last;
     firstIndex = known == null ? 0 : known.index();
     if (known != null
@@ -65,6 +85,28 @@ public final class FileSync {
       Futures.onDone(force(known), call.result::complete, stale -> call.nextPage());
     } else {
       call.nextPage();
+    }
+    return call.result;
+  }
+
+  /**
+   * Forces chunks that were written at offsets. If there are many, or their layouts are out of
+   * date, it forces all chunks from the first to the last of them.
+   *
+   * @param written the layouts that the writes used, by ascending index; not empty
+   */
+  CompletableFuture<Void> sync(List<ChunkLayout> written) {
+    Call call = new Call(written.get(written.size() - 1).index());
+    last = null;
+    firstIndex = written.get(0).index();
+    if (written.size() > PAGE) {
+      call.nextPage();
+    } else {
+      Futures.onDone(
+          CompletableFuture.allOf(
+              written.stream().map(this::force).toArray(CompletableFuture<?>[]::new)),
+          call.result::complete,
+          stale -> call.nextPage());
     }
     return call.result;
   }
@@ -103,14 +145,20 @@ public final class FileSync {
     final CompletableFuture<Void> result = new CompletableFuture<>();
     private long progressAt = edges.clock().nanos();
     private int failures;
+    private final int lastIndex;
+
+    Call(int lastIndex) {
+      this.lastIndex = lastIndex;
+    }
 
     void nextPage() {
-      FileStatus file = appender.status();
+      FileStatus file = status.get();
+      int count = Math.min(PAGE - 1, lastIndex - firstIndex) + 1;
       Futures.onDone(
           FileErrors.withPath(
               file.path(),
               router.ask(
-                  "sync " + file.path(), master -> master.layout(file.id(), firstIndex, PAGE))),
+                  "sync " + file.path(), master -> master.layout(file.id(), firstIndex, count))),
           this::forcePage,
           result::completeExceptionally);
     }
@@ -135,7 +183,7 @@ public final class FileSync {
           page.chunks().stream().map(FileSync.this::force).toArray(CompletableFuture<?>[]::new);
       Futures.onDone(
           CompletableFuture.allOf(forces),
-          done -> forced(end, page.complete()),
+          done -> forced(end, page.complete() || end.index() >= lastIndex),
           failure ->
               retry(
                   failure,
@@ -164,13 +212,12 @@ public final class FileSync {
         result.completeExceptionally(
             new LeaseFsException(
                 permanent ? failure.code() : ErrorCode.OUTCOME_UNKNOWN,
-                appender.status().path() + ": sync failed: " + failure.getMessage(),
+                status.get().path() + ": sync failed: " + failure.getMessage(),
                 null,
                 failure));
       } else if (openChunkFailed) {
-        // A chain notices and replaces a failed member when it is written to.
         Futures.onDone(
-            appender.append(ByteBuffer.allocate(0)),
+            probe.get(),
             written -> edges.scheduler().after(pause, this::nextPage),
             result::completeExceptionally);
       } else {

@@ -29,6 +29,7 @@ public final class OpenFiles {
   private final ClientSession session;
   private final ChunkWrites streams;
   private final WriteLimits limits;
+  private final ServerBacklogs backlogs = new ServerBacklogs();
 
   private final Map<FileId, FileWrites> files = new LinkedHashMap<>();
 
@@ -129,6 +130,7 @@ public final class OpenFiles {
             limits,
             open.last(),
             open.birth(),
+            backlogs,
             edges.clock().nanos());
     return new FileWrites(
         open, token, exclusive ? open.openNumber() : 0, edges, router, streams, this, core);

@@ -30,6 +30,7 @@ final class PendingWrite<T> {
   /** Attempts that may still be answered. */
   int underWay;
 
+  long sentAt;
   int sendings;
   int corrupt;
 

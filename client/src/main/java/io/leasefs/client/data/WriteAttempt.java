@@ -14,8 +14,10 @@ import io.leasefs.common.edge.Scheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -190,24 +192,28 @@ final class WriteAttempt implements ChunkWrites.Listener {
       resolve();
       return;
     }
-    long sequence = frame.sequence();
     send(
         servers.get(rounds % servers.size()).address(),
-        new Frame(
-            frame.file(),
-            frame.chunk(),
-            version,
-            frame.token(),
-            frame.session(),
-            sequence,
-            sequence,
-            0,
-            MutationKind.ABORT,
-            sequence,
-            false,
-            Checksums.NONE,
-            ByteBuffer.allocate(0),
-            Optional.empty()));
+        abortFrame(frame.file(), chunk, frame.token(), frame.session(), frame.sequence()));
+  }
+
+  static Frame abortFrame(
+      FileId file, ChunkLayout chunk, long token, SessionId session, long sequence) {
+    return new Frame(
+        file,
+        chunk.handle(),
+        chunk.configuration().version(),
+        token,
+        session,
+        sequence,
+        sequence,
+        0,
+        MutationKind.ABORT,
+        sequence,
+        false,
+        Checksums.NONE,
+        ByteBuffer.allocate(0),
+        Optional.empty());
   }
 
   private void giveUp(String reason) {

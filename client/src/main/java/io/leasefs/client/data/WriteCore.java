@@ -43,6 +43,7 @@ public final class WriteCore<T> {
   private final WriteTimers<T> timers;
   private final WriteSender<T> sender;
   private final FrameAnswerHandler<T> answers;
+  private final ServerBacklogs backlogs;
 
   /**
    * Creates the state of a file that was just opened.
@@ -61,10 +62,26 @@ public final class WriteCore<T> {
       Optional<ChunkLayout> last,
       Optional<LeaseGrant> initialGrant,
       long now) {
+    this(
+        file, session, firstSequence, token, limits, last, initialGrant, new ServerBacklogs(), now);
+  }
+
+  /** Creates the state of a file whose frames share their streams with other files. */
+  WriteCore(
+      FileId file,
+      SessionId session,
+      long firstSequence,
+      long token,
+      WriteLimits limits,
+      Optional<ChunkLayout> last,
+      Optional<LeaseGrant> initialGrant,
+      ServerBacklogs backlogs,
+      long now) {
     if (firstSequence < 1) {
       throw new IllegalArgumentException("sequences start at 1: " + firstSequence);
     }
     this.file = file;
+    this.backlogs = backlogs;
     window = new WriteWindow<>(actions);
     cursor = new ChunkCursor<>(window, actions);
     timers = new WriteTimers<>(limits, window);
@@ -152,6 +169,9 @@ public final class WriteCore<T> {
             && sender.session.value() == named.session();
     if (!awaited || write == null) {
       return List.of();
+    }
+    if (cursor.target != null) {
+      backlogs.answered(cursor.target, write.sentAt, now);
     }
     answers.handle(write, named.answer(), now);
     return finish(now);
@@ -340,8 +360,12 @@ public final class WriteCore<T> {
   /** Handles expired deadlines. */
   public List<WriteAction<T>> tick(long now) {
     sender.failExpired(now);
-    PendingWrite<T> silent = timers.silentNow(now) ? window.firstOutstanding() : null;
-    if (silent != null && cursor.chunk != null) {
+    PendingWrite<T> silent = window.firstOutstanding();
+    if (silent != null && cursor.target != null) {
+      timers.heardAt =
+          Math.max(timers.heardAt, backlogs.lastAnswerAhead(cursor.target, silent.sentAt));
+    }
+    if (silent != null && cursor.chunk != null && timers.silentNow(now)) {
       timers.silences++;
       timers.heardAt = now;
       if (cursor.seal.isPresent()) {

@@ -182,6 +182,7 @@ final class WriteSender<T> {
         if (!write.outstanding && write.cumulative == 0) {
           cursor.place(write, window.following(write));
         }
+        write.sentAt = now;
         send(to, write, after);
         if (quiet) {
           timers.heardAt = now;

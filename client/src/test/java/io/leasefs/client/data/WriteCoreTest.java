@@ -14,6 +14,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.SealedChunk;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ class WriteCoreTest {
   private final List<WriteAction<String>> asked = new ArrayList<>();
   private final List<WriteAction.Completed<String>> completed = new ArrayList<>();
   private final List<WriteAction.Failed<String>> failed = new ArrayList<>();
+  private final ServerBacklogs backlogs = new ServerBacklogs();
   private final WriteCore<String> core = core(Optional.of(chunk(0, 0, 1, 1)));
 
   private static ChunkLayout chunk(int index, long fileOffset, long version, int primary) {
@@ -45,7 +47,7 @@ class WriteCoreTest {
 
   private WriteCore<String> core(Optional<ChunkLayout> last) {
     return new WriteCore<>(
-        Layouts.FILE, SESSION, 1, 0, WriteLimits.DEFAULT, last, Optional.empty(), now);
+        Layouts.FILE, SESSION, 1, 0, WriteLimits.DEFAULT, last, Optional.empty(), backlogs, now);
   }
 
   private void take(List<WriteAction<String>> actions) {
@@ -120,6 +122,43 @@ class WriteCoreTest {
     assertThat(sendings())
         .containsExactly("cs1 v1 #1 after 0", "cs1 v1 #2 after 1", "cs1 v1 #3 after 2");
     assertThat(sent.get(2).frame().floor()).isEqualTo(1);
+  }
+
+  @Test
+  void aServerThatAnswersEarlierFramesIsNotSilent() {
+    long earlier = now - 1;
+    append("a", 10);
+    ServerAddress primary = sent.get(0).target();
+    for (int i = 0; i < 5; i++) {
+      pass(SECOND * 9 / 10);
+      backlogs.answered(primary, earlier, now);
+    }
+    pass(SECOND - 1);
+    assertThat(sent).hasSize(1);
+    assertThat(asked).isEmpty();
+    pass(1);
+    assertThat(sent).hasSize(2);
+    assertThat(asked).first().isInstanceOf(WriteAction.ReportSilent.class);
+  }
+
+  @Test
+  void answersToLaterFramesOrFromOtherServersDoNotHideSilence() {
+    long sentAt = now;
+    append("a", 10);
+    pass(SECOND / 2);
+    backlogs.answered(sent.get(0).target(), sentAt + 1, now);
+    backlogs.answered(Layouts.address(2), sentAt - 1, now);
+    pass(SECOND / 2);
+    assertThat(asked).first().isInstanceOf(WriteAction.ReportSilent.class);
+  }
+
+  @Test
+  void aSlowAnswerIsSharedWithOtherFiles() {
+    long sentAt = now;
+    append("a", 10);
+    pass(SECOND / 2);
+    applied(0, 1, 0);
+    assertThat(backlogs.lastAnswerAhead(sent.get(0).target(), sentAt + 1)).isEqualTo(now);
   }
 
   @Test

@@ -273,6 +273,18 @@ class DataProtocolTest {
   }
 
   @Test
+  void idleConnectionsInEverySlotLockNobodyOut() throws IOException {
+    fixture.maxConnections = 2;
+    Server server = fixture.start(chunks);
+    try (Socket _ = connect(server, true);
+        Socket _ = connect(server, true)) {
+      write(server);
+      assertReceived(server, 0, 10);
+    }
+    Await.until("the slots are free", () -> server.data.connections() == 0);
+  }
+
+  @Test
   void aWrongPortTokenIsRefusedAndFreesItsSlot() throws IOException {
     fixture.maxConnections = 1;
     Server server = fixture.start(chunks);
