@@ -1,0 +1,68 @@
+package io.leasefs.client.nio;
+
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FileStatus;
+import java.io.IOException;
+import java.nio.file.AccessMode;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileAttribute;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Operations on a single directory entry. */
+final class Entries {
+  private static final int DIRECTORY_MODE = 0755;
+
+  private Entries() {}
+
+  static void createDirectory(ClusterPath path, FileAttribute<?>... attributes) throws IOException {
+    int mode = Modes.initial(DIRECTORY_MODE, attributes);
+    Lookup.withoutFollowing(path, text -> path.client().mkdir(text, false, mode));
+  }
+
+  static void delete(ClusterPath path) throws IOException {
+    Lookup.checkRemovable(path);
+    Lookup.withoutFollowing(
+        path,
+        text -> {
+          path.client().delete(text, false, !path.getFileSystem().usesTrash());
+          return true;
+        });
+  }
+
+  static void checkAccess(ClusterPath path, AccessMode... modes) throws IOException {
+    int bits = Stream.of(modes).distinct().mapToInt(Entries::bit).sum();
+    FileStatus status = Lookup.existing(path, true);
+    if (bits != 0) {
+      Failures.run(path, () -> path.client().checkAccess(status.path().text(), bits));
+    }
+  }
+
+  private static int bit(AccessMode mode) {
+    return switch (mode) {
+      case READ -> FileMode.READ;
+      case WRITE -> FileMode.WRITE;
+      case EXECUTE -> FileMode.EXECUTE;
+    };
+  }
+
+  static boolean isSameFile(ClusterPath path, Path other) throws IOException {
+    return path.equals(other)
+        || (Objects.requireNonNull(other) instanceof ClusterPath second
+            && isSameFile(
+                path, Lookup.existing(path, true), second, Lookup.existing(second, true)));
+  }
+
+  /** Two file systems can be the same cluster, under different addresses or identities. */
+  static boolean isSameFile(
+      ClusterPath path, FileStatus status, ClusterPath other, FileStatus otherStatus)
+      throws IOException {
+    return status.id().equals(otherStatus.id())
+        && (path.getFileSystem() == other.getFileSystem()
+            || clusterId(path).equals(clusterId(other)));
+  }
+
+  private static String clusterId(ClusterPath path) throws IOException {
+    return Failures.call(path, () -> path.client().greeting().clusterId());
+  }
+}

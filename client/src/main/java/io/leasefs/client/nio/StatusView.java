@@ -1,0 +1,74 @@
+package io.leasefs.client.nio;
+
+import io.leasefs.common.api.MasterApi.Attributes;
+import io.leasefs.common.model.FileStatus;
+import java.io.IOException;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.UserPrincipal;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The basic, owner and POSIX attribute views, which differ only in their name. */
+record StatusView(String name, ClusterPath path, boolean followsLinks)
+    implements PosixFileAttributeView {
+  @Override
+  public PosixFileAttributes readAttributes() throws IOException {
+    FileStatus status = status();
+    // Callers take the size for exact, so a lower bound must not be reported.
+    FileStatus exact = Failures.call(path, () -> path.client().withFlushedLength(status));
+    return new StatusAttributes(path.getFileSystem().authority(), exact);
+  }
+
+  /** Only the modification time can be set; the others are ignored. */
+  @Override
+  public void setTimes(
+      @Nullable FileTime modified, @Nullable FileTime accessed, @Nullable FileTime created)
+      throws IOException {
+    String file = status().path().text();
+    if (modified != null) {
+      Attributes time =
+          new Attributes(Optional.empty(), Optional.empty(), Optional.of(modified.toMillis()));
+      Failures.run(path, () -> path.client().setAttributes(file, time));
+    }
+  }
+
+  @Override
+  public void setPermissions(Set<PosixFilePermission> permissions) throws IOException {
+    FileStatus status = status();
+    int mode = Modes.with(status.mode(), permissions);
+    Failures.run(path, () -> path.client().setMode(status.path().text(), mode));
+  }
+
+  @Override
+  public UserPrincipal getOwner() throws IOException {
+    return Principals.user(status().owner());
+  }
+
+  @Override
+  public void setOwner(UserPrincipal owner) throws IOException {
+    if (owner instanceof GroupPrincipal) {
+      throw Failures.of(path, "a group cannot be the owner");
+    }
+    FileStatus status = status();
+    if (!owner.getName().equals(FileStatus.displayName(status.owner()))) {
+      Failures.run(path, () -> path.client().setOwner(status.path().text(), owner.getName(), null));
+    }
+  }
+
+  @Override
+  public void setGroup(GroupPrincipal group) throws IOException {
+    FileStatus status = status();
+    if (!group.getName().equals(FileStatus.displayName(status.group()))) {
+      Failures.run(path, () -> path.client().setOwner(status.path().text(), null, group.getName()));
+    }
+  }
+
+  private FileStatus status() throws IOException {
+    return Lookup.existing(path, followsLinks);
+  }
+}

@@ -1,0 +1,195 @@
+package io.leasefs.client.nio;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+
+import io.leasefs.client.AtomicPut;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileReader;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.MasterApi.Attributes;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RenameMode;
+import java.io.IOException;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.CopyOption;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** One copy or move, within a file system or between two. */
+final class Transfer {
+  private final ClusterPath source;
+  private final ClusterPath target;
+  private final FileStatus from;
+  private final Lookup.Entry to;
+
+  private Transfer(ClusterPath source, ClusterPath target, boolean followLinks) throws IOException {
+    this.source = source;
+    this.target = target;
+    this.from = Lookup.existing(source, followLinks);
+    this.to = Lookup.entry(target, false);
+  }
+
+  static void copy(ClusterPath source, ClusterPath target, CopyOption... options)
+      throws IOException {
+    List<CopyOption> given = checked(options, COPY_ATTRIBUTES);
+    Transfer transfer = new Transfer(source, target, !given.contains(NOFOLLOW_LINKS));
+    if (transfer.isNeeded(given.contains(REPLACE_EXISTING))) {
+      transfer.run(
+          () ->
+              transfer.copyEntry(
+                  given.contains(REPLACE_EXISTING), given.contains(COPY_ATTRIBUTES)));
+    }
+  }
+
+  static void move(ClusterPath source, ClusterPath target, CopyOption... options)
+      throws IOException {
+    List<CopyOption> given = checked(options, ATOMIC_MOVE);
+    boolean atomic = given.contains(ATOMIC_MOVE);
+    boolean replace = atomic || given.contains(REPLACE_EXISTING);
+    boolean renames = source.getFileSystem() == target.getFileSystem();
+    if (atomic && !renames) {
+      throw new AtomicMoveNotSupportedException(
+          source.toString(), target.toString(), "the paths belong to different file systems");
+    }
+    Lookup.checkRemovable(source);
+    Transfer transfer = new Transfer(source, target, false);
+    if (transfer.isNeeded(replace)) {
+      transfer.run(
+          renames ? () -> transfer.rename(replace, atomic) : () -> transfer.copyAndDelete(replace));
+    }
+  }
+
+  private static List<CopyOption> checked(CopyOption[] options, CopyOption alsoSupported) {
+    List<CopyOption> given = List.of(options);
+    for (CopyOption option : given) {
+      if (!List.of(REPLACE_EXISTING, NOFOLLOW_LINKS, alsoSupported).contains(option)) {
+        throw new UnsupportedOperationException("the option " + option + " is not supported here");
+      }
+    }
+    return given;
+  }
+
+  /** Returns false if the source is the target. Throws if the target is in the way. */
+  private boolean isNeeded(boolean replace) throws IOException {
+    if (to.status().isEmpty()) {
+      return true;
+    }
+    if (Entries.isSameFile(source, from, target, to.status().get())) {
+      return false;
+    }
+    if (!replace) {
+      throw new FileAlreadyExistsException(target.toString());
+    }
+    Lookup.checkRemovable(target);
+    return true;
+  }
+
+  private void run(Failures.Action action) throws IOException {
+    try {
+      action.run();
+    } catch (LeaseFsException failure) {
+      throw Failures.translate(failure, source, target);
+    }
+  }
+
+  private void rename(boolean replace, boolean atomic) throws IOException {
+    LeaseFs client = source.client();
+    String path = from.path().text();
+    if (from.isDirectory() && FilePath.parse(to.path()).isWithin(from.path())) {
+      throw new FileSystemException(
+          source.toString(), target.toString(), "a directory cannot be moved into itself");
+    }
+    if (to.status().isPresent() && to.status().get().isDirectory() != from.isDirectory()) {
+      if (atomic) {
+        throw new FileSystemException(
+            source.toString(),
+            target.toString(),
+            "a file and a directory cannot replace each other atomically");
+      }
+      Entries.delete(target);
+    }
+    if (replace && (from.isDirectory() || !target.getFileSystem().usesTrash())) {
+      client.rename(path, to.path(), RenameMode.OVERWRITE);
+    } else {
+      client.rename(path, to.path(), replace);
+    }
+  }
+
+  private void copyAndDelete(boolean replace) throws IOException {
+    if (from.isDirectory() && from.chunkCount() > 0) {
+      throw new DirectoryNotEmptyException(source.toString());
+    }
+    copyEntry(replace, true);
+    Entries.delete(source);
+  }
+
+  /** A copy always has the permissions of its source, so that a private file stays private. */
+  private void copyEntry(boolean replace, boolean withAttributes) throws IOException {
+    if (from.isDirectory()) {
+      deleteTarget();
+      target.client().mkdir(to.path(), false, from.mode());
+    } else {
+      copyFile(replace);
+    }
+    if (withAttributes) {
+      copyAttributes();
+    }
+  }
+
+  private void deleteTarget() throws IOException {
+    if (to.status().isPresent()) {
+      Entries.delete(target);
+    }
+  }
+
+  /** The target appears complete or not at all. */
+  private void copyFile(boolean replace) throws IOException {
+    CreateOptions options = target.getFileSystem().newFiles().withMode(from.mode());
+    try (FileReader reader = source.client().open(from.path().text())) {
+      if (to.status().filter(FileStatus::isDirectory).isPresent()
+          || !target.getFileSystem().usesTrash()) {
+        deleteTarget();
+      }
+      try (AtomicPut put = target.client().put(to.path(), options, replace)) {
+        reader.stream().transferTo(put.writer());
+        put.commit();
+      }
+    }
+  }
+
+  private void copyAttributes() {
+    LeaseFs client = target.client();
+    FileStatus copy =
+        client.setAttributes(
+            to.path(),
+            new Attributes(Optional.empty(), Optional.empty(), Optional.of(from.modifiedMillis())));
+    // An empty name means the administrators, and cannot be assigned.
+    if (!from.group().isEmpty() && !copy.group().equals(from.group())) {
+      setOwnerIfPermitted(null, from.group());
+    }
+    if (!from.owner().isEmpty() && !copy.owner().equals(from.owner())) {
+      setOwnerIfPermitted(from.owner(), null);
+    }
+  }
+
+  /** Like {@code cp -p}, keeps the caller's ownership if the caller may not change it. */
+  private void setOwnerIfPermitted(@Nullable String owner, @Nullable String group) {
+    try {
+      target.client().setOwner(to.path(), owner, group);
+    } catch (LeaseFsException failure) {
+      if (failure.code() != ErrorCode.PERMISSION) {
+        throw failure;
+      }
+    }
+  }
+}

@@ -1,0 +1,272 @@
+package io.leasefs.testkit.nio;
+
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.jimfs.Configuration;
+import com.google.common.jimfs.Jimfs;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Quota;
+import io.leasefs.testkit.LeaseFsExtension;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.nio.RandomFileOperations.Operation;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AtomicMoveNotSupportedException;
+import java.nio.file.FileStore;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystemException;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.UserPrincipalLookupService;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Uses {@code java.nio.file} on a cluster with one chunkserver and chunks of 1 MiB. */
+class FileSystemProviderTest {
+  @RegisterExtension
+  static final LeaseFsExtension LEASEFS =
+      new LeaseFsExtension(1, "--replication", "1", "--chunk-size", "1MiB");
+
+  private URI cluster;
+  private Path directory;
+
+  @BeforeEach
+  void createDirectory(MiniCluster mini, TestInfo test) throws IOException {
+    cluster = URI.create("leasefs://" + mini.masterAddress() + "/");
+    directory =
+        Files.createDirectory(
+            Path.of(cluster.resolve(test.getTestMethod().orElseThrow().getName())));
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    directory.getFileSystem().close();
+  }
+
+  /** {@code -Dnio.seed=N -Dnio.seeds=COUNT} runs other seeds. */
+  @Test
+  void randomOperationsHaveTheSameOutcomesAsOnJimfs() throws IOException {
+    Configuration unix =
+        Configuration.unix().toBuilder()
+            .setAttributeViews("basic", "owner", "posix", "user")
+            .build();
+    long first = Long.getLong("nio.seed", 1);
+    Set<String> succeeded = new TreeSet<>();
+    Set<String> drawn = new TreeSet<>();
+    try (FileSystem jimfs = Jimfs.newFileSystem(unix)) {
+      for (long seed = first; seed < first + Long.getLong("nio.seeds", 3); seed++) {
+        Path actual = Files.createDirectory(directory.resolve("seed" + seed));
+        Path expected = Files.createDirectories(jimfs.getPath(actual.toString()));
+        RandomFileOperations operations = new RandomFileOperations(seed);
+        for (int step = 0; step < 150; step++) {
+          Operation operation = operations.next();
+          String before = RandomFileOperations.tree(expected);
+          String outcome = RandomFileOperations.outcome(operation.body(), expected);
+          String description =
+              "seed %d, step %d: %s %s on\n%s"
+                  .formatted(seed, step, operation.kind(), operation.arguments(), before);
+          assertThat(RandomFileOperations.outcome(operation.body(), actual))
+              .as(description)
+              .isEqualTo(outcome);
+          if (step % 10 == 9) {
+            assertThat(RandomFileOperations.tree(actual))
+                .as(description)
+                .isEqualTo(RandomFileOperations.tree(expected));
+          }
+          drawn.add(operation.kind());
+          if (!outcome.startsWith("throws")) {
+            succeeded.add(operation.kind());
+          }
+        }
+      }
+    }
+    assertThat(succeeded).isEqualTo(drawn);
+  }
+
+  @Test
+  void uriAloneIsEnoughToReadAndWrite(LeaseFs client) throws IOException {
+    Path file = Files.writeString(directory.resolve("grüße 1%.txt"), "hello\n");
+    assertThat(Files.readString(Path.of(URI.create(file.toUri().toString())))).isEqualTo("hello\n");
+    assertThat(client.stat(file.toString()).lengthBytes()).isEqualTo(6);
+  }
+
+  @Test
+  void fileOfSeveralChunksIsCopiedInAndOut(@TempDir Path local) throws IOException {
+    byte[] bytes = new byte[(5 << 20) / 2];
+    new Random(1).nextBytes(bytes);
+    Path original =
+        Files.setLastModifiedTime(
+            Files.write(local.resolve("in"), bytes), FileTime.fromMillis(86_400_000));
+
+    Path uploaded = Files.copy(original, directory.resolve("a"), COPY_ATTRIBUTES);
+    Path copy = Files.copy(uploaded, directory.resolve("b"), COPY_ATTRIBUTES);
+    try (FileChannel channel = FileChannel.open(uploaded, WRITE)) {
+      channel.write(ByteBuffer.allocate(100), (1 << 20) - 50);
+    }
+    Path downloaded = Files.move(copy, local.resolve("out"));
+
+    assertThat(Files.mismatch(downloaded, original)).isEqualTo(-1);
+    assertThat(Files.mismatch(uploaded, original)).isEqualTo((1 << 20) - 50);
+    assertThat(Files.getLastModifiedTime(downloaded).toMillis()).isEqualTo(86_400_000);
+    assertThat(Files.notExists(copy)).isTrue();
+  }
+
+  @Test
+  void zipFileSystemWorksOnTop() throws IOException {
+    Path archive = directory.resolve("a.zip");
+    for (String name : List.of("one", "two")) {
+      try (FileSystem zip = FileSystems.newFileSystem(archive, Map.of("create", "true"))) {
+        Files.writeString(zip.getPath(name), name);
+      }
+    }
+    try (FileSystem zip = FileSystems.newFileSystem(archive)) {
+      assertThat(Files.readString(zip.getPath("one")) + Files.readString(zip.getPath("two")))
+          .isEqualTo("onetwo");
+    }
+  }
+
+  @Test
+  void atomicMoveReplacesOnlyItsOwnKindAndOnlyInOneFileSystem(MiniCluster mini) throws IOException {
+    Path source = Files.writeString(directory.resolve("new"), "new");
+    Path target = Files.writeString(directory.resolve("old"), "old");
+    Path empty = Files.createDirectory(directory.resolve("empty"));
+    assertThatThrownBy(() -> Files.move(source, empty, ATOMIC_MOVE))
+        .isExactlyInstanceOf(FileSystemException.class);
+    Files.move(source, target, ATOMIC_MOVE);
+    assertThat(Files.readString(target)).isEqualTo("new");
+
+    try (FileSystem second = open(mini, Map.of())) {
+      Path alias = second.getPath(target.toString());
+      assertThat(Files.isSameFile(target, alias)).isTrue();
+      assertThatThrownBy(() -> Files.move(target, alias, ATOMIC_MOVE))
+          .isInstanceOf(AtomicMoveNotSupportedException.class);
+      Files.move(target, alias, REPLACE_EXISTING);
+      Files.move(target, alias.resolveSibling("moved"));
+    }
+    assertThat(Files.readString(directory.resolve("moved"))).isEqualTo("new");
+    assertThat(Files.notExists(target)).isTrue();
+  }
+
+  @Test
+  void deletedAndReplacedFilesGoToTheTrashUnlessDisabled(LeaseFs client, MiniCluster mini)
+      throws IOException {
+    deleteAndReplace(Files.createDirectory(directory.resolve("on")));
+    try (FileSystem second = open(mini, Map.of("trash", false))) {
+      deleteAndReplace(Files.createDirectory(second.getPath(directory + "/off")));
+    }
+    assertThat(
+            client.trash().stream()
+                .map(entry -> entry.path().text())
+                .filter(path -> path.startsWith(directory + "/")))
+        .containsExactlyInAnyOrder(
+            directory + "/on/deleted", directory + "/on/movedOver", directory + "/on/copiedOver");
+  }
+
+  private static void deleteAndReplace(Path in) throws IOException {
+    Files.delete(Files.createFile(in.resolve("deleted")));
+    Path source = Files.createFile(in.resolve("source"));
+    Files.copy(source, Files.createFile(in.resolve("copiedOver")), REPLACE_EXISTING);
+    Files.move(source, Files.createFile(in.resolve("movedOver")), REPLACE_EXISTING);
+    FileChannel.open(in.resolve("temporary"), CREATE, WRITE, DELETE_ON_CLOSE).close();
+    assertThat(Files.notExists(in.resolve("temporary"))).isTrue();
+  }
+
+  @Test
+  void closingTheFileSystemFlushesStreamsAndClosesChannels(LeaseFs client) throws IOException {
+    OutputStream stream = Files.newOutputStream(directory.resolve("stream"));
+    stream.write(new byte[10]);
+    FileChannel channel =
+        FileChannel.open(directory.resolve("channel"), CREATE, WRITE, DELETE_ON_CLOSE);
+
+    directory.getFileSystem().close();
+
+    assertThat(channel.isOpen()).isFalse();
+    assertThatThrownBy(() -> stream.write(1)).isInstanceOf(IOException.class);
+    assertThat(client.list(directory.toString(), "", 10))
+        .singleElement()
+        .satisfies(file -> assertThat(file.lengthBytes()).isEqualTo(10));
+  }
+
+  @Test
+  void interruptClosesAChannel() throws IOException {
+    try (FileChannel channel = FileChannel.open(directory.resolve("file"), CREATE, WRITE)) {
+      Thread.currentThread().interrupt();
+      assertThatThrownBy(() -> channel.write(ByteBuffer.allocate(1)))
+          .isInstanceOf(ClosedByInterruptException.class);
+      assertThat(Thread.interrupted()).isTrue();
+      assertThat(channel.isOpen()).isFalse();
+    }
+  }
+
+  @Test
+  void attributesAreFoundByName() throws IOException {
+    Path file = Files.createTempFile(directory, "a", ".tmp");
+    UserPrincipalLookupService names = file.getFileSystem().getUserPrincipalLookupService();
+    assertThat(Files.getOwner(Files.setOwner(file, Files.getOwner(directory))))
+        .hasToString("(admin)");
+    Files.setOwner(file, names.lookupPrincipalByName("etl"));
+    Files.setAttribute(file, "posix:group", names.lookupPrincipalByGroupName("data"));
+
+    assertThat(Files.readAttributes(file, "posix:owner,group,size"))
+        .hasToString("{owner=etl, group=data, size=0}");
+    assertThat(Files.readAttributes(file, "*")).hasSize(9).containsEntry("isRegularFile", true);
+
+    assertThatThrownBy(() -> Files.getAttribute(file, "owner"))
+        .isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> Files.setAttribute(file, "size", 1L))
+        .isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> Files.getAttribute(file, "dos:hidden"))
+        .isInstanceOf(UnsupportedOperationException.class);
+  }
+
+  @Test
+  void storeReportsTheSpaceOfTheCluster() throws IOException {
+    FileStore store = Files.getFileStore(directory);
+    assertThat(store.type()).isEqualTo("leasefs");
+    assertThat(store.getUsableSpace()).isPositive().isLessThanOrEqualTo(store.getTotalSpace());
+    assertThat(store.supportsFileAttributeView(PosixFileAttributeView.class)).isTrue();
+  }
+
+  @Test
+  void quotaFailureKeepsItsErrorCode(LeaseFs client) {
+    client.setQuota(directory.toString(), new Quota(10, Quota.UNLIMITED));
+    assertThatThrownBy(() -> Files.write(directory.resolve("file"), new byte[100]))
+        .isInstanceOf(FileSystemException.class)
+        .cause()
+        .isInstanceOfSatisfying(
+            LeaseFsException.class,
+            cause -> assertThat(cause.code()).isEqualTo(ErrorCode.QUOTA_EXCEEDED));
+  }
+
+  private static FileSystem open(MiniCluster mini, Map<String, ?> settings) throws IOException {
+    Map<String, Object> all = new HashMap<>(settings);
+    all.put("masters", mini.masterAddress());
+    return FileSystems.newFileSystem(URI.create("leasefs://second/"), all);
+  }
+}
