@@ -6,6 +6,7 @@ import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import java.util.Optional;
 
 /**
@@ -55,9 +56,15 @@ public final class AtomicPut implements AutoCloseable {
    *
    * @param modifiedMillis milliseconds since the epoch; empty for the current time
    */
-  public synchronized FileStatus commit(Optional<Long> modifiedMillis) {
+  public FileStatus commit(Optional<Long> modifiedMillis) {
+    return commit(modifiedMillis, PublishOptions.NONE);
+  }
+
+  /** Like {@link #commit(Optional)}, with a condition and extended attributes. */
+  public synchronized FileStatus commit(Optional<Long> modifiedMillis, PublishOptions options) {
     try {
-      FileStatus status = writer.publish(new Publication(target, replace, modifiedMillis));
+      files.checkSupported(options);
+      FileStatus status = writer.publish(new Publication(target, replace, modifiedMillis, options));
       ended = true;
       return status;
     } catch (LeaseFsException e) {

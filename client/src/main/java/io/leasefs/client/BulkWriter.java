@@ -8,6 +8,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -69,6 +70,17 @@ public final class BulkWriter implements AutoCloseable {
       CreateOptions options,
       boolean replace,
       Optional<Long> modifiedMillis) {
+    return put(path, content, options, replace, modifiedMillis, PublishOptions.NONE);
+  }
+
+  /** Starts writing a file, with a condition and extended attributes. */
+  public CompletableFuture<FileStatus> put(
+      String path,
+      ByteBuffer content,
+      CreateOptions options,
+      boolean replace,
+      Optional<Long> modifiedMillis,
+      PublishOptions publish) {
     int length = content.remaining();
     try {
       permits.acquire(length);
@@ -79,7 +91,7 @@ public final class BulkWriter implements AutoCloseable {
     pending.add(put);
     CompletableFuture<FileStatus> written;
     try {
-      written = start(path, content, options, replace, modifiedMillis);
+      written = start(path, content, options, replace, modifiedMillis, publish);
     } catch (RuntimeException failure) {
       written = CompletableFuture.failedFuture(failure);
     }
@@ -96,7 +108,9 @@ public final class BulkWriter implements AutoCloseable {
       ByteBuffer content,
       CreateOptions options,
       boolean replace,
-      Optional<Long> modifiedMillis) {
+      Optional<Long> modifiedMillis,
+      PublishOptions publish) {
+    files.checkSupported(publish);
     if (closed) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, path + ": the bulk writer is closed");
     }
@@ -115,7 +129,7 @@ public final class BulkWriter implements AutoCloseable {
     SmallFiles.Create file =
         LeaseFs.batchedRequest(FilePath.parse(path), options)
             .withDefaults(cluster.replication(), cluster.chunkBytes());
-    return smallFiles.put(file, content, replace, modifiedMillis);
+    return smallFiles.put(file, content, replace, modifiedMillis, publish);
   }
 
   private void deliver(Pending put, Runnable complete) {

@@ -33,6 +33,7 @@ import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.edge.RandomSource;
@@ -45,11 +46,14 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.model.Xattrs;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -75,6 +79,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseFs implements AutoCloseable {
   private static final int LIST_PAGE = 1000;
+  private static final long EXTEND_STEP_BYTES = 16L << 20;
   private static final int CACHED_FILES = 10_000;
 
   private final LeaseFsConfig config;
@@ -521,8 +526,11 @@ public final class LeaseFs implements AutoCloseable {
    * @param token 0 for none
    */
   public AtomicPut put(String path, CreateOptions options, boolean replace, long token) {
-    FilePath target = FilePath.parse(path);
+    FilePath named = FilePath.parse(path);
     Optional<FileStatus> existing = ifFound(() -> uncachedStatus(path));
+    // A path that is only an id does not name the directory of the hidden file.
+    FilePath target =
+        named.parent().isRoot() ? existing.map(FileStatus::path).orElse(named) : named;
     if (existing.isPresent() && existing.get().isDirectory()) {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     }
@@ -833,6 +841,120 @@ public final class LeaseFs implements AutoCloseable {
   public FileStatus setMode(String path, int mode) {
     return setAttributes(
         path, new Attributes(Optional.empty(), Optional.of(mode), Optional.empty()));
+  }
+
+  /**
+   * Sets an extended attribute; see {@link Xattrs} for the limits. Lookups return them in {@link
+   * FileStatus#details}.
+   */
+  public FileStatus setXattr(String path, String name, byte[] value) {
+    return setXattr(path, name, value, true, true);
+  }
+
+  /**
+   * Sets an extended attribute on a condition.
+   *
+   * @param mayCreate if false, fails with NOT_FOUND unless the attribute exists
+   * @param mayReplace if false, fails with ALREADY_EXISTS if the attribute exists
+   */
+  public FileStatus setXattr(
+      String path, String name, byte[] value, boolean mayCreate, boolean mayReplace) {
+    return changePath(
+            path, new PathChange.SetXattr(Xattrs.NONE.with(name, value), mayCreate, mayReplace))
+        .status();
+  }
+
+  /**
+   * Removes an extended attribute. Fails with NOT_FOUND and the reason NO_SUCH_XATTR if there is
+   * none.
+   */
+  public FileStatus removeXattr(String path, String name) {
+    return changePath(path, new PathChange.RemoveXattr(name)).status();
+  }
+
+  /**
+   * Creates a symbolic link. This client does not follow links: opening one fails with the reason
+   * IS_A_SYMLINK.
+   */
+  public FileStatus createSymlink(String path, String target) {
+    return changePath(path, new PathChange.CreateSymlink(target)).status();
+  }
+
+  /** Renames a file, with a condition and extended attributes. */
+  public FileStatus rename(String from, String to, boolean replace, PublishOptions options) {
+    return changePath(from, new PathChange.Publish(FilePath.parse(to), replace, options)).status();
+  }
+
+  /**
+   * Keeps a file usable through {@link FilePath#ofId} after it is deleted or replaced, until {@link
+   * #release} or the end of this client's session. Holds are not counted. Deleting a directory
+   * above the file still deletes it.
+   */
+  public void hold(FileId file) {
+    changePath(FilePath.ofId(file).text(), new PathChange.Hold(true))
+        .session()
+        .ifPresent(session::seen);
+  }
+
+  /** Ends this client's hold on a file, if it has one. */
+  public void release(FileId file) {
+    Optional<FileStatus> unused =
+        ifFound(() -> changePath(FilePath.ofId(file).text(), new PathChange.Hold(false)).status());
+  }
+
+  private PathChange.Result changePath(String path, PathChange change) {
+    beforeRequest();
+    requireFileDetails();
+    FilePath parsed = FilePath.parse(path);
+    return Waits.change(
+        router.change("change " + path, (master, id) -> master.changePath(id, parsed, change)));
+  }
+
+  /** An older master would ignore the options. */
+  void checkSupported(PublishOptions options) {
+    if (!options.isNone()) {
+      requireFileDetails();
+    }
+  }
+
+  private void requireFileDetails() {
+    if (!greeting().fileDetails()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "the master does not support extended attributes, symbolic links, holds or conditions",
+          "upgrade the masters");
+    }
+  }
+
+  /**
+   * Appends zeros until the file has at least this length. The zeros are stored. No bytes are
+   * overwritten, so the file may end up longer if another client appends meanwhile.
+   */
+  public void extend(String path, long length) {
+    extend(path, length, 0);
+  }
+
+  /** Like {@link #extend(String, long)}, with a fencing token. */
+  public void extend(String path, long length, long token) {
+    if (flushedLength(path) >= length) {
+      return;
+    }
+    try (FileWriter writer = append(path, token)) {
+      String file = greeting().fileDetails() ? FilePath.ofId(writer.file()).text() : path;
+      ByteBuffer zeros = ByteBuffer.allocate(Frame.PIECE);
+      for (long missing = length - flushedLength(file);
+          missing > 0;
+          missing = length - flushedLength(file)) {
+        for (long left = Math.min(missing, EXTEND_STEP_BYTES); left > 0; left -= zeros.limit()) {
+          writer.write(zeros.clear().limit((int) Math.min(left, zeros.capacity())));
+        }
+        writer.flush();
+      }
+    }
+  }
+
+  private long flushedLength(String path) {
+    return lengths.complete(uncachedStatus(path), IfUnavailable.FAIL).lengthBytes();
   }
 
   /**

@@ -28,6 +28,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
@@ -165,6 +166,19 @@ public final class SmallFileClient {
   /** Creates a complete file atomically. Its replication and chunk size must not be left at 0. */
   public CompletableFuture<FileStatus> put(
       Create file, ByteBuffer content, boolean replace, Optional<Long> modifiedMillis) {
+    return put(file, content, replace, modifiedMillis, PublishOptions.NONE);
+  }
+
+  /**
+   * Like {@link #put(Create, ByteBuffer, boolean, Optional)}, with options that the master must
+   * support.
+   */
+  public CompletableFuture<FileStatus> put(
+      Create file,
+      ByteBuffer content,
+      boolean replace,
+      Optional<Long> modifiedMillis,
+      PublishOptions options) {
     if (file.chunkBytes() < ChunkSpec.MIN_CAPACITY || file.chunkBytes() > ChunkSpec.MAX_CAPACITY) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
@@ -174,7 +188,10 @@ public final class SmallFileClient {
         upload(Optional.empty(), file.replication(), file.chunkBytes(), file.durability(), content);
     Write write =
         new Write(
-            file.path(), upload, stored -> new Put(file, stored, replace, modifiedMillis), false);
+            file.path(),
+            upload,
+            stored -> new Put(file, stored, replace, modifiedMillis, options),
+            false);
     return FileErrors.withPath(file.path(), write.start().thenApply(Answer::statusOrThrow));
   }
 

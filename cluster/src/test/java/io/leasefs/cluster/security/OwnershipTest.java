@@ -25,6 +25,7 @@ import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MutationKind;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
@@ -137,6 +138,8 @@ class OwnershipTest {
     withRequestId("EmptyTrash", id -> master.emptyTrash(id, 0));
     withRequestId("SetAttributes", id -> master.setAttributes(id, PATH, attributes));
     withRequestId("SetOwner", id -> master.setOwner(id, PATH, Optional.empty(), Optional.empty()));
+    withRequestId(
+        "ChangePath", id -> master.changePath(id, PATH, new PathChange.CreateSymlink("x")));
     withRequestId("ReserveChunks", id -> master.reserveChunks(id, 1, 1, List.of()));
     withRequestId(
         "WriteFiles",
@@ -185,6 +188,12 @@ class OwnershipTest {
   }
 
   private void addHandles() {
+    add(
+        "ChangePath",
+        "file id",
+        () ->
+            master.changePath(
+                next(OTHER_ID), FilePath.ofId(file(secret)), new PathChange.Hold(true)));
     add("Layout", "file id", () -> master.layout(file(secret), 0, 1));
     add("ChunkLayout", "handle", () -> master.chunkLayout(handle(secret), 0, 0));
     add("ChunkLayout", "handle, waiting", () -> master.chunkLayout(handle(secret), 0, 1));

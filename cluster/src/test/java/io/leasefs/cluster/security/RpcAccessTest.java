@@ -60,7 +60,7 @@ class RpcAccessTest {
       ua-m MasterService LocateWrite Truncate Trash ListTrash EmptyTrash Usage ReserveChunks
       ua-m MasterService WriteFiles OpenCacheSession RenewCacheSession CloseCacheSession CacheLookup
       ua-m MasterService OpenExclusive GetOpening RecoverLease IsFileClosed Concat Move
-      ua-m MasterService GetChunkToken SetOwner CheckAccess GetQuota
+      ua-m MasterService GetChunkToken SetOwner CheckAccess GetQuota ChangePath
       -a-m MasterService SetQuota
       ua-m LockService OpenLockSession RenewLockSession CloseLockSession AcquireLock ReleaseLock
       ua-m LockService RevokeLock GetLock ListLocks

@@ -12,6 +12,7 @@ import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LeaseGrant;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.RenameMode;
@@ -39,6 +40,7 @@ public interface MasterApi extends LockApi {
    *     see {@link RequestId}
    * @param leaseTtlNanos T: a cached layout is used at most this long
    * @param smallFiles whether the cluster supports the protocol of {@link SmallFiles}
+   * @param fileDetails whether it supports {@link PathChange}, publish options and paths by id
    */
   record Greeting(
       String clusterId,
@@ -50,7 +52,34 @@ public interface MasterApi extends LockApi {
       long leaseTtlNanos,
       long chunkBytes,
       int replication,
-      boolean smallFiles) {
+      boolean smallFiles,
+      boolean fileDetails) {
+    /** The greeting of a master without file details. */
+    public Greeting(
+        String clusterId,
+        String version,
+        ServerId leader,
+        long term,
+        int generation,
+        long newestForgetting,
+        long leaseTtlNanos,
+        long chunkBytes,
+        int replication,
+        boolean smallFiles) {
+      this(
+          clusterId,
+          version,
+          leader,
+          term,
+          generation,
+          newestForgetting,
+          leaseTtlNanos,
+          chunkBytes,
+          replication,
+          smallFiles,
+          false);
+    }
+
     /** The greeting of a master without the small-file protocol. */
     public Greeting(
         String clusterId,
@@ -154,7 +183,12 @@ public interface MasterApi extends LockApi {
    * @param replace whether to move an existing file to the trash
    * @param modifiedMillis the modification time; defaults to the time of the close
    */
-  record Publication(FilePath target, boolean replace, Optional<Long> modifiedMillis) {}
+  record Publication(
+      FilePath target, boolean replace, Optional<Long> modifiedMillis, PublishOptions options) {
+    public Publication(FilePath target, boolean replace, Optional<Long> modifiedMillis) {
+      this(target, replace, modifiedMillis, PublishOptions.NONE);
+    }
+  }
 
   /** The file's chunks from the given index, at most {@code limit}. */
   CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit);
@@ -185,7 +219,7 @@ public interface MasterApi extends LockApi {
   /** Reports that a reader found a corrupt replica. */
   CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block);
 
-  /** Renews the client's sessionand returns its TTL in nanoseconds. */
+  /** Renews the client's session and returns its TTL in nanoseconds. */
   CompletableFuture<Long> renew(ClientId client, SessionId session);
 
   CompletableFuture<FileStatus> stat(FilePath path);
@@ -396,6 +430,12 @@ public interface MasterApi extends LockApi {
   default CompletableFuture<Void> checkAccess(FilePath path, int access) {
     return CompletableFuture.failedFuture(
         new LeaseFsException(ErrorCode.INTERNAL, "this master does not support permissions"));
+  }
+
+  /** Applies a change to the file or directory at a path. */
+  default CompletableFuture<PathChange.Result> changePath(
+      RequestId id, FilePath path, PathChange change) {
+    return unsupported("changePath");
   }
 
   /** Replaces a directory's quota. */

@@ -11,6 +11,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -90,7 +91,7 @@ public final class SmallFiles {
    * new reservation.
    */
   public sealed interface Change {
-    /** The length of the path that it carries. */
+    /** The length of the path and the extended attributes that it carries. */
     int pathChars();
 
     /** The chunk that it commits. */
@@ -173,17 +174,28 @@ public final class SmallFiles {
 
     @Override
     public int pathChars() {
-      return publication.map(to -> to.target().text().length()).orElse(0);
+      return publication
+          .map(to -> to.target().text().length() + to.options().xattrs().sizeBytes())
+          .orElse(0);
     }
   }
 
   /** Creates a complete, closed file. With {@code replace}, an existing file moves to the trash. */
   public record Put(
-      Create file, Optional<Content> content, boolean replace, Optional<Long> modifiedMillis)
+      Create file,
+      Optional<Content> content,
+      boolean replace,
+      Optional<Long> modifiedMillis,
+      PublishOptions options)
       implements Change {
+    public Put(
+        Create file, Optional<Content> content, boolean replace, Optional<Long> modifiedMillis) {
+      this(file, content, replace, modifiedMillis, PublishOptions.NONE);
+    }
+
     @Override
     public int pathChars() {
-      return file.pathChars();
+      return file.pathChars() + options.xattrs().sizeBytes();
     }
   }
 

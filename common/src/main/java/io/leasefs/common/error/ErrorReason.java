@@ -40,7 +40,21 @@ public enum ErrorReason {
   OPEN_CHUNK_QUOTA(
       ErrorCode.QUOTA_EXCEEDED,
       " (a chunk counts at its full size while it is open)",
-      String::endsWith);
+      String::endsWith),
+
+  /** The target of a conditional put or rename is another file, or its content has changed. */
+  CONDITION_FAILED(
+      ErrorCode.ALREADY_EXISTS, ": is not the expected version of the file", String::endsWith),
+
+  /** The file has no extended attribute of that name. */
+  NO_SUCH_XATTR(ErrorCode.NOT_FOUND, ": no such extended attribute", String::endsWith),
+
+  /** The extended attributes of a file would exceed their limit. */
+  XATTRS_TOO_LARGE(
+      ErrorCode.INVALID_ARGUMENT, "the extended attributes are too large", String::startsWith),
+
+  /** The operation needs the content of a regular file. */
+  IS_A_SYMLINK(ErrorCode.INVALID_ARGUMENT, ": is a symbolic link", String::endsWith);
 
   /** The text with which older masters report {@link #NO_SUCH_PATH}. */
   private static final String OLD_NO_SUCH_PATH = ": no such file or folder";

@@ -4,7 +4,9 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * An absolute, normalized path: {@code /}, or {@code /a/b} with no NUL and no empty, {@code .} or
@@ -24,6 +26,11 @@ public record FilePath(String text) implements Comparable<FilePath> {
    * session that created them ends, unless they have been renamed.
    */
   public static final String HIDDEN_PREFIX = ".leasefs-put-";
+
+  /** Begins a path by id. The name is reserved, so it hides no file. */
+  private static final String ID_PREFIX = "/" + HIDDEN_PREFIX + "id-";
+
+  private static final int ID_PATH_CHARS = ID_PREFIX.length() + 16;
 
   public FilePath {
     if (!text.startsWith("/")) {
@@ -82,7 +89,7 @@ public record FilePath(String text) implements Comparable<FilePath> {
       text = text.substring(0, text.length() - 1);
     }
     FilePath path = new FilePath(text);
-    if (text.contains("/" + HIDDEN_PREFIX)) {
+    if (text.indexOf("/" + HIDDEN_PREFIX, path.anchor().isPresent() ? 1 : 0) >= 0) {
       throw invalid(text, "names that begin with " + HIDDEN_PREFIX + " are reserved");
     }
     // Invalid UTF-8 in a local name decodes to U+FFFD, so two different names could collide.
@@ -94,6 +101,33 @@ public record FilePath(String text) implements Comparable<FilePath> {
       throw invalid(text, "a name contains an unpaired UTF-16 surrogate");
     }
     return path;
+  }
+
+  /**
+   * Returns a path that names a file or directory by its id, wherever it is by then. Names may be
+   * appended to the path of a directory.
+   */
+  public static FilePath ofId(FileId id) {
+    return new FilePath(ID_PREFIX + HexFormat.of().toHexDigits(id.value()));
+  }
+
+  /** The file or directory at which this path starts, if it was made by {@link #ofId}. */
+  public Optional<FileId> anchor() {
+    if (!text.startsWith(ID_PREFIX)
+        || text.length() < ID_PATH_CHARS
+        || (text.length() > ID_PATH_CHARS && text.charAt(ID_PATH_CHARS) != '/')) {
+      return Optional.empty();
+    }
+    String digits = text.substring(ID_PREFIX.length(), ID_PATH_CHARS);
+    return digits.chars().allMatch(HexFormat::isHexDigit) && digits.charAt(0) < '8'
+        ? Optional.of(new FileId(HexFormat.fromHexDigitsToLong(digits)))
+        : Optional.empty();
+  }
+
+  /** Replaces the {@link #anchor}, which must be present, by a path. */
+  public FilePath withAnchorAt(FilePath start) {
+    String rest = text.substring(ID_PATH_CHARS);
+    return rest.isEmpty() ? start : new FilePath(start.isRoot() ? rest : start.text + rest);
   }
 
   /** The components from the root down; empty for the root. */

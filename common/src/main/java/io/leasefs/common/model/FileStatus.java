@@ -19,6 +19,7 @@ package io.leasefs.common.model;
  * @param group empty if it belongs to the administrators
  * @param lengthIncomplete whether {@code lengthBytes} leaves out what has been appended to an open
  *     last chunk since it was last sealed
+ * @param details change time, content version, link target and extended attributes
  */
 public record FileStatus(
     FilePath path,
@@ -35,7 +36,44 @@ public record FileStatus(
     int chunkCount,
     String owner,
     String group,
-    boolean lengthIncomplete) {
+    boolean lengthIncomplete,
+    FileDetails details) {
+
+  /** A status without details. */
+  public FileStatus(
+      FilePath path,
+      FileId id,
+      boolean folder,
+      long lengthBytes,
+      int replication,
+      long chunkBytes,
+      Durability durability,
+      int mode,
+      long modifiedMillis,
+      long createdMillis,
+      int openWriters,
+      int chunkCount,
+      String owner,
+      String group,
+      boolean lengthIncomplete) {
+    this(
+        path,
+        id,
+        folder,
+        lengthBytes,
+        replication,
+        chunkBytes,
+        durability,
+        mode,
+        modifiedMillis,
+        createdMillis,
+        openWriters,
+        chunkCount,
+        owner,
+        group,
+        lengthIncomplete,
+        FileDetails.UNKNOWN);
+  }
 
   /** A status whose length is complete. */
   public FileStatus(
@@ -123,7 +161,34 @@ public record FileStatus(
         openWriters,
         chunkCount,
         owner,
-        group);
+        group,
+        false,
+        details);
+  }
+
+  public FileStatus withDetails(FileDetails other) {
+    return new FileStatus(
+        path,
+        id,
+        folder,
+        lengthBytes,
+        replication,
+        chunkBytes,
+        durability,
+        mode,
+        modifiedMillis,
+        createdMillis,
+        openWriters,
+        chunkCount,
+        owner,
+        group,
+        lengthIncomplete,
+        other);
+  }
+
+  /** Whether this is a symbolic link, which older clients see as an empty file. */
+  public boolean isSymlink() {
+    return details.linkTarget().isPresent();
   }
 
   /**

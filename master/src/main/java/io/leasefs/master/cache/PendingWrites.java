@@ -1,5 +1,6 @@
 package io.leasefs.master.cache;
 
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -16,10 +17,11 @@ import java.util.TreeMap;
  * leased, so readers cannot starve a writer.
  */
 final class PendingWrites {
-  /** With more files being moved, any directory counts as affected. */
+  /** With more files being moved, any directory counts as affected; with more ids, any path. */
   private static final int MAX_MOVES_CHECKED = 256;
 
   private final NavigableMap<String, Integer> paths = new TreeMap<>();
+  private final Map<FilePath, Integer> anchored = new HashMap<>();
   private final Map<FileId, Integer> files = new HashMap<>();
   private final Map<FileId, Integer> moved = new HashMap<>();
 
@@ -38,10 +40,29 @@ final class PendingWrites {
     }
     return paths.containsKey(above.text())
         || !CacheLeaseTable.below(paths, path).isEmpty()
+        || reachedById(view, path)
         || status
             .filter(
                 found -> found.folder() ? losesEntry(view, path) : files.containsKey(found.id()))
             .isPresent();
+  }
+
+  private boolean reachedById(StateView view, FilePath path) {
+    return anchored.size() > MAX_MOVES_CHECKED
+        || anchored.keySet().stream()
+            .map(named -> leadsTo(view, named))
+            .anyMatch(reached -> path.isWithin(reached) || reached.isWithin(path));
+  }
+
+  /**
+   * Where a path by id leads now. If that path would be too long, the operation will be rejected.
+   */
+  static FilePath leadsTo(StateView view, FilePath named) {
+    try {
+      return view.canonical(named);
+    } catch (LeaseFsException tooLong) {
+      return named;
+    }
   }
 
   private boolean losesEntry(StateView view, FilePath directory) {
@@ -53,6 +74,7 @@ final class PendingWrites {
 
   private void count(WriteSet write, int sign) {
     write.paths.forEach(path -> count(paths, path.text(), sign));
+    write.anchored.forEach(path -> count(anchored, path, sign));
     write.files.forEach(file -> count(files, file, sign));
     write.moved.forEach(file -> count(moved, file, sign));
   }

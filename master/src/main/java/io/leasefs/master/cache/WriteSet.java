@@ -1,5 +1,6 @@
 package io.leasefs.master.cache;
 
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
@@ -25,6 +26,9 @@ final class WriteSet {
 
   /** The paths that it names. */
   final List<FilePath> paths = new ArrayList<>();
+
+  /** The paths by id that it names, wherever they lead by then. */
+  final List<FilePath> anchored = new ArrayList<>();
 
   /** The files that it changes, wherever they are by then. */
   final List<FileId> files = new ArrayList<>();
@@ -56,6 +60,7 @@ final class WriteSet {
       case Operation.SetAttributes o when o.mode().isPresent() ->
           changesAccess(view, o.call(), o.path());
       case Operation.SetAttributes o -> modifies(view, o.path());
+      case Operation.ChangePath o -> add(view, o.path(), o.change());
       case Operation.SetOwner o -> changesAccess(view, o.call(), o.path());
       case Operation.CloseFile o ->
           o.publication().ifPresent(to -> publishes(view, o.file(), to.target()));
@@ -115,17 +120,39 @@ final class WriteSet {
     }
   }
 
+  private void add(StateView view, FilePath path, PathChange change) {
+    switch (change) {
+      case PathChange.SetXattr _, PathChange.RemoveXattr _ -> modifies(view, path);
+      case PathChange.CreateSymlink _ -> creates(view, path);
+      case PathChange.Hold _ -> {}
+      case PathChange.Publish publish -> {
+        replaces(view, path);
+        replaces(view, publish.target());
+      }
+    }
+  }
+
+  /** Records a path that the operation names, and returns where it leads now. */
+  private FilePath names(StateView view, FilePath path) {
+    if (path.anchor().isEmpty()) {
+      paths.add(path);
+      return path;
+    }
+    anchored.add(path);
+    return PendingWrites.leadsTo(view, path);
+  }
+
   private void creates(StateView view, FilePath path) {
     if (view.exists(path)) {
-      paths.add(path);
+      var _ = names(view, path);
     } else {
       replaces(view, path);
     }
   }
 
   /** Covers the subtree, the parent, and any ancestors that may be created along with it. */
-  private void replaces(StateView view, FilePath path) {
-    paths.add(path);
+  private void replaces(StateView view, FilePath named) {
+    FilePath path = names(view, named);
     scopes.add(new Scope(path, true));
     FilePath ancestor = path.parent();
     while (!view.exists(ancestor)) {
@@ -145,12 +172,12 @@ final class WriteSet {
   private void changesAccess(StateView view, Operation.ClientCall call, FilePath directory) {
     modifies(view, directory);
     if (call.caller().isPresent() && view.exists(directory) && view.stat(directory).folder()) {
-      scopes.add(new Scope(directory, true));
+      scopes.add(new Scope(view.canonical(directory), true));
     }
   }
 
-  private void modifies(StateView view, FilePath path) {
-    paths.add(path);
+  private void modifies(StateView view, FilePath named) {
+    FilePath path = names(view, named);
     if (view.exists(path) && view.stat(path).openWriters() == 0) {
       scopes.add(new Scope(path, false));
     }

@@ -1,6 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
@@ -367,7 +368,23 @@ public sealed interface Operation {
       implements FileOperation {}
 
   /** Changes the owner and the group, where present. */
-  record SetOwner(ClientCall call, FilePath path, Optional<String> owner, Optional<String> group)
+  record SetOwner(
+      ClientCall call,
+      FilePath path,
+      Optional<String> owner,
+      Optional<String> group,
+      long wallMillis)
+      implements FileOperation {
+    public SetOwner(
+        ClientCall call, FilePath path, Optional<String> owner, Optional<String> group) {
+      this(call, path, owner, group, 0);
+    }
+  }
+
+  /**
+   * Changes an extended attribute, creates a symbolic link, holds a file or renames with options.
+   */
+  record ChangePath(ClientCall call, FilePath path, PathChange change, long wallMillis)
       implements FileOperation {}
 
   /** Replaces a directory's quota, even if it already holds more. */

@@ -12,6 +12,7 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.codec.DetailsCodec;
 import io.leasefs.common.rpc.codec.IdentityCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SmallFilesCodec;
@@ -38,7 +39,10 @@ public final class OperationCodec {
   private OperationCodec() {}
 
   public static byte[] encode(Operation operation) {
-    return toProto(operation).toByteArray();
+    OperationProto plain = toProto(operation);
+    return ExtendedOperations.isExtended(operation)
+        ? OperationProto.newBuilder().setExtended(plain).build().toByteArray()
+        : plain.toByteArray();
   }
 
   /** Throws CORRUPT unless the bytes are an operation that this version knows. */
@@ -94,6 +98,7 @@ public final class OperationCodec {
       case Operation.Concat o -> to.setConcat(toProto(o)).build();
       case Operation.Move o -> to.setMove(toProto(o)).build();
       case Operation.SetOwner o -> to.setSetOwner(toProto(o)).build();
+      case Operation.ChangePath o -> to.setChangePath(toProto(o)).build();
       case Operation.SetQuota o -> to.setSetQuota(toProto(o)).build();
       case Operation.EmptyTrash o -> to.setEmptyTrash(toProto(o)).build();
       case Operation.PurgeFiles o -> to.setPurgeFiles(toProto(o)).build();
@@ -152,6 +157,8 @@ public final class OperationCodec {
       case COUNTED_CONCAT -> toModel(from.getCountedConcat(), true);
       case MOVE -> toModel(from.getMove());
       case SET_OWNER -> toModel(from.getSetOwner());
+      case CHANGE_PATH -> toModel(from.getChangePath());
+      case EXTENDED -> toModel(from.getExtended());
       case SET_QUOTA -> toModel(from.getSetQuota());
       case EMPTY_TRASH -> toModel(from.getEmptyTrash());
       case PURGE_FILES -> toModel(from.getPurgeFiles());
@@ -631,7 +638,7 @@ public final class OperationCodec {
         OperationProto.SetOwner.newBuilder().setCall(toProto(o.call())).setPath(o.path().text());
     o.owner().ifPresent(to::setOwner);
     o.group().ifPresent(to::setGroup);
-    return to.build();
+    return to.setWallMillis(o.wallMillis()).build();
   }
 
   private static Operation toModel(OperationProto.SetOwner from) {
@@ -639,7 +646,25 @@ public final class OperationCodec {
         toModel(from.getCall()),
         new FilePath(from.getPath()),
         from.hasOwner() ? Optional.of(from.getOwner()) : Optional.empty(),
-        from.hasGroup() ? Optional.of(from.getGroup()) : Optional.empty());
+        from.hasGroup() ? Optional.of(from.getGroup()) : Optional.empty(),
+        from.getWallMillis());
+  }
+
+  private static OperationProto.ChangePath toProto(Operation.ChangePath o) {
+    return OperationProto.ChangePath.newBuilder()
+        .setCall(toProto(o.call()))
+        .setPath(o.path().text())
+        .setChange(DetailsCodec.toProto(o.change()))
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  private static Operation toModel(OperationProto.ChangePath from) {
+    return new Operation.ChangePath(
+        toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        DetailsCodec.toModel(from.getChange()),
+        from.getWallMillis());
   }
 
   private static OperationProto.SetQuota toProto(Operation.SetQuota o) {

@@ -69,10 +69,13 @@ final class CacheLookups {
       }
       throw e;
     }
-    return Optional.of(
+    FileLayout layout =
         status.folder()
             ? new FileLayout(status.id(), status, List.of(), true)
             : layouts.file(
-                view, status.id(), 0, Math.min(maxChunks, MAX_CHUNKS), loop.unreachable()));
+                view, status.id(), 0, Math.min(maxChunks, MAX_CHUNKS), loop.unreachable());
+    return Optional.of(
+        view.access(caller)
+            .withXattrs(maxChunks > 0 ? Layouts.refuseSymlink(path, layout) : layout));
   }
 }

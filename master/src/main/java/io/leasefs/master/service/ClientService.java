@@ -3,6 +3,7 @@ package io.leasefs.master.service;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -106,6 +107,7 @@ public final class ClientService implements MasterApi {
               settings.terms().ttlNanos(),
               settings.chunkBytes(),
               settings.replication(),
+              true,
               true);
         });
   }
@@ -384,6 +386,12 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<Void> checkAccess(FilePath path, int bits) {
     return names.checkAccess(path, bits);
+  }
+
+  @Override
+  public CompletableFuture<PathChange.Result> changePath(
+      RequestId id, FilePath path, PathChange change) {
+    return names.changePath(id, path, change);
   }
 
   @Override

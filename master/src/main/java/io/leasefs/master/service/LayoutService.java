@@ -17,6 +17,7 @@ import io.leasefs.master.leader.ControlLoop;
 import io.leasefs.master.leader.LeaderState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.server.security.TokenSigner;
@@ -52,12 +53,16 @@ final class LayoutService {
   }
 
   CompletableFuture<FileLayout> layout(FilePath path, int fromIndex, int limit) {
+    Optional<Identity> caller = Caller.current();
     return forReader(
         requests.lookUp(
-            Requests.checked(
-                access -> access.check(path, FileMode.READ),
-                view ->
-                    layouts.file(view, view.lookUp(path), fromIndex, limit, loop.unreachable()))));
+            view -> {
+              FileAccess access = view.access(caller);
+              access.check(path, FileMode.READ);
+              FileLayout layout =
+                  layouts.file(view, view.lookUp(path), fromIndex, limit, loop.unreachable());
+              return access.withXattrs(Layouts.refuseSymlink(path, layout));
+            }));
   }
 
   CompletableFuture<FileLayout> layout(FileId file, int fromIndex, int limit) {

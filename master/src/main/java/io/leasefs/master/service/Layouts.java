@@ -1,12 +1,14 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
@@ -99,5 +101,16 @@ public final class Layouts {
     return restored && entry.visibleSeal().filter(seal -> !seal.isPlaceholder()).isEmpty()
         ? List.of()
         : entry.active().members();
+  }
+
+  /** Keeps a reader, also of an older release, from taking a symbolic link for an empty file. */
+  static FileLayout refuseSymlink(FilePath path, FileLayout layout) {
+    if (layout.status().isSymlink()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          ErrorReason.IS_A_SYMLINK,
+          path + ErrorReason.IS_A_SYMLINK.text());
+    }
+    return layout;
   }
 }

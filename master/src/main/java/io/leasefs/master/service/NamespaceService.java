@@ -4,6 +4,7 @@ import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -21,7 +22,10 @@ import io.leasefs.master.log.Operation.Rename;
 import io.leasefs.master.log.Operation.Restore;
 import io.leasefs.master.log.Operation.SetAttributes;
 import io.leasefs.master.log.OperationResult.Counted;
+import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.state.Concatenation;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.session.ClientEntry;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -55,15 +59,44 @@ final class NamespaceService {
   }
 
   CompletableFuture<FileStatus> stat(FilePath path) {
+    Optional<Identity> caller = Caller.current();
     return requests.lookUpUnderLease(
-        Requests.checked(access -> access.check(path, 0), view -> view.stat(path)));
+        view -> {
+          FileAccess access = view.access(caller);
+          access.check(path, 0);
+          return access.withXattrs(view.stat(path));
+        });
   }
 
   CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
+    Optional<Identity> caller = Caller.current();
     return requests.lookUpUnderLease(
-        Requests.checked(
-            access -> access.checkList(path),
-            view -> view.list(path, after, Math.max(1, Math.min(limit, 10_000)))));
+        view -> {
+          FileAccess access = view.access(caller);
+          access.checkList(path);
+          return view.list(path, after, Math.clamp(limit, 1, 10_000)).stream()
+              .map(access::withXattrs)
+              .toList();
+        });
+  }
+
+  CompletableFuture<PathChange.Result> changePath(RequestId id, FilePath path, PathChange change) {
+    return loop.mutate(
+        id,
+        (leader, call) -> {
+          if (change instanceof PathChange.SetXattr || change instanceof PathChange.CreateSymlink) {
+            leader.context().requireHeapRoom();
+          }
+          return new Operation.ChangePath(call, path, change, wallMillis.getAsLong());
+        },
+        (leader, value) ->
+            leader
+                .context()
+                .read(
+                    view ->
+                        new PathChange.Result(
+                            Replies.status(view, (Touched) value),
+                            view.client(id.client()).flatMap(ClientEntry::session))));
   }
 
   CompletableFuture<FileStatus> mkdir(RequestId id, FilePath path, boolean parents, int mode) {
@@ -135,7 +168,11 @@ final class NamespaceService {
         id,
         (_, call) ->
             new Operation.SetOwner(
-                call, path, owner.map(Identity::checkName), group.map(Identity::checkName)));
+                call,
+                path,
+                owner.map(Identity::checkName),
+                group.map(Identity::checkName),
+                wallMillis.getAsLong()));
   }
 
   CompletableFuture<Void> checkAccess(FilePath path, int bits) {

@@ -92,7 +92,8 @@ final class SmallFileService {
               put.file().withDefaults(settings.replication(), settings.chunkBytes()),
               put.content(),
               put.replace(),
-              put.modifiedMillis());
+              put.modifiedMillis(),
+              put.options());
       case Close close -> close;
     };
   }

@@ -65,12 +65,12 @@ public final class Concatenation {
       }
       namespace.edit(source).chunks = new long[0];
       Inode.Directory parent = Objects.requireNonNull(source.parent);
-      namespace.edit(parent).modifiedMillis = operation.wallMillis();
+      namespace.edit(parent).setModified(operation.wallMillis());
       // At once, so that a reader of the source gets an error instead of an empty file.
       namespace.purge(source);
     }
     namespace.edit(target).chunks = joined;
-    namespace.edit(target).modifiedMillis = operation.wallMillis();
+    namespace.edit(target).setModified(operation.wallMillis());
     return target;
   }
 
@@ -96,7 +96,7 @@ public final class Concatenation {
   }
 
   private static Inode.File requireClosed(Namespace namespace, ChunkTable chunks, FilePath path) {
-    Inode.File file = namespace.requireFile(path);
+    Inode.File file = namespace.requireRegularFile(namespace.entryPath(path));
     FileId id = new FileId(file.id);
     namespace.writers().checkNoWriter(path, id);
     if (namespace.writers().fenceFloor(id) > 0) {

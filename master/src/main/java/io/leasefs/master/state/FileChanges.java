@@ -1,6 +1,7 @@
 package io.leasefs.master.state;
 
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -57,6 +58,7 @@ final class FileChanges {
   private final SessionChanges sessionChanges;
   private final FileReads reads;
   private final ModificationTimes times;
+  private final PathChanges pathChanges;
 
   FileChanges(
       Namespace namespace,
@@ -68,6 +70,7 @@ final class FileChanges {
     this.chunkChanges = chunkChanges;
     this.sessionChanges = sessionChanges;
     this.reads = new FileReads(namespace, chunks);
+    this.pathChanges = new PathChanges(namespace, reads);
     this.times = new ModificationTimes(namespace, chunks);
   }
 
@@ -83,11 +86,16 @@ final class FileChanges {
       case Restore o -> restore(o);
       case SetAttributes o -> setAttributes(o);
       case Operation.SetOwner o -> setOwner(o);
+      case Operation.ChangePath o -> touched(pathChanges.apply(o, session, ordinal));
       case Operation.SetQuota o -> setQuota(o);
       case Operation.Truncate o -> truncate(o, session);
       case Operation.OpenExclusive o -> openExclusive(o, session, ordinal);
       case Operation.RecoverLease o -> recoverLease(o);
-      case Operation.Concat o -> touched(Concatenation.apply(namespace, chunks, o));
+      case Operation.Concat o -> {
+        Inode.File target = Concatenation.apply(namespace, chunks, o);
+        namespace.newContentVersion(target, ordinal);
+        yield touched(target);
+      }
       case Operation.Move o ->
           touched(
               namespace.move(o.from(), o.to(), o.mode(), o.call().user(), ordinal, o.wallMillis()));
@@ -138,7 +146,7 @@ final class FileChanges {
   }
 
   Value open(OpenForWrite operation, SessionId session, long ordinal) {
-    Inode.File file = namespace.requireFile(operation.path());
+    Inode.File file = namespace.requireRegularFile(operation.path());
     FileId id = new FileId(file.id);
     if (!operation.expected().orElse(id).equals(id)) {
       throw new LeaseFsException(
@@ -149,11 +157,12 @@ final class FileChanges {
     }
     checkToken(file, operation.token());
     namespace.writers().open(file, new Opening(session, ordinal, operation.token()));
+    namespace.newContentVersion(file, ordinal);
     return new Opened(id, session, ordinal, lastChunk(file));
   }
 
   private Value openExclusive(Operation.OpenExclusive operation, SessionId session, long ordinal) {
-    Inode.File file = namespace.requireFile(operation.path());
+    Inode.File file = namespace.requireRegularFile(operation.path());
     FileId id = new FileId(file.id);
     checkToken(file, 0);
     namespace.writers().checkNoWriter(operation.path(), id);
@@ -162,6 +171,7 @@ final class FileChanges {
       throw new LeaseFsException(ErrorCode.BUSY, operation.path() + ": is still being closed");
     }
     namespace.writers().open(file, new Opening(session, ordinal, 0, true));
+    namespace.newContentVersion(file, ordinal);
     return new Opened(id, session, ordinal, lastChunk(file));
   }
 
@@ -306,9 +316,9 @@ final class FileChanges {
     if (namespace.placeOf(file) != Place.VISIBLE || namespace.findOrNull(from) != file) {
       throw new LeaseFsException(ErrorCode.NOT_FOUND, from + ": has been deleted");
     }
-    var _ =
-        namespace.rename(
-            from, publication.target(), publication.replace(), user, ordinal, wallMillis);
+    var to =
+        new PathChange.Publish(publication.target(), publication.replace(), publication.options());
+    var _ = pathChanges.publish(file, from, to, user, ordinal, wallMillis);
   }
 
   private static boolean isOf(ChunkEntry last, Optional<SealedChunk> sealed) {
@@ -408,6 +418,7 @@ final class FileChanges {
     }
     operation.mode().ifPresent(mode -> namespace.setMode(inode, mode));
     operation.modifiedMillis().ifPresent(modified -> times.set(inode, modified));
+    namespace.edit(inode).changedMillis = operation.wallMillis();
     return touched(inode);
   }
 
@@ -417,6 +428,7 @@ final class FileChanges {
         inode,
         operation.owner().orElse(inode.attributes.owner()),
         operation.group().orElse(inode.attributes.group()));
+    inode.changedMillis = Math.max(inode.changedMillis, operation.wallMillis());
     return touched(inode);
   }
 

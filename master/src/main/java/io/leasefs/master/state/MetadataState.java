@@ -571,6 +571,11 @@ public final class MetadataState implements StateView {
   }
 
   @Override
+  public FilePath canonical(FilePath path) {
+    return namespace.canonical(path);
+  }
+
+  @Override
   public boolean exists(FilePath path) {
     return files.find(path) != null;
   }
@@ -582,7 +587,7 @@ public final class MetadataState implements StateView {
 
   @Override
   public FileStatus stat(FilePath path) {
-    return files.status(path, namespace.require(path));
+    return files.status(namespace.canonical(path), namespace.require(path));
   }
 
   @Override

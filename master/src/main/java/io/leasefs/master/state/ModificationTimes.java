@@ -53,7 +53,7 @@ final class ModificationTimes {
     if (namespace.writers().hasFinalTime(id)) {
       namespace.writers().setFinalTime(id, openChunks(file) > 0);
     } else if (hasData) {
-      namespace.edit(file).modifiedMillis = wallMillis;
+      namespace.edit(file).setModified(wallMillis);
     }
   }
 

@@ -44,7 +44,7 @@ final class RestoreChanges {
   Value apply(RestoreOperation operation, long ordinal) {
     switch (operation) {
       case MarkRestored _ -> restores.markRestored();
-      case AdoptReplicas o -> adopt(o);
+      case AdoptReplicas o -> adopt(o, ordinal);
       case DisownReplicas o -> disown(o, ordinal);
     }
     return Done.DONE;
@@ -58,7 +58,7 @@ final class RestoreChanges {
     operation.writtenFile().ifPresent(path -> restores.markWritten(namespace.requireFile(path).id));
   }
 
-  private void adopt(AdoptReplicas operation) {
+  private void adopt(AdoptReplicas operation, long ordinal) {
     ChunkEntry chunk = requireRestored(operation.chunk());
     checkMembers(chunk, operation.members());
     if (operation.version() < chunk.active().version() || !restores.isOld(operation.version())) {
@@ -75,6 +75,7 @@ final class RestoreChanges {
       chunks.put(adopted);
     } else {
       adoptContent(chunk, adopted.withSeal(operation.seal(), false), operation);
+      namespace.newContentVersion(namespace.requireFile(chunk.spec().file()), ordinal);
     }
   }
 
@@ -103,7 +104,7 @@ final class RestoreChanges {
       fixedLength = length;
     }
     chunks.put(adopted.withFixedLength(fixedLength));
-    namespace.edit(file).modifiedMillis = operation.wallMillis();
+    namespace.edit(file).setModified(operation.wallMillis());
   }
 
   private void removeSuccessors(Inode.File file, ChunkEntry last) {

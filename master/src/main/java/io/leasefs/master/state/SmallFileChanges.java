@@ -29,6 +29,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.FileEntry.Opening;
 import io.leasefs.master.state.namespace.FileEntry.Place;
+import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.OperationPermissions;
@@ -56,6 +57,7 @@ final class SmallFileChanges {
   private final FileChanges fileChanges;
   private final SessionChanges sessionChanges;
   private final IntToLongFunction ordinals;
+  private final PathChanges pathChanges;
 
   /**
    * Takes fresh ordinals from {@code ordinals}, which returns the first of as many as requested.
@@ -75,6 +77,7 @@ final class SmallFileChanges {
     this.fileChanges = fileChanges;
     this.sessionChanges = sessionChanges;
     this.ordinals = ordinals;
+    this.pathChanges = new PathChanges(namespace, new FileReads(namespace, chunks));
   }
 
   Value reserve(ReserveChunks operation, SessionId session, long ordinal) {
@@ -171,6 +174,7 @@ final class SmallFileChanges {
             ordinals.applyAsLong(1));
     if (reservation != null) {
       attach(file, close.content().orElseThrow(), reservation);
+      file.changedMillis = operation.wallMillis();
       namespace.edit(file).modifiedMillis =
           close.publication().flatMap(Publication::modifiedMillis).orElse(operation.wallMillis());
     }
@@ -180,7 +184,7 @@ final class SmallFileChanges {
   /** The content counts where the file is after the close. */
   private void checkQuota(Inode.File file, long bytes, Optional<Publication> publication) {
     if (publication.isPresent()
-        && namespace.findOrNull(publication.get().target().parent())
+        && namespace.findOrNull(namespace.canonical(publication.get().target()).parent())
             instanceof Inode.Directory target) {
       Inode replaced = namespace.findOrNull(publication.get().target());
       namespace.quotas().checkMove(file, bytes, target, replaced);
@@ -204,7 +208,7 @@ final class SmallFileChanges {
             id,
             create.path(),
             create.parents(),
-            put.replace(),
+            pathChanges.check(create.path(), put.replace(), put.options()),
             create.mode(),
             create.replication(),
             create.durability(),
@@ -215,6 +219,9 @@ final class SmallFileChanges {
             operation.wallMillis());
     reservation.ifPresent(reserved -> attach(file, put.content().orElseThrow(), reserved));
     namespace.edit(file).modifiedMillis = put.modifiedMillis().orElse(operation.wallMillis());
+    if (!put.options().xattrs().isEmpty()) {
+      namespace.setXattrs(file, put.options().xattrs());
+    }
     return file;
   }
 

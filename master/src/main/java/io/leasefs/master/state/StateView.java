@@ -203,4 +203,7 @@ public interface StateView {
 
   /** The chunks that keep deleted files from being purged: unsealed, leased or changing ones. */
   List<ChunkHandle> doomedChunksInUse(int limit);
+
+  /** Replaces the id at the start of a path by the current path of that inode, if it has one. */
+  FilePath canonical(FilePath path);
 }

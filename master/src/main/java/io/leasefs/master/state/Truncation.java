@@ -65,7 +65,7 @@ public final class Truncation {
       namespace.writers().markTruncated(operation.file());
     }
     if (length < end) {
-      namespace.edit(file).modifiedMillis = operation.wallMillis();
+      namespace.edit(file).setModified(operation.wallMillis());
     }
   }
 }

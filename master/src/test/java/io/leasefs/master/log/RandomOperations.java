@@ -3,6 +3,7 @@ package io.leasefs.master.log;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
@@ -14,6 +15,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
@@ -22,6 +24,7 @@ import io.leasefs.common.model.SealedChunk;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.master.log.Operation.ChangeReason;
@@ -77,6 +80,9 @@ public final class RandomOperations {
     }
     if (random.nextInt(30) == 0) {
       return ownerOrQuota();
+    }
+    if (random.nextInt(14) == 0) {
+      return changePath();
     }
     return switch (random.nextInt(37)) {
       case 0, 1 -> register();
@@ -236,7 +242,42 @@ public final class RandomOperations {
 
   // ---------------------------------------------------------------- files
 
+  private Operation changePath() {
+    FilePath file = random.nextBoolean() ? path() : byId();
+    String name = "user." + random.nextInt(2);
+    Xattrs xattr = Xattrs.NONE.with(name, new byte[] {(byte) wall});
+    PathChange change =
+        switch (random.nextInt(7)) {
+          case 0, 1 -> new PathChange.SetXattr(xattr, random.nextInt(4) > 0, random.nextInt(4) > 0);
+          case 2 -> new PathChange.RemoveXattr(name);
+          case 3 -> new PathChange.CreateSymlink("../" + name);
+          case 4, 5 -> new PathChange.Hold(random.nextInt(4) > 0);
+          default -> {
+            FilePath target = path();
+            PublishOptions options =
+                new PublishOptions(Optional.empty(), random.nextBoolean(), xattr);
+            yield new PathChange.Publish(
+                target,
+                random.nextBoolean(),
+                state.exists(target) ? options.ifUnchanged(state.stat(target)) : options);
+          }
+        };
+    return new Operation.ChangePath(call(), file, change, wall);
+  }
+
+  /** A path by the id of a recent inode, which may be deleted or gone. */
+  private FilePath byId() {
+    return FilePath.ofId(
+        someEntry()
+            .filter(_ -> random.nextBoolean())
+            .map(chunk -> chunk.spec().file())
+            .orElseGet(() -> new FileId(random.nextInt(60))));
+  }
+
   private FilePath path() {
+    if (random.nextInt(25) == 0) {
+      return random.nextBoolean() ? byId() : byId().child(NAMES[random.nextInt(NAMES.length)]);
+    }
     FilePath path = FilePath.ROOT;
     for (int depth = 1 + random.nextInt(3); depth > 0; depth--) {
       path = path.child(NAMES[random.nextInt(NAMES.length)]);
@@ -251,7 +292,8 @@ public final class RandomOperations {
             call(),
             path,
             Optional.of("etl"),
-            random.nextBoolean() ? Optional.of("data") : Optional.empty())
+            random.nextBoolean() ? Optional.of("data") : Optional.empty(),
+            wall)
         : new Operation.SetQuota(
             call(), path, new Quota((1L << random.nextInt(36)) - 2, random.nextInt(12) - 1));
   }

@@ -57,6 +57,7 @@ public final class MasterCodec {
         .setChunkBytes(value.chunkBytes())
         .setReplication(value.replication())
         .setSmallFiles(value.smallFiles())
+        .setFileDetails(value.fileDetails())
         .build();
   }
 
@@ -71,7 +72,8 @@ public final class MasterCodec {
         value.getLeaseTtlNanos(),
         value.getChunkBytes(),
         value.getReplication(),
-        value.getSmallFiles());
+        value.getSmallFiles(),
+        value.getFileDetails());
   }
 
   /** The caller adds the request id. */

@@ -13,6 +13,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.EventKind;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
@@ -166,6 +167,9 @@ public final class ProtoCodec {
     PublicationProto.Builder builder =
         PublicationProto.newBuilder().setTarget(value.target().text()).setReplace(value.replace());
     value.modifiedMillis().ifPresent(builder::setModifiedMillis);
+    if (!value.options().isNone()) {
+      builder.setOptions(DetailsCodec.toProto(value.options()));
+    }
     return builder.build();
   }
 
@@ -173,7 +177,8 @@ public final class ProtoCodec {
     return new Publication(
         new FilePath(value.getTarget()),
         value.getReplace(),
-        value.hasModifiedMillis() ? Optional.of(value.getModifiedMillis()) : Optional.empty());
+        value.hasModifiedMillis() ? Optional.of(value.getModifiedMillis()) : Optional.empty(),
+        DetailsCodec.toModel(value.getOptions()));
   }
 
   public static RequestId toModel(RequestIdProto value) {
@@ -332,6 +337,7 @@ public final class ProtoCodec {
         .setOwner(value.owner())
         .setGroup(value.group())
         .setLengthIncomplete(value.lengthIncomplete())
+        .setDetails(DetailsCodec.toProto(value.details()))
         .build();
   }
 
@@ -351,7 +357,8 @@ public final class ProtoCodec {
         value.getChunkCount(),
         value.getOwner(),
         value.getGroup(),
-        value.getLengthIncomplete());
+        value.getLengthIncomplete(),
+        value.hasDetails() ? DetailsCodec.toModel(value.getDetails()) : FileDetails.UNKNOWN);
   }
 
   public static QuotaProto toProto(Quota value) {

@@ -168,6 +168,9 @@ public final class SmallFilesCodec {
         FileBatchProto.Put.newBuilder().setFile(toProto(value.file())).setReplace(value.replace());
     value.content().ifPresent(content -> to.setContent(toProto(content)));
     value.modifiedMillis().ifPresent(to::setModifiedMillis);
+    if (!value.options().isNone()) {
+      to.setOptions(DetailsCodec.toProto(value.options()));
+    }
     return to.build();
   }
 
@@ -176,7 +179,8 @@ public final class SmallFilesCodec {
         toModel(from.getFile()),
         from.hasContent() ? Optional.of(toModel(from.getContent())) : Optional.empty(),
         from.getReplace(),
-        from.hasModifiedMillis() ? Optional.of(from.getModifiedMillis()) : Optional.empty());
+        from.hasModifiedMillis() ? Optional.of(from.getModifiedMillis()) : Optional.empty(),
+        DetailsCodec.toModel(from.getOptions()));
   }
 
   private static FileBatchProto.Content toProto(Content value) {

@@ -5,6 +5,7 @@ import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 import io.leasefs.common.api.Caching;
 import io.leasefs.common.api.ChunkTokens;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
@@ -23,6 +24,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.CachingCodec;
+import io.leasefs.common.rpc.codec.DetailsCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SmallFilesCodec;
@@ -31,6 +33,8 @@ import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AddChunkRequest;
 import io.leasefs.proto.v1.CacheLookupRequest;
 import io.leasefs.proto.v1.CacheSessionProto;
+import io.leasefs.proto.v1.ChangePathRequest;
+import io.leasefs.proto.v1.ChangePathResponse;
 import io.leasefs.proto.v1.CheckAccessRequest;
 import io.leasefs.proto.v1.ChunkLayoutRequest;
 import io.leasefs.proto.v1.ChunkSealProto;
@@ -781,6 +785,39 @@ public interface MasterRpcs extends MasterApi {
   default CompletableFuture<Void> checkAccess(FilePath path, int access) {
     return CHECK_ACCESS.call(
         calls(), CheckAccessRequest.newBuilder().setPath(path.text()).setAccess(access).build());
+  }
+
+  Rpc<ChangePathRequest, PathChange.Result> CHANGE_PATH =
+      TABLE.add(
+          MasterServiceGrpc.getChangePathMethod(),
+          Access.CLIENTS.withAudit(),
+          (master, request) ->
+              master.changePath(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getPath()),
+                  DetailsCodec.toModel(request.getChange())),
+          result -> {
+            var to = ChangePathResponse.newBuilder().setStatus(ProtoCodec.toProto(result.status()));
+            result.session().ifPresent(session -> to.setSession(session.value()));
+            return to.build();
+          },
+          from ->
+              new PathChange.Result(
+                  ProtoCodec.toModel(from.getStatus()),
+                  from.hasSession()
+                      ? Optional.of(new SessionId(from.getSession()))
+                      : Optional.empty()));
+
+  @Override
+  default CompletableFuture<PathChange.Result> changePath(
+      RequestId id, FilePath path, PathChange change) {
+    return CHANGE_PATH.call(
+        calls(),
+        ChangePathRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setChange(DetailsCodec.toProto(change))
+            .build());
   }
 
   Rpc<SetQuotaRequest, Void> SET_QUOTA =

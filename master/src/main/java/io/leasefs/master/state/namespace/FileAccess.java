@@ -3,6 +3,7 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -90,7 +91,26 @@ public final class FileAccess {
   public boolean mayWrite(FileId file) {
     return unrestricted
         || namespace.writers().openings(file).stream()
-            .anyMatch(opening -> sessionOwners.apply(opening.session()).equals(Optional.of(user)));
+            .anyMatch(opening -> isCallers(opening.session()));
+  }
+
+  private boolean isCallers(SessionId session) {
+    return sessionOwners.apply(session).equals(Optional.of(user));
+  }
+
+  /**
+   * Adds the extended attributes to a status that the caller has looked up, if it may read them.
+   */
+  public FileStatus withXattrs(FileStatus status) {
+    Inode inode = namespace.find(status.id());
+    return inode == null || inode.xattrs().isEmpty() || !permits(inode, FileMode.READ)
+        ? status
+        : status.withDetails(status.details().withXattrs(inode.xattrs()));
+  }
+
+  public FileLayout withXattrs(FileLayout layout) {
+    return new FileLayout(
+        layout.file(), withXattrs(layout.status()), layout.chunks(), layout.complete());
   }
 
   /** Whether the caller has the file open or could open it, as the owner can after a chmod. */
@@ -120,9 +140,17 @@ public final class FileAccess {
 
   /** Follows a path as far as it exists, requiring search permission on the way. */
   Resolved resolve(FilePath path) {
+    Inode anchor = path.anchor().map(namespace::find).orElse(null);
+    if (anchor != null && !mayAccess(anchor, 0)) {
+      throw denied(new FileId(anchor.id));
+    }
+    FilePath canonical = namespace.canonical(path);
     Inode.Directory directory = namespace.root();
+    if (canonical.anchor().isPresent()) {
+      return new Resolved(namespace.findOrNull(canonical), directory);
+    }
     Inode inode = directory;
-    for (String name : path.names()) {
+    for (String name : canonical.names()) {
       if (!(inode instanceof Inode.Directory next)) {
         return new Resolved(null, directory);
       }
@@ -135,7 +163,7 @@ public final class FileAccess {
 
   /**
    * Like {@link #check}, from the inode upwards. A deleted file has lost the ancestors that
-   * protected it, so only its owner and the user who deleted it still reach it.
+   * protected it, so only its owner, the user who deleted it and its holders still reach it.
    */
   boolean mayAccess(@Nullable Inode inode, int bits) {
     if (inode == null || !permits(inode, bits)) {
@@ -148,7 +176,9 @@ public final class FileAccess {
       }
       top = at;
     }
-    if (top == namespace.root() || owns(inode)) {
+    if (top == namespace.root()
+        || owns(inode)
+        || namespace.holders(inode).stream().anyMatch(this::isCallers)) {
       return true;
     }
     Trash.Entry deletion = namespace.trash().ofInode(top.id);

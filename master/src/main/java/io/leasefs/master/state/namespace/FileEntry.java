@@ -31,6 +31,7 @@ public record FileEntry(
   /** Whether a file or directory is visible, in the trash or permanently deleted. */
   public enum Place {
     VISIBLE,
+    /** In the trash, or deleted permanently but still held by a client. */
     TRASH,
     /** Permanently deleted; its chunks are purged as soon as they are no longer in use. */
     DOOMED

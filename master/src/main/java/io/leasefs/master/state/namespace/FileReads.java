@@ -8,9 +8,11 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import java.util.ArrayList;
@@ -32,6 +34,11 @@ public final class FileReads {
 
   /** The most that an open chunk takes in a message, besides its path. */
   private static final int OPEN_CHUNK_BYTES = 32;
+
+  private static final long VERSION_MULTIPLIER = 0x9E3779B97F4A7C15L;
+
+  /** Keeps a derived content version from being 0. */
+  private static final long DERIVED_VERSION = 1L << 62;
 
   private final Namespace namespace;
   private final ChunkTable chunks;
@@ -59,30 +66,55 @@ public final class FileReads {
               0,
               namespace.visibleChildren(directory),
               inode.attributes.owner(),
-              inode.attributes.group());
-      case Inode.File file ->
-          new FileStatus(
-              path,
-              id,
-              false,
-              offset(file, file.chunks.length),
-              file.replication(),
-              file.chunkBytes(),
-              file.durability(),
-              inode.modeBits(),
-              inode.modifiedMillis,
-              inode.createdMillis,
-              (int)
-                  namespace.writers().openings(id).stream()
-                      .map(FileEntry.Opening::session)
-                      .distinct()
-                      .count(),
-              file.chunks.length,
-              inode.attributes.owner(),
               inode.attributes.group(),
-              file.chunks.length > 0
-                  && chunks.lacksLength(new ChunkHandle(file.chunks[file.chunks.length - 1])));
+              false,
+              new FileDetails(inode.changedMillis, 0, Optional.empty(), Xattrs.NONE));
+      case Inode.File file -> {
+        long length = offset(file, file.chunks.length);
+        yield new FileStatus(
+            path,
+            id,
+            false,
+            length,
+            file.replication(),
+            file.chunkBytes(),
+            file.durability(),
+            inode.modeBits(),
+            inode.modifiedMillis,
+            inode.createdMillis,
+            (int)
+                namespace.writers().openings(id).stream()
+                    .map(FileEntry.Opening::session)
+                    .distinct()
+                    .count(),
+            file.chunks.length,
+            inode.attributes.owner(),
+            inode.attributes.group(),
+            file.chunks.length > 0
+                && chunks.lacksLength(new ChunkHandle(file.chunks[file.chunks.length - 1])),
+            new FileDetails(
+                inode.changedMillis,
+                contentVersion(file, length),
+                inode.linkTarget(),
+                Xattrs.NONE));
+      }
     };
+  }
+
+  /** See {@link FileDetails#contentVersion}. Conditions in the log depend on this formula. */
+  private long contentVersion(Inode.File file, long length) {
+    if (!namespace.writers().openings(new FileId(file.id)).isEmpty()) {
+      return FileDetails.UNSETTLED;
+    }
+    if (file.extras != null) {
+      return file.extras.contentVersion();
+    }
+    for (long chunk : file.chunks) {
+      if (chunks.unsealed().contains(new ChunkHandle(chunk))) {
+        return FileDetails.UNSETTLED;
+      }
+    }
+    return ((file.modifiedMillis * VERSION_MULTIPLIER + length) & Long.MAX_VALUE) | DERIVED_VERSION;
   }
 
   public @Nullable Inode find(FilePath path) {
@@ -94,18 +126,20 @@ public final class FileReads {
   }
 
   public boolean isCacheable(FilePath path) {
-    return switch (find(path)) {
-      case null -> true;
-      case Inode.Directory _ -> true;
-      case Inode.File file ->
-          !Namespace.startsHidden(file.name)
-              && namespace.writers().openings(new FileId(file.id)).isEmpty()
-              && Arrays.stream(file.chunks)
-                  .mapToObj(ChunkHandle::new)
-                  .noneMatch(
-                      chunk ->
-                          chunks.unsealed().contains(chunk) || chunks.changing().contains(chunk));
-    };
+    return path.anchor().isEmpty()
+        && switch (find(path)) {
+          case null -> true;
+          case Inode.Directory _ -> true;
+          case Inode.File file ->
+              !Namespace.startsHidden(file.name)
+                  && namespace.writers().openings(new FileId(file.id)).isEmpty()
+                  && Arrays.stream(file.chunks)
+                      .mapToObj(ChunkHandle::new)
+                      .noneMatch(
+                          chunk ->
+                              chunks.unsealed().contains(chunk)
+                                  || chunks.changing().contains(chunk));
+        };
   }
 
   public long offset(Inode.File file, int index) {
@@ -146,7 +180,8 @@ public final class FileReads {
             namespace.writers().fenceFloor(id)));
   }
 
-  public List<FileStatus> list(FilePath path, String after, int limit) {
+  public List<FileStatus> list(FilePath requested, String after, int limit) {
+    FilePath path = namespace.canonical(requested);
     return switch (namespace.require(path)) {
       case Inode.File file -> after.isEmpty() ? List.of(status(path, file)) : List.of();
       case Inode.Directory directory -> {

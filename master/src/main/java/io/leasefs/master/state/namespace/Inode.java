@@ -3,9 +3,11 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.Xattrs;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,8 @@ public abstract sealed class Inode {
   public final long id;
   final long createdMillis;
   public long modifiedMillis;
+  public long changedMillis;
+  @Nullable InodeExtras extras;
   byte[] name;
   public InodeAttributes attributes;
   public @Nullable Directory parent;
@@ -26,7 +30,23 @@ public abstract sealed class Inode {
     this.name = name;
     this.attributes = attributes;
     this.modifiedMillis = wallMillis;
+    this.changedMillis = wallMillis;
     this.createdMillis = wallMillis;
+  }
+
+  /** Records a change of the content, or of a directory's entries. */
+  public void setModified(long wallMillis) {
+    modifiedMillis = wallMillis;
+    changedMillis = wallMillis;
+  }
+
+  public Xattrs xattrs() {
+    return extras == null ? Xattrs.NONE : extras.xattrs();
+  }
+
+  /** Present for a symbolic link, which is a file without chunks. */
+  public Optional<String> linkTarget() {
+    return extras == null ? Optional.empty() : extras.linkTarget();
   }
 
   String nameText() {
@@ -55,6 +75,8 @@ public abstract sealed class Inode {
           }
         };
     copy.modifiedMillis = modifiedMillis;
+    copy.changedMillis = changedMillis;
+    copy.extras = extras;
     copy.parent = parent;
     return copy;
   }

@@ -63,6 +63,11 @@ final class InodeCodec {
         }
       }
     }
+    sink.number(inode.changedMillis - inode.createdMillis);
+    sink.flag(inode.extras != null);
+    if (inode.extras != null) {
+      inode.extras.write(sink);
+    }
   }
 
   /** Reads all inodes, including the root, into an empty table and links them. */
@@ -127,7 +132,11 @@ final class InodeCodec {
     } else {
       inode = readChunks(source, new Inode.File(id, name, attributes, createdMillis));
     }
-    inode.modifiedMillis = modified;
+    inode.setModified(modified);
+    if (source.format() >= 6) {
+      inode.changedMillis = createdMillis + source.number();
+      inode.extras = source.flag() ? InodeExtras.read(source) : null;
+    }
     return inode;
   }
 
@@ -136,7 +145,7 @@ final class InodeCodec {
     long rootModified = source.number();
     Inode root =
         new Inode.Directory(0, new byte[0], InodeAttributes.ofDirectory((int) source.number()), 0);
-    root.modifiedMillis = rootModified;
+    root.setModified(rootModified);
     inodes.add(root);
     for (long left = source.number(); left > 0; left--) {
       long id = source.number();
@@ -155,7 +164,7 @@ final class InodeCodec {
                 mode, (int) source.number(), readDurability(source), source.number());
         inode = readChunks(source, new Inode.File(id, name, inodes.share(attributes), created));
       }
-      inode.modifiedMillis = modified;
+      inode.setModified(modified);
       if (parent == id) {
         throw new IllegalStateException("inode " + id + " is its own parent");
       }

@@ -4,12 +4,14 @@ import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.format.StateSnapshot;
@@ -26,6 +28,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -39,10 +42,13 @@ public final class Namespace {
   static final FileId ROOT = new FileId(0);
   private static final byte[] HIDDEN = FilePath.HIDDEN_PREFIX.getBytes(StandardCharsets.UTF_8);
   private static final int DIRECTORY_MODE = 0755;
+  private static final InodeAttributes LINK_ATTRIBUTES =
+      InodeAttributes.ofFile(0777, 1, Durability.REPLICATED, ChunkSpec.MIN_CAPACITY);
 
   private final InodeTable inodes = new InodeTable();
   private final Trash trash = new Trash();
   private final WriterTable writers = new WriterTable();
+  private final HoldTable holds = new HoldTable();
   private final RestoreTable restores = new RestoreTable();
   private final NavigableSet<Inode> pendingDeletion =
       new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
@@ -73,6 +79,9 @@ public final class Namespace {
       pendingDeletion.add(known(source.number()));
     }
     writers.read(source);
+    if (source.format() >= 6) {
+      holds.read(source);
+    }
   }
 
   // ---------------------------------------------------------------- looking up
@@ -99,7 +108,11 @@ public final class Namespace {
   }
 
   /** The inode at this path, or null. Throws if an ancestor is a file. */
-  public @Nullable Inode findOrNull(FilePath path) {
+  public @Nullable Inode findOrNull(FilePath requested) {
+    FilePath path = canonical(requested);
+    if (path.anchor().isPresent()) {
+      return deletedFile(path);
+    }
     Inode inode = root;
     for (String name : path.names()) {
       if (!(inode instanceof Inode.Directory directory)) {
@@ -111,6 +124,35 @@ public final class Namespace {
       }
     }
     return inode;
+  }
+
+  /** Replaces the id at the start of a path by the current path of that inode, if it has one. */
+  public FilePath canonical(FilePath path) {
+    Inode anchor = path.anchor().map(this::find).orElse(null);
+    return anchor != null && placeOf(anchor) == Place.VISIBLE
+        ? path.withAnchorAt(pathOf(anchor))
+        : path;
+  }
+
+  /** A file in the trash, or one that is held, can still be named by its id. */
+  private @Nullable Inode deletedFile(FilePath byId) {
+    return byId.parent().isRoot()
+            && find(byId.anchor().orElseThrow()) instanceof Inode.File file
+            && placeOf(file) == Place.TRASH
+        ? file
+        : null;
+  }
+
+  /** The canonical path of a directory entry, which a deleted inode no longer has. */
+  public FilePath entryPath(FilePath requested) {
+    FilePath path = canonical(requested);
+    if (path.anchor().isPresent()) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND,
+          ErrorReason.NO_SUCH_PATH,
+          requested + ErrorReason.NO_SUCH_PATH.text());
+    }
+    return path;
   }
 
   public Inode.Directory requireDirectory(FilePath path) {
@@ -126,6 +168,18 @@ public final class Namespace {
       case Inode.Directory directory ->
           throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     };
+  }
+
+  /** Like {@link #requireFile(FilePath)}, but also refuses a symbolic link. */
+  public Inode.File requireRegularFile(FilePath path) {
+    Inode.File file = requireFile(path);
+    if (file.linkTarget().isPresent()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          ErrorReason.IS_A_SYMLINK,
+          path + ErrorReason.IS_A_SYMLINK.text());
+    }
+    return file;
   }
 
   public Inode.File requireFile(FileId id) {
@@ -229,6 +283,18 @@ public final class Namespace {
     edit(inode).attributes = inodes.share(inode.attributes.withOwner(owner, group));
   }
 
+  public void setXattrs(Inode inode, Xattrs xattrs) {
+    InodeExtras old = Objects.requireNonNullElse(inode.extras, InodeExtras.EMPTY);
+    edit(inode).extras = new InodeExtras(old.contentVersion(), old.linkTarget(), xattrs);
+  }
+
+  /** The file's content may be about to change. */
+  public void newContentVersion(Inode.File file, long ordinal) {
+    if (file.extras != null) {
+      edit(file).extras = new InodeExtras(ordinal, file.linkTarget(), file.xattrs());
+    }
+  }
+
   public void setReplication(Inode.File file, int replication) {
     edit(file).attributes = inodes.share(file.attributes.withReplication(replication));
   }
@@ -239,7 +305,8 @@ public final class Namespace {
   public record Slot(Inode.Directory existing, List<String> missing, String name) {}
 
   /** Checks that an entry can be created at this path. */
-  public Slot slotFor(FilePath path, boolean parents) {
+  public Slot slotFor(FilePath requested, boolean parents) {
+    FilePath path = entryPath(requested);
     if (path.isRoot()) {
       throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, "/: exists already");
     }
@@ -328,12 +395,24 @@ public final class Namespace {
     return file;
   }
 
+  public Inode createSymlink(
+      FilePath path, String target, String user, long ordinal, long wallMillis) {
+    Slot slot = slotFor(path, false);
+    checkNotReserved(slot.name());
+    checkQuota(slot, 0);
+    InodeAttributes attributes = owned(LINK_ATTRIBUTES, user, slot.existing());
+    Inode link =
+        addFile(slot.existing(), reserveIds(1, ordinal), slot.name(), attributes, wallMillis);
+    edit(link).extras = new InodeExtras(0, Optional.of(target), Xattrs.NONE);
+    return link;
+  }
+
   /** Creates a file with a reserved id. A replaced file goes to the trash under this ordinal. */
   public Inode.File putFile(
       long id,
-      FilePath path,
+      FilePath requested,
       boolean parents,
-      boolean replace,
+      IfExists ifExists,
       int mode,
       int replication,
       Durability durability,
@@ -342,15 +421,16 @@ public final class Namespace {
       String user,
       long ordinal,
       long wallMillis) {
+    FilePath path = entryPath(requested);
     checkNotReserved(path.name());
     Inode existing = findOrNull(path);
     if (existing instanceof Inode.Directory) {
       throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
     }
-    if (existing != null && replace) {
+    if (existing != null && ifExists != IfExists.FAIL) {
       writers.checkReplace(path, existing.id, id);
       quotas.checkAdd(existing.parent, lengthBytes, 1, existing);
-      moveToTrash(existing, path, user, ordinal, wallMillis);
+      removeReplaced(existing, path, ifExists, user, ordinal, wallMillis);
     }
     Slot slot = slotFor(path, parents);
     if (existing == null) {
@@ -385,8 +465,29 @@ public final class Namespace {
     return rename(from, to, replace ? IfExists.TRASH : IfExists.FAIL, user, ordinal, wallMillis);
   }
 
-  private Inode rename(
-      FilePath from, FilePath to, IfExists ifExists, String user, long ordinal, long wallMillis) {
+  private void removeReplaced(
+      Inode existing,
+      FilePath path,
+      IfExists ifExists,
+      String user,
+      long ordinal,
+      long wallMillis) {
+    if (ifExists == IfExists.DELETE) {
+      deletePermanently(existing, wallMillis);
+    } else {
+      moveToTrash(existing, path, user, ordinal, wallMillis);
+    }
+  }
+
+  public Inode rename(
+      FilePath source,
+      FilePath destination,
+      IfExists ifExists,
+      String user,
+      long ordinal,
+      long wallMillis) {
+    FilePath from = entryPath(source);
+    FilePath to = entryPath(destination);
     Inode moved = require(from);
     if (moved == root) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be moved");
@@ -413,14 +514,11 @@ public final class Namespace {
     quotas.checkMove(moved, 0, target, existing);
     if (existing != null) {
       writers.checkReplace(to, existing.id, moved.id);
-      if (ifExists == IfExists.DELETE) {
-        deletePermanently(existing, wallMillis);
-      } else {
-        moveToTrash(existing, to, user, ordinal, wallMillis);
-      }
+      removeReplaced(existing, to, ifExists, user, ordinal, wallMillis);
     }
     detach(moved, wallMillis);
     edit(moved).name = bytes(to.name());
+    moved.changedMillis = wallMillis;
     attach(target, moved, wallMillis);
     writers.finishPut(moved.id);
     return moved;
@@ -437,12 +535,12 @@ public final class Namespace {
     return mode == RenameMode.INTO_DIRECTORY
             && !from.isRoot()
             && findOrNull(to) instanceof Inode.Directory
-        ? to.child(from.name())
+        ? to.child(canonical(from).name())
         : to;
   }
 
-  /** What happens to the existing target of a rename. */
-  private enum IfExists {
+  /** What happens to the existing target of a rename or put. */
+  public enum IfExists {
     FAIL,
     TRASH,
     DELETE
@@ -467,12 +565,13 @@ public final class Namespace {
   // ---------------------------------------------------------------- deleting
 
   public void delete(
-      FilePath path,
+      FilePath requested,
       boolean recursive,
       boolean skipTrash,
       String user,
       long ordinal,
       long wallMillis) {
+    FilePath path = entryPath(requested);
     Inode inode = require(path);
     if (inode == root) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be deleted");
@@ -488,7 +587,8 @@ public final class Namespace {
   }
 
   /** Permanently deletes the file at this path, if any. Creating a file there cannot fail then. */
-  public void deleteForOverwrite(FilePath path, long wallMillis) {
+  public void deleteForOverwrite(FilePath requested, long wallMillis) {
+    FilePath path = entryPath(requested);
     if (findOrNull(path) != null) {
       checkNotReserved(path.name());
       Inode.File existing = requireFile(path);
@@ -504,10 +604,34 @@ public final class Namespace {
 
   private void deletePermanently(Inode inode, long wallMillis) {
     detach(inode, wallMillis);
-    pendingDeletion.add(inode);
+    deleteUnlessHeld(inode);
   }
 
-  public Inode restore(FilePath path, Optional<String> deletedBy, long wallMillis) {
+  private void deleteUnlessHeld(Inode inode) {
+    if (!holds.keeps(inode.id)) {
+      pendingDeletion.add(inode);
+    }
+  }
+
+  public void hold(Inode.File file, SessionId session) {
+    holds.hold(file.id, session);
+  }
+
+  /** Ends a hold, and returns whether it existed. */
+  public boolean release(long file, SessionId session) {
+    boolean held = holds.holders(file).contains(session);
+    if (holds.release(file, session)) {
+      pendingDeletion.add(known(file));
+    }
+    return held;
+  }
+
+  Set<SessionId> holders(Inode inode) {
+    return holds.holders(inode.id);
+  }
+
+  public Inode restore(FilePath requested, Optional<String> deletedBy, long wallMillis) {
+    FilePath path = entryPath(requested);
     Trash.Entry entry = trash.newestAt(path, deletedBy);
     if (entry == null) {
       throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": not in the trash");
@@ -523,7 +647,7 @@ public final class Namespace {
   /** Permanently deletes the trash entries older than this wall time; returns how many. */
   public long emptyTrash(long deletedBeforeMillis, Optional<String> deletedBy) {
     List<Trash.Entry> expired = trash.removeOlderThan(deletedBeforeMillis, deletedBy);
-    expired.forEach(entry -> pendingDeletion.add(known(entry.inode())));
+    expired.forEach(entry -> deleteUnlessHeld(known(entry.inode())));
     return expired.size();
   }
 
@@ -536,6 +660,7 @@ public final class Namespace {
     }
     inodes.remove(inode.id);
     writers.remove(inode);
+    holds.remove(inode.id);
     restores.forget(inode.id);
   }
 
@@ -562,8 +687,9 @@ public final class Namespace {
     return inodes.size();
   }
 
-  /** Closes the session's files and deletes its unfinished puts. */
+  /** Closes the session's files, ends its holds and deletes its unfinished puts. */
   public void endSession(SessionId session) {
+    holds.heldBy(session).forEach(file -> release(file, session));
     for (long id : writers.endSession(session)) {
       Inode inode = known(id);
       if (inode.parent != null && placeOf(inode) != Place.DOOMED) {
@@ -577,11 +703,11 @@ public final class Namespace {
 
   private void attach(Inode.Directory parent, Inode child, long wallMillis) {
     tree.link(parent, child);
-    edit(parent).modifiedMillis = wallMillis;
+    edit(parent).setModified(wallMillis);
   }
 
   private void detach(Inode child, long wallMillis) {
-    edit(tree.unlink(child)).modifiedMillis = wallMillis;
+    edit(tree.unlink(child)).setModified(wallMillis);
   }
 
   /** Only an unfinished put may have such a name, because it is deleted with its session. */
@@ -614,6 +740,7 @@ public final class Namespace {
     trash.capture(snapshot);
     snapshot.addList(new ArrayList<>(pendingDeletion), (sink, inode) -> sink.number(inode.id));
     snapshot.add(writers::write);
+    snapshot.add(holds::write);
   }
 
   /** Walks everything and throws if a table disagrees with the tree. */
@@ -625,10 +752,14 @@ public final class Namespace {
     for (Inode inode : pendingDeletion) {
       found += check(inode, Place.DOOMED, eachFile);
     }
+    for (long id : holds.unlinked()) {
+      found += check(known(id), Place.TRASH, eachFile);
+    }
     if (found != inodes.size()) {
       throw new IllegalStateException(inodes.size() + " inodes, of which " + found + " are linked");
     }
     writers.invariant(inodes);
+    holds.invariant(inodes);
   }
 
   private long check(Inode top, Place place, Consumer<Inode.File> eachFile) {

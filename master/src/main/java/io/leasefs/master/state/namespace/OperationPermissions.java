@@ -1,6 +1,7 @@
 package io.leasefs.master.state.namespace;
 
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
@@ -43,6 +44,7 @@ public final class OperationPermissions {
       case Operation.Delete o -> checkDelete(o.path(), o.recursive());
       case Operation.SetAttributes o -> checkSetAttributes(o);
       case Operation.SetOwner o -> checkSetOwner(o);
+      case Operation.ChangePath o -> checkChangePath(o.path(), o.change());
       case Operation.SetQuota o ->
           throw access.denied(o.path(), "must be an administrator to set a quota");
       // These fail unless the file is open in the caller's session.
@@ -67,8 +69,53 @@ public final class OperationPermissions {
     }
   }
 
-  private void checkCreate(FilePath path, boolean replace) {
+  private void checkChangePath(FilePath path, PathChange change) {
+    switch (change) {
+      case PathChange.SetXattr _, PathChange.RemoveXattr _ -> checkChangeXattrs(path);
+      case PathChange.CreateSymlink _ -> checkCreate(path, false);
+      case PathChange.Hold hold -> {
+        if (hold.held()) {
+          checkHold(path);
+        }
+      }
+      case PathChange.Publish publish -> {
+        checkRename(path, publish.target(), publish.replace());
+        if (!publish.options().xattrs().isEmpty()) {
+          checkChangeXattrs(path);
+        }
+      }
+    }
+  }
+
+  /** Links and sticky directories are writable by all, so only their owner may change them. */
+  private void checkChangeXattrs(FilePath path) {
+    Inode inode = access.resolve(path).inode();
+    if (inode == null || access.owns(inode)) {
+      return;
+    }
+    if (inode.linkTarget().isPresent()
+        || (inode instanceof Inode.Directory directory && isStickyForCaller(directory))) {
+      throw access.denied(path, "does not own " + access.describe(inode));
+    }
+    access.require(path, inode, FileMode.WRITE);
+  }
+
+  private void checkHold(FilePath path) {
+    Inode inode = access.resolve(path).inode();
+    if (inode != null) {
+      access.checkLocate(new FileId(inode.id));
+    }
+  }
+
+  /** A deleted inode has no directory whose permissions could be checked, so it is not found. */
+  private FileAccess.Resolved resolveEntry(FilePath path) {
     FileAccess.Resolved found = access.resolve(path);
+    var _ = namespace.entryPath(path);
+    return found;
+  }
+
+  private void checkCreate(FilePath path, boolean replace) {
+    FileAccess.Resolved found = resolveEntry(path);
     if (found.inode() == null) {
       access.require(path, found.directory(), FileMode.WRITE);
     } else if (replace) {
@@ -92,6 +139,9 @@ public final class OperationPermissions {
     }
     if (publication.isPresent() && namespace.placeOf(file) == Place.VISIBLE) {
       checkRename(namespace.pathOf(file), publication.get().target(), publication.get().replace());
+      if (!publication.get().options().xattrs().isEmpty()) {
+        checkChangeXattrs(namespace.pathOf(file));
+      }
     }
   }
 
@@ -117,7 +167,7 @@ public final class OperationPermissions {
   }
 
   private void checkDelete(FilePath path, boolean recursive) {
-    FileAccess.Resolved found = access.resolve(path);
+    FileAccess.Resolved found = resolveEntry(path);
     Inode inode = found.inode();
     if (inode == null) {
       return;

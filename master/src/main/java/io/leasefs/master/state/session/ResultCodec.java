@@ -3,11 +3,13 @@ package io.leasefs.master.state.session;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Added;
 import io.leasefs.master.log.OperationResult.Applied;
@@ -148,6 +150,9 @@ final class ResultCodec {
           sink.text(status.owner());
           sink.text(status.group());
           sink.flag(status.lengthIncomplete());
+          sink.number(status.details().changedMillis());
+          sink.number(status.details().contentVersion());
+          sink.text(status.details().linkTarget().orElse(""));
         });
   }
 
@@ -171,6 +176,11 @@ final class ResultCodec {
             (int) source.number(),
             source.text(),
             source.text(),
-            source.flag()));
+            source.flag(),
+            new FileDetails(
+                source.number(),
+                source.number(),
+                Optional.of(source.text()).filter(target -> !target.isEmpty()),
+                Xattrs.NONE)));
   }
 }

@@ -1,0 +1,28 @@
+package io.leasefs.common.model;
+
+import java.util.Optional;
+
+/**
+ * The attributes of a file or directory that older masters do not keep.
+ *
+ * @param changedMillis when its content, name or attributes last changed (POSIX ctime)
+ * @param contentVersion with the file's id, identifies its content; compare it only for equality.
+ *     It is {@link #UNSETTLED} while the file is being written. Once a file has had an extended
+ *     attribute, it is 0 until the file is next opened for writing or concatenated. For other files
+ *     it is derived from the modification time and the length.
+ * @param linkTarget present for a symbolic link
+ * @param xattrs empty in the reply to a change, and for a caller without read permission
+ */
+public record FileDetails(
+    long changedMillis, long contentVersion, Optional<String> linkTarget, Xattrs xattrs) {
+  /** A content version that matches nothing. */
+  public static final long UNSETTLED = -1;
+
+  /** The details in the replies of older masters. */
+  public static final FileDetails UNKNOWN =
+      new FileDetails(0, UNSETTLED, Optional.empty(), Xattrs.NONE);
+
+  public FileDetails withXattrs(Xattrs all) {
+    return new FileDetails(changedMillis, contentVersion, linkTarget, all);
+  }
+}

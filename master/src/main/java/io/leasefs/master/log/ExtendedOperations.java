@@ -1,0 +1,53 @@
+package io.leasefs.master.log;
+
+import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.FilePath;
+import java.util.Optional;
+
+/**
+ * Recognizes operations of released kinds that carry a path by id or publish options. An older
+ * master would apply them differently, so they are logged under a tag that makes it stop.
+ */
+final class ExtendedOperations {
+  private ExtendedOperations() {}
+
+  static boolean isExtended(Operation operation) {
+    return switch (operation) {
+      case Operation.CreateFile o -> byId(o.path());
+      case Operation.OpenForWrite o -> byId(o.path());
+      case Operation.OpenExclusive o -> byId(o.path());
+      case Operation.RecoverLease o -> byId(o.path());
+      case Operation.Mkdir o -> byId(o.path());
+      case Operation.Delete o -> byId(o.path());
+      case Operation.Restore o -> byId(o.path());
+      case Operation.SetAttributes o -> byId(o.path());
+      case Operation.SetOwner o -> byId(o.path());
+      case Operation.SetQuota o -> byId(o.path());
+      case Operation.Rename o -> byId(o.from()) || byId(o.to());
+      case Operation.Move o -> byId(o.from()) || byId(o.to());
+      case Operation.Concat o ->
+          byId(o.target()) || o.sources().stream().anyMatch(ExtendedOperations::byId);
+      case Operation.CloseFile o -> isExtended(o.publication());
+      case Operation.WriteFiles o ->
+          o.batch().changes().stream().anyMatch(ExtendedOperations::isExtended);
+      default -> false;
+    };
+  }
+
+  private static boolean isExtended(SmallFiles.Change change) {
+    return switch (change) {
+      case SmallFiles.Create create -> byId(create.path());
+      case SmallFiles.Put put -> byId(put.file().path()) || !put.options().isNone();
+      case SmallFiles.Close close -> isExtended(close.publication());
+    };
+  }
+
+  private static boolean isExtended(Optional<Publication> publication) {
+    return publication.filter(to -> byId(to.target()) || !to.options().isNone()).isPresent();
+  }
+
+  private static boolean byId(FilePath path) {
+    return path.anchor().isPresent();
+  }
+}
