@@ -415,6 +415,12 @@ public final class MiniCluster implements AutoCloseable {
     return chunkServers.stream().filter(c -> c.name().equals(name)).findFirst();
   }
 
+  /** Returns the directory that holds the servers' data and logs. */
+  public Path directory() {
+    return config.folder();
+  }
+
+  /** The same as {@link #directory}. */
   public Path folder() {
     return config.folder();
   }
@@ -434,8 +440,13 @@ public final class MiniCluster implements AutoCloseable {
   }
 
   /** Keeps the directory, with the logs, when the cluster stops, even if it is temporary. */
-  public void keepFolder() {
+  public void keepDirectory() {
     temporary = false;
+  }
+
+  /** The same as {@link #keepDirectory}. */
+  public void keepFolder() {
+    keepDirectory();
   }
 
   /**

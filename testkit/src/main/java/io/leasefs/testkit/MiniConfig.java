@@ -106,8 +106,19 @@ public record MiniConfig(
         List.of());
   }
 
-  /** Returns a configuration in a new temporary directory, which is deleted unless {@code keep}. */
+  /** The same as {@link #inNewDirectory}. */
   public static MiniConfig inNewFolder(
+      String prefix,
+      boolean keep,
+      int chunkServers,
+      List<String> masterFlags,
+      List<String> chunkServerFlags)
+      throws IOException {
+    return inNewDirectory(prefix, keep, chunkServers, masterFlags, chunkServerFlags);
+  }
+
+  /** Returns a configuration in a new temporary directory, which is deleted unless {@code keep}. */
+  public static MiniConfig inNewDirectory(
       String prefix,
       boolean keep,
       int chunkServers,

@@ -1,4 +1,4 @@
-/** The commands that need more than a client. Each runs on the main thread. */
+/** The commands that start servers and issue their certificates. */
 @NullMarked
 package io.leasefs.cluster.cli;
 

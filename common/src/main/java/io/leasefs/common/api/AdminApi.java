@@ -65,6 +65,11 @@ public interface AdminApi {
       long quarantined,
       int nodesSilent,
       long limitedByServers) {
+    /** The same as {@link #folders}. */
+    public long directories() {
+      return folders;
+    }
+
     /** A status in which no chunk is limited by the number of servers. */
     public ClusterStatus(
         String clusterId,

@@ -269,7 +269,12 @@ public interface MasterApi extends LockApi {
     }
   }
 
-  record Trashed(FilePath path, FileId id, boolean folder, long deletedMillis, long lengthBytes) {}
+  record Trashed(FilePath path, FileId id, boolean folder, long deletedMillis, long lengthBytes) {
+    /** The same as {@link #folder}. */
+    public boolean isDirectory() {
+      return folder;
+    }
+  }
 
   /** Permanently deletes the trash entries older than this and returns their number. */
   CompletableFuture<Integer> emptyTrash(RequestId id, long olderThanMillis);
@@ -298,6 +303,11 @@ public interface MasterApi extends LockApi {
     /** Totals with no open chunks. */
     public Usage(long files, long folders, long lengthBytes, long storedBytes, long chunks) {
       this(files, folders, lengthBytes, storedBytes, chunks, List.of(), false);
+    }
+
+    /** The same as {@link #folders}. */
+    public long directories() {
+      return folders;
     }
 
     /** Whether the byte totals are lower bounds. */

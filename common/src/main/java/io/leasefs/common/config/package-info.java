@@ -1,7 +1,4 @@
-/**
- * The settings of a process, from flags, {@code LEASEFS_*} variables, a file and defaults, in that
- * order of precedence. They are read once at start-up and are immutable.
- */
+/** Parses the sizes, durations, local paths and credentials that users give as settings. */
 @NullMarked
 package io.leasefs.common.config;
 

@@ -1,4 +1,4 @@
-/** Identities, roles and credentials. */
+/** Identities, roles and the caller of the current request. */
 @NullMarked
 package io.leasefs.common.security;
 

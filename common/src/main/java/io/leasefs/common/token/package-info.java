@@ -1,4 +1,4 @@
-/** Signs and verifies chunk access tokens. */
+/** The content of a chunk access token. */
 @NullMarked
 package io.leasefs.common.token;
 

@@ -10,7 +10,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.channel.EventLoops;
-import io.leasefs.common.rpc.tls.PlaintextRefusal;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.server.rpc.auth.AccessInterceptor;
 import io.leasefs.server.security.AccessControl;

@@ -1,7 +1,4 @@
-/**
- * The sockets of the data protocol: its framing, non-blocking connections, and the threads that
- * read them. Calls, authorization and the fallback to gRPC are in the parent package.
- */
+/** The sockets of the data protocol: its framing, non-blocking connections, buffers and threads. */
 @NullMarked
 package io.leasefs.common.rpc.data;
 

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Recognizes the connection failures that certificates or TLS settings cause. */
 public final class TlsFailures {
+  /** The reason with which a server closes a plaintext connection. */
+  public static final String TLS_REQUIRED = "this LeaseFS server requires TLS";
+
   // The JDK, BoringSSL and Ratis' relocated Netty have different exception types for these.
   private static final Pattern NOT_TLS =
       Pattern.compile("not an SSL/TLS record|WRONG_VERSION_NUMBER|plaintext connection");
@@ -30,7 +33,7 @@ public final class TlsFailures {
   public static Optional<LeaseFsException> explain(
       @Nullable Tls tls, @Nullable String description, @Nullable Throwable failure) {
     if (tls == null) {
-      return description != null && description.contains(PlaintextRefusal.REASON)
+      return description != null && description.contains(TLS_REQUIRED)
           ? refusal(
               "the server requires TLS, and no certificate is configured",
               "pass --tls-cert, --tls-key and --tls-ca, or use a context that has them")

@@ -1,5 +1,6 @@
-package io.leasefs.common.rpc.tls;
+package io.leasefs.server.rpc;
 
+import io.leasefs.common.rpc.tls.TlsFailures;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
@@ -17,7 +18,6 @@ import io.netty.util.ReferenceCountUtil;
  * like a restarting server, and the client would retry until its timeout.
  */
 public final class PlaintextRefusal extends ChannelInboundHandlerAdapter {
-  static final String REASON = "this LeaseFS server requires TLS";
 
   private boolean refused;
 
@@ -66,7 +66,7 @@ public final class PlaintextRefusal extends ChannelInboundHandlerAdapter {
               context,
               0,
               Http2Error.INADEQUATE_SECURITY.code(),
-              ByteBufUtil.writeAscii(context.alloc(), REASON),
+              ByteBufUtil.writeAscii(context.alloc(), TlsFailures.TLS_REQUIRED),
               context.newPromise());
       context.flush();
     }
