@@ -615,6 +615,11 @@ public final class LeaseFs implements AutoCloseable {
         : new CacheStatistics(metadata.hits(), metadata.misses(), metadata.size());
   }
 
+  /** Returns the leases of the metadata cache; empty without {@link LeaseFsConfig#withCache}. */
+  public Optional<CacheLeases> cacheLeases() {
+    return Optional.ofNullable(metadata).map(CacheLeases::new);
+  }
+
   // names ------------------------------------------------------------------------------------
 
   /**

@@ -111,6 +111,11 @@ public final class Locks {
         router.ask("list of locks", master -> master.listLocks(after, LockLimits.PAGE)));
   }
 
+  /** Opens a session for shared and range locks. The options' value is not used. */
+  public RangeLocks openRanges(LockOptions options) {
+    return new RangeLocks(Waits.join(client.openRanges(settings(options, false))));
+  }
+
   /** Returns the election that uses the lock of this name, with the default options. */
   public Election election(String name) {
     return election(name, LockOptions.DEFAULT);
@@ -133,12 +138,16 @@ public final class Locks {
 
   private LockClaim claim(String name, LockOptions options, boolean detached, Duration wait) {
     LockLimits.checkName(name);
-    String owner = options.owner().isEmpty() ? ThisProcess.NAME : options.owner();
     return client.claim(
         name,
         options.value(),
-        new LockClient.Settings(owner, options.ttl().toNanos(), detached),
+        settings(options, detached),
         Math.max(0, TimeUnit.NANOSECONDS.convert(wait)));
+  }
+
+  private static LockClient.Settings settings(LockOptions options, boolean detached) {
+    String owner = options.owner().isEmpty() ? ThisProcess.NAME : options.owner();
+    return new LockClient.Settings(owner, options.ttl().toNanos(), detached);
   }
 
   private static long await(LockClaim claim) {

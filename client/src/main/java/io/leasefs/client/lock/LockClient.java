@@ -71,6 +71,22 @@ public final class LockClient {
     return claim;
   }
 
+  /** Opens a session for range locks, which is renewed until it is closed or lost. */
+  public CompletableFuture<RangeSession> openRanges(Settings settings) {
+    CompletableFuture<RangeSession> result = new CompletableFuture<>();
+    executor.execute(
+        () -> {
+          LockSession session = new LockSession(this, settings);
+          sessions.add(session);
+          Futures.onDone(
+              session.pin(),
+              id -> result.complete(new RangeSession(this, session, id)),
+              result::completeExceptionally);
+          session.open();
+        });
+    return result;
+  }
+
   /**
    * Reports the current holder and then each new one, until the result is completed. The result
    * fails if the client is closed or the master refuses the request.

@@ -35,7 +35,9 @@ final class LockSession {
   private final LockClient client;
   private final LockClient.Settings settings;
   private final NavigableMap<Long, LockClaim> claims = new TreeMap<>();
+  private final CompletableFuture<SessionId> opened = new CompletableFuture<>();
   private @Nullable SessionId id;
+  private boolean pinned;
   private Scheduler.@Nullable Cancellable expiryTimer;
   private long lastNumber;
   private int idleRenewals;
@@ -71,8 +73,18 @@ final class LockSession {
             claims.forEach((number, claim) -> claim.request(new ClaimId(answer.value(), number)));
             scheduleRenewal();
           }
+          opened.complete(answer.value());
         },
-        failure -> end().forEach(claim -> claim.fail(failure)));
+        failure -> {
+          end().forEach(claim -> claim.fail(failure));
+          opened.completeExceptionally(failure);
+        });
+  }
+
+  /** Keeps the session open although it has no claims. Completes with its id. */
+  CompletableFuture<SessionId> pin() {
+    pinned = true;
+    return opened;
   }
 
   /** Numbers the claim and sends it once the session is open. */
@@ -129,10 +141,10 @@ final class LockSession {
   }
 
   private CompletableFuture<?> closeAtMaster() {
-    SessionId opened = id;
-    return opened == null
+    SessionId known = id;
+    return known == null
         ? CompletableFuture.completedFuture(true)
-        : client.router.ask("close a lock session", master -> master.closeLockSession(opened));
+        : client.router.ask("close a lock session", master -> master.closeLockSession(known));
   }
 
   private void scheduleRenewal() {
@@ -142,7 +154,7 @@ final class LockSession {
   private void renew() {
     if (!isValid()) {
       expire();
-    } else if (claims.isEmpty() && ++idleRenewals > MAX_IDLE_RENEWALS) {
+    } else if (!pinned && claims.isEmpty() && ++idleRenewals > MAX_IDLE_RENEWALS) {
       Futures.ignore(close());
     } else {
       client.onDone(requestRenewal(), this::renewed, this::renewalFailed);
@@ -150,7 +162,7 @@ final class LockSession {
   }
 
   private CompletableFuture<Answer<List<Long>>> requestRenewal() {
-    SessionId opened = Objects.requireNonNull(id);
+    SessionId known = Objects.requireNonNull(id);
     return ask(
         "renew locks",
         SHORT_ATTEMPT,
@@ -159,7 +171,7 @@ final class LockSession {
             throw new LeaseFsException(
                 ErrorCode.UNKNOWN_SESSION, "it was not renewed within its TTL");
           }
-          return master.renewLockSession(opened);
+          return master.renewLockSession(known);
         });
   }
 

@@ -22,6 +22,7 @@ import io.leasefs.common.api.ChunkTokens.Request;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
+import io.leasefs.common.api.LockApi.RangeRequest;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MutationKind;
@@ -37,6 +38,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerId;
@@ -151,6 +153,11 @@ class OwnershipTest {
     withSessions("RenewLockSession", session -> master.renewLockSession(session));
     withSessions("CloseLockSession", session -> master.closeLockSession(session));
     withSessions("AcquireLock", session -> master.acquireLock(lock(session), 0));
+    LockRange range = new LockRange(1, 1, LockRange.Mode.SHARED, 0, 0);
+    withSessions(
+        "SetRangeLock",
+        session -> master.setRangeLock(new RangeRequest(new ClaimId(session, 9), "job", range)));
+    withSessions("TestRangeLock", session -> master.testRangeLock(session, "job", range, 0));
     withSessions("ReleaseLock", session -> master.releaseLock("job", new ClaimId(session, 1)));
     withSessions(
         "GetChunkToken",

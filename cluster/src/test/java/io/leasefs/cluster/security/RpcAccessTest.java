@@ -63,7 +63,7 @@ class RpcAccessTest {
       ua-m MasterService GetChunkToken SetOwner CheckAccess GetQuota ChangePath
       -a-m MasterService SetQuota
       ua-m LockService OpenLockSession RenewLockSession CloseLockSession AcquireLock ReleaseLock
-      ua-m LockService RevokeLock GetLock ListLocks
+      ua-m LockService RevokeLock GetLock ListLocks SetRangeLock TestRangeLock
       ua-m AdminService Status Nodes
       -a-m AdminService Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       -a-m AdminService DeleteQuarantined CacheHolders Rebalance MoveLease

@@ -2,6 +2,7 @@ package io.leasefs.common.api;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +25,9 @@ public interface LockApi {
    * @param queue whether to join the queue if the lock is held
    */
   record LockRequest(ClaimId claim, String name, String value, boolean queue) {}
+
+  /** A request to set a range lock. It takes a number of its session, like a claim. */
+  record RangeRequest(ClaimId claim, String name, LockRange range) {}
 
   /**
    * A held lock.
@@ -88,6 +92,20 @@ public interface LockApi {
 
   /** Returns held locks whose names sort after {@code after}; at most 1,000. */
   default CompletableFuture<List<LockStatus>> listLocks(String after, int limit) {
+    return unsupported();
+  }
+
+  /**
+   * Sets a range, or returns another owner's range that prevents it. Fails with STALE_VERSION if
+   * the request had no effect and must be repeated with a new number.
+   */
+  default CompletableFuture<Optional<LockRange>> setRangeLock(RangeRequest request) {
+    return unsupported();
+  }
+
+  /** Returns another owner's range that excludes this one, after waiting for there to be none. */
+  default CompletableFuture<Optional<LockRange>> testRangeLock(
+      SessionId session, String name, LockRange range, long waitNanos) {
     return unsupported();
   }
 

@@ -2,6 +2,7 @@ package io.leasefs.common.lease;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.LockRange;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
@@ -28,6 +29,12 @@ public final class LockLimits {
 
   public static void checkValue(String value) {
     checkText("value", value, MAX_VALUE_BYTES);
+  }
+
+  public static void checkRange(LockRange range) {
+    if (range.first() < 0 || range.last() < range.first()) {
+      throw invalid("cannot lock the range from " + range.first() + " to " + range.last());
+    }
   }
 
   public static void checkTtl(Duration ttl) {

@@ -3,9 +3,11 @@ package io.leasefs.master.lock;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.LockStatus;
+import io.leasefs.common.api.LockApi.RangeRequest;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LockLimits;
+import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.LockChange;
@@ -32,6 +34,8 @@ import java.util.stream.Stream;
 public final class LockManager {
   private static final int MAX_SESSIONS = 20_000;
   private static final int MAX_CLAIMS = 100_000;
+  private static final int MAX_RANGES = 100_000;
+  private static final int MAX_RANGES_PER_NAME = 4_096;
   private static final int MAX_BATCH = 256;
   private static final long BATCH_DELAY_NANOS = 20_000_000;
   private static final long MAX_WAIT_NANOS = 60_000_000_000L;
@@ -42,6 +46,7 @@ public final class LockManager {
   private final LockExpiry expiry;
   private final WaitingRequests<ClaimId, Long> acquirers = new WaitingRequests<>();
   private final WaitingRequests<String, Optional<LockStatus>> observers = new WaitingRequests<>();
+  private final WaitingRequests<String, Optional<LockRange>> rangeTests = new WaitingRequests<>();
   private final List<Pending> batch = new ArrayList<>();
   private long flushDeadline = Long.MAX_VALUE;
 
@@ -63,6 +68,7 @@ public final class LockManager {
     fail(batch, failure);
     acquirers.failAll(failure);
     observers.failAll(failure);
+    rangeTests.failAll(failure);
   }
 
   public void tick(long now) {
@@ -71,12 +77,15 @@ public final class LockManager {
     }
     acquirers.expire(now);
     observers.expire(now);
+    rangeTests.expire(now);
   }
 
   public long nextDeadline() {
     return Math.min(
         Math.min(flushDeadline, expiry.nextDeadline()),
-        Math.min(acquirers.nextDeadline(), observers.nextDeadline()));
+        Math.min(
+            acquirers.nextDeadline(),
+            Math.min(observers.nextDeadline(), rangeTests.nextDeadline())));
   }
 
   public void openSession(
@@ -206,6 +215,63 @@ public final class LockManager {
     whenCurrent(reply, () -> reply.complete(read(page)));
   }
 
+  /** A refused request is logged too, so that a delayed copy of it cannot take the lock later. */
+  public void setRange(RangeRequest request, CompletableFuture<Optional<LockRange>> reply) {
+    String name = request.name();
+    LockLimits.checkName(name);
+    LockLimits.checkRange(request.range());
+    if (read(locks -> locks.ranges().addsRange(name, request.claim().session(), request.range()))) {
+      requireRoom(read(locks -> locks.ranges().count()), MAX_RANGES, "range locks");
+      requireRoom(
+          read(locks -> locks.ranges().count(name)), MAX_RANGES_PER_NAME, "ranges of one name");
+    }
+    log(
+        new LockChange.SetRange(request),
+        reply,
+        () -> {
+          try {
+            reply.complete(read(locks -> conflictOf(locks, request)));
+          } catch (LeaseFsException failure) {
+            reply.completeExceptionally(failure);
+          }
+        });
+  }
+
+  public void testRange(
+      SessionId session,
+      String name,
+      LockRange range,
+      long waitNanos,
+      CompletableFuture<Optional<LockRange>> reply) {
+    LockLimits.checkName(name);
+    LockLimits.checkRange(range);
+    long deadline = deadline(waitNanos);
+    whenCurrent(
+        reply,
+        () ->
+            rangeTests.add(
+                name,
+                deadline,
+                () -> read(locks -> locks.ranges().conflict(name, session, range)),
+                conflict -> waitNanos <= 0 || conflict.isEmpty(),
+                reply));
+  }
+
+  /** The outcome of a range request that has been applied. */
+  private static Optional<LockRange> conflictOf(LockTable locks, RangeRequest request) {
+    SessionId session = request.claim().session();
+    if (locks.session(session).isEmpty()) {
+      throw ended(session);
+    }
+    Optional<LockRange> conflict =
+        locks.ranges().conflict(request.name(), session, request.range());
+    if (conflict.isEmpty() && !locks.ranges().isSet(request.name(), session, request.range())) {
+      throw new LeaseFsException(
+          ErrorCode.STALE_VERSION, "lock " + request.name() + ": the request had no effect");
+    }
+    return conflict;
+  }
+
   /** The outcome of a request that has been applied. */
   private static long tokenOf(LockTable locks, LockRequest request) {
     Optional<LockTable.Claim> claim = locks.claim(request.name(), request.claim());
@@ -293,6 +359,7 @@ public final class LockManager {
           wake(c.name());
           acquirers.wake(c.claim());
         }
+        case LockChange.SetRange c -> rangeTests.wake(c.request().name());
         case LockChange.EndSession c -> expiry.remove(c.session());
         case LockChange.Elapsed _ -> {}
       }
@@ -300,6 +367,7 @@ public final class LockManager {
     if (changes.stream().anyMatch(LockChange.EndSession.class::isInstance)) {
       acquirers.wakeAll();
       observers.wakeAll();
+      rangeTests.wakeAll();
     }
     requests.forEach(request -> request.onApplied().run());
     if (!batch.stream().allMatch(this::canWait)) {

@@ -2,6 +2,7 @@ package io.leasefs.master.log;
 
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
+import io.leasefs.common.api.LockApi.RangeRequest;
 import io.leasefs.common.model.SessionId;
 
 /** One step of {@link Operation.ChangeLocks}. A step that no longer applies is skipped. */
@@ -14,6 +15,9 @@ public sealed interface LockChange {
 
   /** Marks the holder's claim as revoked, or removes it if its session is detached. */
   record Revoke(String name, long token) implements LockChange {}
+
+  /** Sets a range lock, unless another owner's range excludes it. */
+  record SetRange(RangeRequest request) implements LockChange {}
 
   /** Removes a session that was closed or has expired, with its claims. */
   record EndSession(SessionId session) implements LockChange {}

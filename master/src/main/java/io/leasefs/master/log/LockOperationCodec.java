@@ -2,6 +2,7 @@ package io.leasefs.master.log;
 
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.codec.LockCodec;
+import io.leasefs.common.rpc.codec.RangeLockCodec;
 import io.leasefs.common.security.Identity;
 import io.leasefs.proto.v1.ChangeLocksProto;
 import io.leasefs.proto.v1.LockChangeProto;
@@ -31,6 +32,7 @@ final class LockOperationCodec {
       case LockChange.Acquire c -> to.setAcquire(LockCodec.toProto(c.request()));
       case LockChange.Release c -> to.setRelease(LockCodec.release(c.name(), c.claim()));
       case LockChange.Revoke c -> to.setRevoke(LockCodec.revoke(c.name(), c.token()));
+      case LockChange.SetRange c -> to.setSetRange(RangeLockCodec.toProto(c.request()));
       case LockChange.EndSession c -> to.setEndSession(c.session().value());
       case LockChange.Elapsed c ->
           to.setElapsed(
@@ -59,6 +61,7 @@ final class LockOperationCodec {
           new LockChange.Release(
               from.getRelease().getName(), LockCodec.toModel(from.getRelease().getClaim()));
       case REVOKE -> new LockChange.Revoke(from.getRevoke().getName(), from.getRevoke().getToken());
+      case SET_RANGE -> new LockChange.SetRange(RangeLockCodec.toModel(from.getSetRange()));
       case END_SESSION -> new LockChange.EndSession(new SessionId(from.getEndSession()));
       case ELAPSED ->
           new LockChange.Elapsed(

@@ -16,6 +16,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
@@ -434,6 +435,20 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Void> releaseLock(String name, ClaimId claim) {
     ownership.checkSession(claim.session());
     return loop.later((leader, reply) -> leader.locks().release(name, claim, reply));
+  }
+
+  @Override
+  public CompletableFuture<Optional<LockRange>> setRangeLock(RangeRequest request) {
+    ownership.checkSession(request.claim().session());
+    return loop.later((leader, reply) -> leader.locks().setRange(request, reply));
+  }
+
+  @Override
+  public CompletableFuture<Optional<LockRange>> testRangeLock(
+      SessionId session, String name, LockRange range, long waitNanos) {
+    ownership.checkSession(session);
+    return loop.later(
+        (leader, reply) -> leader.locks().testRange(session, name, range, waitNanos, reply));
   }
 
   @Override

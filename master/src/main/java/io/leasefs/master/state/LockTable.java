@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
+import io.leasefs.common.api.LockApi.RangeRequest;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.LockChange;
 import io.leasefs.master.log.Operation;
@@ -61,6 +62,7 @@ public final class LockTable {
   private final NavigableMap<SessionId, SessionState> sessions = new TreeMap<>();
   private final NavigableMap<String, SequencedMap<ClaimId, Claim>> queues = new TreeMap<>();
   private final IdentityTable identities;
+  private RangeLockTable ranges = new RangeLockTable();
   private int claimCount;
   private long grantCount;
   private long firstToken = Long.MAX_VALUE;
@@ -105,6 +107,10 @@ public final class LockTable {
     return queue == null ? 0 : queue.size() - 1;
   }
 
+  public RangeLockTable ranges() {
+    return ranges;
+  }
+
   public int sessionCount() {
     return sessions.size();
   }
@@ -145,6 +151,7 @@ public final class LockTable {
         case LockChange.Acquire c -> acquire(c.request(), changed);
         case LockChange.Release c -> release(c.claim(), changed);
         case LockChange.Revoke c -> revoke(c.name(), c.token(), changed);
+        case LockChange.SetRange c -> setRange(c.request());
         case LockChange.EndSession c -> endSession(c.session(), changed);
         case LockChange.Elapsed c -> setElapsed(c.session(), c.nanos());
       }
@@ -164,6 +171,7 @@ public final class LockTable {
     sessions.clear();
     queues.clear();
     claimCount = 0;
+    ranges = new RangeLockTable();
   }
 
   private void acquire(LockRequest request, List<String> changed) {
@@ -175,6 +183,14 @@ public final class LockTable {
     if (request.queue() || !queues.containsKey(request.name())) {
       add(new Claim(request.claim(), request.name(), request.value(), 0, 0));
       changed.add(request.name());
+    }
+  }
+
+  private void setRange(RangeRequest request) {
+    SessionState state = sessions.get(request.claim().session());
+    if (state != null && request.claim().number() > state.highestNumber) {
+      state.highestNumber = request.claim().number();
+      ranges.set(request.name(), request.claim().session(), request.range());
     }
   }
 
@@ -232,6 +248,7 @@ public final class LockTable {
       for (long number : List.copyOf(state.claimedNames.keySet())) {
         release(new ClaimId(id, number), changed);
       }
+      ranges.endSession(id);
       sessions.remove(id);
       identities.removeSession(id);
     }
@@ -258,6 +275,7 @@ public final class LockTable {
     snapshot.addList(
         queues.values().stream().flatMap(queue -> queue.values().stream()).toList(),
         LockTable::writeClaim);
+    ranges.capture(snapshot);
   }
 
   private void writeSessions(StateSink sink) {
@@ -300,6 +318,9 @@ public final class LockTable {
       ClaimId id = new ClaimId(new SessionId(source.number()), source.number());
       add(new Claim(id, source.text(), source.text(), source.number(), source.number()));
     }
+    if (source.format() >= 6) {
+      ranges.read(source);
+    }
   }
 
   void invariant() {
@@ -317,5 +338,6 @@ public final class LockTable {
     }
     int claimed = sessions.values().stream().mapToInt(state -> state.claimedNames.size()).sum();
     checkState(queued == claimCount && claimed == claimCount, "lock claims are miscounted");
+    ranges.invariant(sessions.keySet());
   }
 }

@@ -2,6 +2,7 @@ package io.leasefs.master.log;
 
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
+import io.leasefs.common.api.LockApi.RangeRequest;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
@@ -14,6 +15,7 @@ import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
+import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Quota;
@@ -700,6 +702,13 @@ public final class RandomOperations {
         : Arrays.stream(type.getPermittedSubclasses()).flatMap(sub -> kinds(sub).stream()).toList();
   }
 
+  private LockRange lockRange() {
+    long first = random.nextInt(8);
+    long last = random.nextBoolean() ? Long.MAX_VALUE : first + random.nextInt(4);
+    LockRange.Mode mode = List.of(LockRange.Mode.values()).get(random.nextInt(3));
+    return new LockRange(random.nextInt(3) - 1, random.nextInt(100), mode, first, last);
+  }
+
   private Operation lockOperation() {
     List<LockTable.Session> sessions = state.locks().sessions();
     if (sessions.size() < 2) {
@@ -712,7 +721,8 @@ public final class RandomOperations {
       ClaimId claim = new ClaimId(session, wall + random.nextInt(10));
       Optional<LockTable.Claim> holder = state.locks().holder(name);
       changes.add(
-          switch (random.nextInt(10)) {
+          switch (random.nextInt(13)) {
+            case 10, 11, 12 -> new LockChange.SetRange(new RangeRequest(claim, name, lockRange()));
             case 0 -> new LockChange.EndSession(session);
             case 1 -> new LockChange.Elapsed(session, random.nextInt(1_000));
             case 2 -> new LockChange.Revoke(name, holder.map(LockTable.Claim::token).orElse(0L));

@@ -1,10 +1,12 @@
 package io.leasefs.common.rpc.table;
 
 import io.leasefs.common.api.LockApi;
+import io.leasefs.common.model.LockRange;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.LockCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.common.rpc.codec.RangeLockCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
 import io.leasefs.proto.v1.AcquireLockRequest;
 import io.leasefs.proto.v1.AcquireLockResponse;
@@ -14,9 +16,11 @@ import io.leasefs.proto.v1.ListLocksResponse;
 import io.leasefs.proto.v1.LockServiceGrpc;
 import io.leasefs.proto.v1.LockSessionProto;
 import io.leasefs.proto.v1.OpenLockSessionRequest;
+import io.leasefs.proto.v1.RangeRequestProto;
 import io.leasefs.proto.v1.ReleaseLockRequest;
 import io.leasefs.proto.v1.RenewLockSessionResponse;
 import io.leasefs.proto.v1.RevokeLockRequest;
+import io.leasefs.proto.v1.TestRangeLockRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -115,6 +119,46 @@ public interface LockRpcs extends LockApi {
   @Override
   default CompletableFuture<Void> revokeLock(String name, long token) {
     return REVOKE.call(calls(), LockCodec.revoke(name, token));
+  }
+
+  Rpc<RangeRequestProto, Optional<LockRange>> SET_RANGE =
+      TABLE.add(
+          LockServiceGrpc.getSetRangeLockMethod(),
+          Access.CLIENTS,
+          (locks, request) -> locks.setRangeLock(RangeLockCodec.toModel(request)),
+          RangeLockCodec::toProto,
+          RangeLockCodec::toModel);
+
+  @Override
+  default CompletableFuture<Optional<LockRange>> setRangeLock(RangeRequest request) {
+    return SET_RANGE.call(calls(), RangeLockCodec.toProto(request));
+  }
+
+  Rpc<TestRangeLockRequest, Optional<LockRange>> TEST_RANGE =
+      TABLE.add(
+          LockServiceGrpc.getTestRangeLockMethod(),
+          Access.CLIENTS,
+          (locks, request) ->
+              locks.testRangeLock(
+                  new SessionId(request.getSession()),
+                  request.getName(),
+                  RangeLockCodec.toModel(request.getRange()),
+                  request.getWaitNanos()),
+          RangeLockCodec::toProto,
+          RangeLockCodec::toModel);
+
+  @Override
+  default CompletableFuture<Optional<LockRange>> testRangeLock(
+      SessionId session, String name, LockRange range, long waitNanos) {
+    return TEST_RANGE.call(
+        calls(),
+        TestRangeLockRequest.newBuilder()
+            .setSession(session.value())
+            .setName(name)
+            .setRange(RangeLockCodec.toProto(range))
+            .setWaitNanos(waitNanos)
+            .build(),
+        waitNanos);
   }
 
   Rpc<GetLockRequest, Optional<LockStatus>> GET =

@@ -1,0 +1,73 @@
+package io.leasefs.client.lock;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.LockApi.ClaimId;
+import io.leasefs.common.api.LockApi.RangeRequest;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.LockRange;
+import io.leasefs.common.model.SessionId;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A lock session that holds range locks. Thread-safe and non-blocking. */
+public final class RangeSession {
+  private final LockClient client;
+  private final LockSession session;
+  private final SessionId id;
+  private final AtomicLong numbers = new AtomicLong();
+
+  RangeSession(LockClient client, LockSession session, SessionId id) {
+    this.client = client;
+    this.session = session;
+    this.id = id;
+  }
+
+  /** Whether the session's locks are still held. */
+  public boolean isValid() {
+    return session.isValid();
+  }
+
+  /** Sets a range, or completes with a conflicting one. One call at a time for each owner. */
+  public CompletableFuture<Optional<LockRange>> set(String name, LockRange range) {
+    RangeRequest request =
+        new RangeRequest(new ClaimId(id, numbers.incrementAndGet()), name, range);
+    return client
+        .router
+        .ask("lock " + name, master -> master.setRangeLock(request))
+        .thenApply(this::whileValid)
+        .exceptionallyCompose(
+            thrown -> {
+              LeaseFsException failure = Futures.failureOf(thrown);
+              if (failure.code() == ErrorCode.STALE_VERSION) {
+                return set(name, range);
+              }
+              if (LockClient.isTransient(failure) || failure.code() == ErrorCode.UNKNOWN_SESSION) {
+                // Only ending the session makes it certain what is held.
+                client.executor.execute(() -> session.lose(String.valueOf(failure.getMessage())));
+              }
+              throw failure;
+            });
+  }
+
+  /** Completes with a conflicting range if there still is one after the wait. */
+  public CompletableFuture<Optional<LockRange>> conflict(
+      String name, LockRange range, long waitNanos) {
+    long wait = Math.min(waitNanos, LockClient.WAIT_NANOS);
+    return client.router.ask(
+        "lock " + name, wait, master -> master.testRangeLock(id, name, range, wait));
+  }
+
+  /** Releases all ranges. */
+  public void close() {
+    client.executor.execute(() -> Futures.ignore(session.close()));
+  }
+
+  private <T> T whileValid(T answer) {
+    if (!isValid()) {
+      throw new LeaseFsException(ErrorCode.UNKNOWN_SESSION, "the lock session has ended");
+    }
+    return answer;
+  }
+}
