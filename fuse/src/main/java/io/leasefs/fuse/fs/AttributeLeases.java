@@ -1,0 +1,52 @@
+package io.leasefs.fuse.fs;
+
+import io.leasefs.client.CacheLeases;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.fuse.kernel.KernelCache;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Lets the kernel cache attributes while they are leased, and invalidates them before the lease is
+ * given up. The kernel discards a reply that an invalidation has overtaken.
+ */
+final class AttributeLeases {
+  /** The kernel starts a timeout only when it handles the reply. */
+  private static final Duration MARGIN = Duration.ofMillis(200);
+
+  private final CacheLeases leases;
+  private final KernelCache kernel;
+
+  /** A subset of the client's cached paths. Guarded by this. */
+  private final Map<FilePath, Long> inodeByPath = new HashMap<>();
+
+  AttributeLeases(CacheLeases leases, KernelCache kernel) {
+    this.leases = leases;
+    this.kernel = kernel;
+    leases.whenDropped(this::invalidate);
+  }
+
+  /** Whether this status is still current. */
+  boolean isLeased(FileStatus status) {
+    return leases.remaining(status.path().text(), status).isPositive();
+  }
+
+  /** Returns how long the kernel may cache this status of an inode. */
+  synchronized Duration grant(Inode inode, FileStatus status) {
+    Duration valid = leases.remaining(status.path().text(), status).minus(MARGIN);
+    if (!inode.confirmed || !valid.isPositive()) {
+      return Duration.ZERO;
+    }
+    inodeByPath.put(status.path(), inode.number);
+    return valid;
+  }
+
+  private synchronized void invalidate(FilePath path) {
+    Long number = inodeByPath.remove(path);
+    if (number != null) {
+      kernel.invalidateAttributes(number);
+    }
+  }
+}

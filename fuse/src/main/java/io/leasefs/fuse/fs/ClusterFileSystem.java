@@ -1,0 +1,255 @@
+package io.leasefs.fuse.fs;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.security.Identity;
+import io.leasefs.fuse.kernel.Errno;
+import io.leasefs.fuse.kernel.FileLock;
+import io.leasefs.fuse.kernel.KernelCache;
+import io.leasefs.fuse.kernel.Operations;
+import io.leasefs.fuse.kernel.Stat;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+
+/** Serves a directory of a cluster to the kernel, by routing each request to its component. */
+public final class ClusterFileSystem implements Operations, AutoCloseable {
+  private final LeaseFs fs;
+  private final boolean secure;
+  private final InodeTable inodes;
+  private final Lookups lookups;
+  private final OpenFileTable openFiles;
+  private final InodeAttributes attributes;
+  private final DirectoryEntries entries;
+  private final ExtendedAttributes xattrs;
+  private final FileLocks locks;
+  private final Map<Long, DirectoryHandle> directories = new ConcurrentHashMap<>();
+  private final AtomicLong directoryNumbers = new AtomicLong();
+
+  /**
+   * @param fs a client with a metadata cache, which the caller closes after this
+   * @param identity the client's identity in secure mode
+   */
+  public ClusterFileSystem(
+      LeaseFs fs, FileStatus root, Optional<Identity> identity, KernelCache kernel) {
+    AttributeLeases leases = new AttributeLeases(fs.cacheLeases().orElseThrow(), kernel);
+    Owners owners = new Owners(fs, identity);
+    this.fs = fs;
+    this.secure = identity.isPresent();
+    this.inodes = new InodeTable(root);
+    this.lookups = new Lookups(fs, leases);
+    this.openFiles = new OpenFileTable(fs, lookups);
+    this.attributes = new InodeAttributes(fs, lookups, leases, openFiles, owners);
+    this.entries = new DirectoryEntries(fs, inodes, lookups, attributes, openFiles, owners);
+    this.xattrs = new ExtendedAttributes(fs, lookups);
+    this.locks = new FileLocks(fs, kernel);
+  }
+
+  @Override
+  public Errno errnoOf(Throwable failure) {
+    return Errors.errnoOf(failure);
+  }
+
+  @Override
+  public Stat lookUp(long parent, String name) {
+    return entries.lookUp(inodes.get(parent), name);
+  }
+
+  @Override
+  public void forget(long inode, long references) {
+    inodes.forget(inode, references);
+  }
+
+  @Override
+  public Stat getAttributes(long inode) {
+    return attributes.get(inodes.get(inode));
+  }
+
+  @Override
+  public Stat setAttributes(long inode, Changes changes) {
+    return attributes.set(inodes.get(inode), changes);
+  }
+
+  @Override
+  public void checkAccess(long inode, int access) {
+    if (secure && access != 0) {
+      fs.checkAccess(inodes.get(inode).address(), access);
+    }
+  }
+
+  @Override
+  public String readLink(long inode) {
+    FileStatus link = lookups.status(inodes.get(inode));
+    return link.details().linkTarget().orElseThrow(Errno.EINVAL::exception);
+  }
+
+  @Override
+  public Stat makeNode(Caller caller, long parent, String name, int mode, long device) {
+    return entries.makeNode(caller, inodes.get(parent), name, mode, device);
+  }
+
+  @Override
+  public Stat makeDirectory(Caller caller, long parent, String name, int mode) {
+    return entries.makeDirectory(caller, inodes.get(parent), name, mode);
+  }
+
+  @Override
+  public Stat makeSymlink(Caller caller, long parent, String name, String target) {
+    return entries.makeSymlink(caller, inodes.get(parent), name, target);
+  }
+
+  @Override
+  public void remove(long parent, String name) {
+    entries.remove(inodes.get(parent), name);
+  }
+
+  @Override
+  public void rename(long parent, String name, long newParent, String newName, boolean replace) {
+    entries.rename(inodes.get(parent), name, inodes.get(newParent), newName, replace);
+  }
+
+  @Override
+  public Created create(Caller caller, long parent, String name, int mode, OpenFlags flags) {
+    return entries.create(caller, inodes.get(parent), name, mode, isDirect(flags));
+  }
+
+  /** Pages are kept only if the content is the same as when they were read. */
+  @Override
+  public Opened open(long number, OpenFlags flags) {
+    checkAccess(number, (flags.read() ? FileMode.READ : 0) | (flags.write() ? FileMode.WRITE : 0));
+    Inode inode = inodes.get(number);
+    ContentStamp stamp = ContentStamp.of(lookups.status(inode));
+    boolean unchanged = stamp != null && stamp.equals(inode.pages);
+    FileHandle handle = openFiles.open(inode, stamp);
+    if (!unchanged) {
+      handle.file.invalidateReaders();
+    }
+    return new Opened(handle.number, unchanged, isDirect(flags));
+  }
+
+  /** The kernel would split an append at page boundaries, and cache it at the wrong offset. */
+  private static boolean isDirect(OpenFlags flags) {
+    return flags.append() && flags.write();
+  }
+
+  @Override
+  public void read(long handle, long offset, ByteBuffer target) {
+    openFiles.get(handle).read(offset, target);
+  }
+
+  @Override
+  public void write(long handle, long offset, ByteBuffer source) {
+    openFiles.get(handle).change(writes -> writes.write(offset, source));
+  }
+
+  @Override
+  public void append(long handle, ByteBuffer source) {
+    openFiles.get(handle).change(writes -> writes.append(source));
+  }
+
+  @Override
+  public void flush(long number, long lockOwner) {
+    FileHandle handle = openFiles.get(number);
+    try {
+      handle.flush();
+    } finally {
+      locks.unlock(handle, new HeldLocks.Owner(FileLock.Family.FCNTL, lockOwner));
+    }
+  }
+
+  @Override
+  public void sync(long handle) {
+    openFiles.get(handle).sync();
+  }
+
+  @Override
+  public void release(long number) {
+    FileHandle handle = openFiles.get(number);
+    try {
+      locks.release(handle);
+    } finally {
+      openFiles.release(handle);
+    }
+  }
+
+  @Override
+  public void allocate(long handle, long lengthBytes) {
+    openFiles.get(handle).change(writes -> writes.resize(lengthBytes, true));
+  }
+
+  @Override
+  public long copyRange(
+      long source, long sourceOffset, long target, long targetOffset, long bytes) {
+    throw Errno.EOPNOTSUPP.exception();
+  }
+
+  @Override
+  public long openDirectory(long inode) {
+    checkAccess(inode, FileMode.READ);
+    long number = directoryNumbers.incrementAndGet();
+    directories.put(number, new DirectoryHandle(fs, inodes, inodes.get(inode)));
+    return number;
+  }
+
+  @Override
+  public void readDirectory(long handle, long offset, Entries target) {
+    Objects.requireNonNull(directories.get(handle)).read(offset, target);
+  }
+
+  @Override
+  public void releaseDirectory(long handle) {
+    directories.remove(handle);
+  }
+
+  @Override
+  public Space space() {
+    return Capacity.of(fs, inodes.get(ROOT));
+  }
+
+  @Override
+  public byte[] getXattr(long inode, String name) {
+    return xattrs.get(inodes.get(inode), name);
+  }
+
+  @Override
+  public List<String> listXattrs(long inode) {
+    return xattrs.list(inodes.get(inode));
+  }
+
+  @Override
+  public void setXattr(long inode, String name, byte[] value, XattrMode mode) {
+    xattrs.set(inodes.get(inode), name, value, mode);
+  }
+
+  @Override
+  public void removeXattr(long inode, String name) {
+    xattrs.remove(inodes.get(inode), name);
+  }
+
+  @Override
+  public Optional<FileLock> testLock(long handle, FileLock lock) {
+    return locks.test(openFiles.get(handle), lock);
+  }
+
+  @Override
+  public void setLock(long handle, FileLock lock) {
+    locks.set(openFiles.get(handle), lock);
+  }
+
+  @Override
+  public void awaitLock(long handle, FileLock lock, BooleanSupplier interrupted) {
+    locks.await(openFiles.get(handle), lock, interrupted);
+  }
+
+  /** Flushes the files that are still open. Fails if bytes were lost. */
+  @Override
+  public void close() {
+    openFiles.close();
+  }
+}

@@ -1,0 +1,81 @@
+package io.leasefs.fuse.fs;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.fuse.kernel.Errno;
+import io.leasefs.fuse.kernel.ErrnoException;
+import java.io.IOException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Translates failures to error numbers, and logs those whose cause a number cannot convey. */
+final class Errors {
+  private static final Logger log = LoggerFactory.getLogger(Errors.class);
+
+  private Errors() {}
+
+  static Errno errnoOf(Throwable failure) {
+    if (failure instanceof ErrnoException known) {
+      return known.errno();
+    }
+    LeaseFsException cause = causeOf(failure);
+    if (cause == null) {
+      log.error("request failed", failure);
+      return Errno.EIO;
+    }
+    Errno errno =
+        switch (cause.reason()) {
+          case NO_SUCH_XATTR -> Errno.ENODATA;
+          case XATTRS_TOO_LARGE -> Errno.ENOSPC;
+          default -> errnoOf(cause.code());
+        };
+    if (errno == Errno.EIO || errno == Errno.ENOSPC || errno == Errno.EBUSY) {
+      log.warn("request failed errno={} code={}: {}", errno, cause.code(), cause.getMessage());
+    }
+    return errno;
+  }
+
+  /** Whether the client has failed with this code, directly or through an IOException. */
+  static boolean has(Throwable failure, ErrorCode code) {
+    LeaseFsException cause = causeOf(failure);
+    return cause != null && cause.code() == code;
+  }
+
+  /** Runs a call and reports one of its error codes with another number than usual. */
+  static <T> T mapping(ErrorCode code, Errno errno, Supplier<T> call) {
+    try {
+      return call.get();
+    } catch (LeaseFsException failure) {
+      throw failure.code() == code ? errno.exception() : failure;
+    }
+  }
+
+  private static @Nullable LeaseFsException causeOf(Throwable failure) {
+    Throwable cause = failure instanceof IOException ? failure.getCause() : failure;
+    return cause instanceof LeaseFsException known ? known : null;
+  }
+
+  /**
+   * NOT_FOUND means that something the kernel has just looked up is gone. After ESTALE the kernel
+   * looks up the path again, and finds its replacement or reports ENOENT.
+   */
+  private static Errno errnoOf(ErrorCode code) {
+    return switch (code) {
+      case NOT_FOUND -> Errno.ESTALE;
+      case ALREADY_EXISTS -> Errno.EEXIST;
+      case PERMISSION -> Errno.EACCES;
+      case INVALID_PATH -> Errno.ENAMETOOLONG;
+      case INVALID_ARGUMENT -> Errno.EINVAL;
+      case NOT_A_DIRECTORY -> Errno.ENOTDIR;
+      case IS_A_DIRECTORY -> Errno.EISDIR;
+      case NOT_EMPTY -> Errno.ENOTEMPTY;
+      case NO_SPACE, TOO_FEW_SERVERS -> Errno.ENOSPC;
+      case QUOTA_EXCEEDED -> Errno.EDQUOT;
+      case FILE_IN_USE -> Errno.EBUSY;
+      case LOG_SHORT -> Errno.EROFS;
+      default -> Errno.EIO;
+    };
+  }
+}

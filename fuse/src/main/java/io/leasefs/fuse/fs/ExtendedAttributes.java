@@ -1,0 +1,58 @@
+package io.leasefs.fuse.fs;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.Xattrs;
+import io.leasefs.fuse.kernel.Errno;
+import io.leasefs.fuse.kernel.Operations;
+import java.util.List;
+
+/**
+ * The extended attributes that programs see: those named {@code user.*}. Others are refused without
+ * a request, because the kernel asks for {@code security.capability} at every write.
+ */
+final class ExtendedAttributes {
+  private static final String PREFIX = "user.";
+
+  private final LeaseFs fs;
+  private final Lookups lookups;
+
+  ExtendedAttributes(LeaseFs fs, Lookups lookups) {
+    this.fs = fs;
+    this.lookups = lookups;
+  }
+
+  byte[] get(Inode inode, String name) {
+    check(name);
+    return of(inode).get(name).orElseThrow(Errno.ENODATA::exception);
+  }
+
+  List<String> list(Inode inode) {
+    return of(inode).names().stream().filter(name -> name.startsWith(PREFIX)).toList();
+  }
+
+  void set(Inode inode, String name, byte[] value, Operations.XattrMode mode) {
+    check(name);
+    fs.setXattr(
+        inode.address(),
+        name,
+        value,
+        mode != Operations.XattrMode.REPLACE,
+        mode != Operations.XattrMode.CREATE);
+  }
+
+  void remove(Inode inode, String name) {
+    check(name);
+    fs.removeXattr(inode.address(), name);
+  }
+
+  private Xattrs of(Inode inode) {
+    return lookups.status(inode).details().xattrs();
+  }
+
+  private static void check(String name) {
+    if (!name.startsWith(PREFIX)) {
+      throw Errno.EOPNOTSUPP.exception();
+    }
+    Inode.requireUtf8(name);
+  }
+}

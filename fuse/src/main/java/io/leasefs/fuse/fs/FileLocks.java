@@ -1,0 +1,154 @@
+package io.leasefs.fuse.fs;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LockOptions;
+import io.leasefs.client.RangeLocks;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.LockRange;
+import io.leasefs.fuse.kernel.Errno;
+import io.leasefs.fuse.kernel.FileLock;
+import io.leasefs.fuse.kernel.KernelCache;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps {@code fcntl} and {@code flock} locks at the master. Buffered bytes are flushed before a
+ * lock changes, and cached bytes are discarded after one is granted, so a holder sees all that
+ * earlier holders wrote.
+ */
+final class FileLocks {
+  /** How often a waiter checks whether it has been interrupted. */
+  private static final Duration POLL = Duration.ofMillis(250);
+
+  /** The kernel releases a {@code flock} only after {@code close} has returned. */
+  private static final Duration RELEASE_DELAY = Duration.ofMillis(100);
+
+  private final LeaseFs fs;
+  private final KernelCache kernel;
+  private @Nullable RangeLocks session;
+
+  FileLocks(LeaseFs fs, KernelCache kernel) {
+    this.fs = fs;
+    this.kernel = kernel;
+  }
+
+  Optional<FileLock> test(FileHandle handle, FileLock lock) {
+    return conflict(handle, lock, Duration.ZERO)
+        .map(
+            held ->
+                new FileLock(
+                    lock.family(),
+                    held.owner(),
+                    FileLock.Type.valueOf(held.mode().name()),
+                    held.first(),
+                    held.last(),
+                    held.process()));
+  }
+
+  void set(FileHandle handle, FileLock lock) {
+    boolean granted =
+        trySet(handle, lock)
+            || (lock.family() == FileLock.Family.FLOCK
+                && conflict(handle, lock, RELEASE_DELAY).isEmpty()
+                && trySet(handle, lock));
+    if (!granted) {
+      throw Errno.EAGAIN.exception();
+    }
+  }
+
+  void await(FileHandle handle, FileLock lock, BooleanSupplier interrupted) {
+    while (!trySet(handle, lock)) {
+      if (lock.family() == FileLock.Family.FLOCK) {
+        // As on Linux, a conversion gives up the old lock, so two of them cannot deadlock.
+        unlock(handle, new HeldLocks.Owner(lock.family(), lock.owner()));
+      }
+      do {
+        if (interrupted.getAsBoolean()) {
+          throw Errno.EINTR.exception();
+        }
+      } while (conflict(handle, lock, POLL).isPresent());
+    }
+  }
+
+  /** Removes all locks of one owner. */
+  void unlock(FileHandle handle, HeldLocks.Owner owner) {
+    trySet(
+        handle,
+        new FileLock(owner.family(), owner.id(), FileLock.Type.UNLOCKED, 0, Long.MAX_VALUE, 0));
+  }
+
+  /** Removes the locks that belong to an open file. */
+  void release(FileHandle handle) {
+    handle.file.locks.byOwner.forEach(
+        (owner, holding) -> {
+          if (holding.handle() == handle.number) {
+            unlock(handle, owner);
+          }
+        });
+  }
+
+  private boolean trySet(FileHandle handle, FileLock lock) {
+    OpenFile file = handle.file;
+    HeldLocks.Owner owner = new HeldLocks.Owner(lock.family(), lock.owner());
+    boolean unlocks = lock.type() == FileLock.Type.UNLOCKED;
+    if (unlocks && !file.locks.byOwner.containsKey(owner)) {
+      return true;
+    }
+    file.runRecordingFailure(FileWrites::share);
+    synchronized (file.locks) {
+      HeldLocks.Holding held = file.locks.byOwner.get(owner);
+      RangeLocks locks = held == null ? session() : held.session();
+      LockRange range = rangeOf(lock);
+      if (call(locks, unlocks, () -> locks.trySet(nameOf(handle, lock), range)).isPresent()) {
+        return false;
+      }
+      List<LockRange> ranges = range.applyTo(held == null ? List.of() : held.ranges());
+      file.locks.byOwner.compute(
+          owner,
+          (_, _) -> ranges.isEmpty() ? null : new HeldLocks.Holding(locks, handle.number, ranges));
+    }
+    if (!unlocks) {
+      file.invalidateReaders();
+      kernel.invalidateContent(file.inode.number);
+    }
+    return true;
+  }
+
+  private Optional<LockRange> conflict(FileHandle handle, FileLock lock, Duration wait) {
+    RangeLocks locks = session();
+    return call(locks, false, () -> locks.conflict(nameOf(handle, lock), rangeOf(lock), wait));
+  }
+
+  /** Unlocking needs no request once the session has ended. */
+  private static Optional<LockRange> call(
+      RangeLocks locks, boolean unlocks, Supplier<Optional<LockRange>> request) {
+    if (locks.isValid()) {
+      return Errors.mapping(ErrorCode.NO_SPACE, Errno.ENOLCK, request);
+    }
+    if (unlocks) {
+      return Optional.empty();
+    }
+    throw Errno.EIO.exception();
+  }
+
+  private synchronized RangeLocks session() {
+    if (session == null || !session.isValid()) {
+      session = fs.locks().openRanges(LockOptions.DEFAULT);
+    }
+    return session;
+  }
+
+  private static String nameOf(FileHandle handle, FileLock lock) {
+    return lock.family().name().toLowerCase(Locale.ROOT) + ":" + handle.file.inode.id;
+  }
+
+  private static LockRange rangeOf(FileLock lock) {
+    LockRange.Mode mode = LockRange.Mode.valueOf(lock.type().name());
+    return new LockRange(lock.owner(), lock.pid(), mode, lock.first(), lock.last());
+  }
+}

@@ -1,0 +1,76 @@
+package io.leasefs.fuse.fs;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.fuse.kernel.Errno;
+import io.leasefs.fuse.kernel.Operations;
+import org.jspecify.annotations.Nullable;
+
+/** A file or directory that the kernel knows by number. */
+final class Inode {
+  final long number;
+  final FileId id;
+
+  /** The kernel's references. Guarded by {@link InodeTable}. */
+  long references;
+
+  /** Where it was last seen. Another client may have moved it since. */
+  volatile FilePath path;
+
+  /** The number of the directory in which it was last seen. */
+  volatile long parentNumber = Operations.ROOT;
+
+  /** Whether the kernel has asked for it by number, and so can be told to invalidate it. */
+  volatile boolean confirmed;
+
+  /** Whether this mount has removed its name while it was open. */
+  volatile boolean unlinked;
+
+  /** The content to which the kernel's cached pages belong; null if that is unknown. */
+  volatile @Nullable ContentStamp pages;
+
+  Inode(long number, FileStatus status) {
+    this.number = number;
+    this.id = status.id();
+    this.path = status.path();
+  }
+
+  /** Returns a path that names this inode wherever it is. */
+  String address() {
+    return FilePath.ofId(id).text();
+  }
+
+  /** Returns a path that names an entry of this directory wherever the directory is. */
+  String addressOf(String name) {
+    return FilePath.ofId(id).child(checked(name)).text();
+  }
+
+  /** Records where a lookup or a change has found this inode. */
+  void seenIn(Inode directory, FileStatus status) {
+    path = status.path();
+    parentNumber = directory.number;
+    unlinked = false;
+  }
+
+  /** Fails if decoding has replaced some of the kernel's bytes. */
+  static void requireUtf8(String text) {
+    if (text.indexOf('\uFFFD') >= 0) {
+      throw Errno.EILSEQ.exception();
+    }
+  }
+
+  /** Returns the name if the cluster can store it. */
+  private static String checked(String name) {
+    requireUtf8(name);
+    if (name.getBytes(UTF_8).length > FilePath.MAX_NAME_BYTES) {
+      throw Errno.ENAMETOOLONG.exception();
+    }
+    if (name.startsWith(FilePath.HIDDEN_PREFIX)) {
+      throw Errno.EINVAL.exception();
+    }
+    return name;
+  }
+}

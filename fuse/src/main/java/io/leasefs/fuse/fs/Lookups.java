@@ -1,0 +1,75 @@
+package io.leasefs.fuse.fs;
+
+import io.leasefs.client.FileReader;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.fuse.kernel.Errno;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Finds the current status of inodes. Cache leases are on paths, so it tries an inode's last known
+ * path first, and asks by id if that no longer names the inode.
+ */
+final class Lookups {
+  private final LeaseFs fs;
+  private final AttributeLeases leases;
+
+  Lookups(LeaseFs fs, AttributeLeases leases) {
+    this.fs = fs;
+    this.leases = leases;
+  }
+
+  FileStatus status(Inode inode) {
+    Optional<FileStatus> atPath = inode.unlinked ? Optional.empty() : atPath(inode);
+    if (atPath.isPresent()) {
+      return atPath.get();
+    }
+    FileStatus status = fs.find(inode.address()).orElseThrow(Errno.ESTALE::exception);
+    inode.path = status.path();
+    return status;
+  }
+
+  /** Returns an entry of a directory. An answer by path counts only while the path is leased. */
+  Optional<FileStatus> entry(Inode directory, String name) {
+    String address = directory.addressOf(name);
+    FileStatus parent = status(directory);
+    if (leases.isLeased(parent)) {
+      Optional<FileStatus> found = fs.find(parent.path().child(name).text());
+      if (leases.isLeased(parent)) {
+        return found;
+      }
+    }
+    return fs.find(address);
+  }
+
+  /** Opens a reader, without a request to the master if the file is leased. */
+  FileReader reader(Inode inode) {
+    FileStatus status = status(inode);
+    if (leases.isLeased(status)) {
+      Optional<FileReader> reader = ifPresent(() -> fs.open(status.path().text()));
+      if (reader.isPresent() && reader.get().file().equals(inode.id)) {
+        return reader.get();
+      }
+      reader.ifPresent(FileReader::close);
+    }
+    return fs.open(inode.address());
+  }
+
+  private Optional<FileStatus> atPath(Inode inode) {
+    return ifPresent(() -> fs.stat(inode.path.text())).filter(found -> found.id().equals(inode.id));
+  }
+
+  /** Returns empty for every failure that a concurrent rename can cause. */
+  private static <T> Optional<T> ifPresent(Supplier<T> byPath) {
+    try {
+      return Optional.of(byPath.get());
+    } catch (LeaseFsException failure) {
+      return switch (failure.code()) {
+        case NOT_FOUND, NOT_A_DIRECTORY, IS_A_DIRECTORY, PERMISSION -> Optional.empty();
+        default -> throw failure;
+      };
+    }
+  }
+}

@@ -1,0 +1,312 @@
+package io.leasefs.fuse.kernel;
+
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Builds libfuse's table of callbacks, each of which decodes a request and calls the file system.
+ */
+final class Dispatcher {
+  /** The size of {@code struct fuse_lowlevel_ops} up to {@code copy_file_range}. */
+  static final long TABLE_BYTES = 43L * Long.BYTES;
+
+  /** The largest read or write. It is also the largest record, so an append is never split. */
+  private static final int MAX_IO_BYTES = 1 << 20;
+
+  private static final int MAX_LOCK_WAITERS = 500;
+
+  private static final int CONNECTION_MAX_WRITE = 8;
+  private static final int CONNECTION_CAPABLE = 20;
+  private static final int CONNECTION_WANT = 24;
+  private static final int CONNECTION_TIME_GRANULARITY = 36;
+  private static final int CAP_POSIX_LOCKS = 1 << 1;
+  private static final int CAP_FLOCK_LOCKS = 1 << 10;
+  private static final int CAP_PARALLEL_DIROPS = 1 << 18;
+
+  private static final int RENAME_NOREPLACE = 1;
+  private static final int XATTR_CREATE = 1;
+  private static final int XATTR_REPLACE = 2;
+  private static final int LOCK_SH = 1;
+  private static final int LOCK_EX = 2;
+  private static final int LOCK_NB = 4;
+
+  private static final ThreadLocal<MemorySegment> REPLY_BUFFER =
+      ThreadLocal.withInitial(() -> Arena.global().allocate(MAX_IO_BYTES, 4096));
+
+  private interface Handler {
+    void handle(Request request);
+  }
+
+  private final Libfuse fuse;
+  private final Operations fs;
+  private final MemorySegment table = Arena.global().allocate(TABLE_BYTES, Long.BYTES);
+  private final Semaphore lockWaiters = new Semaphore(MAX_LOCK_WAITERS);
+
+  private Dispatcher(Libfuse fuse, Operations fs) {
+    this.fuse = fuse;
+    this.fs = fs;
+  }
+
+  /** Returns the address of a {@code struct fuse_lowlevel_ops} that serves this file system. */
+  static long tableOf(Libfuse fuse, Operations fs) {
+    Dispatcher dispatcher = new Dispatcher(fuse, fs);
+    dispatcher.table.setAtIndex(
+        JAVA_LONG, 0, NativeFunction.pointerTo(arguments -> negotiate(arguments[1]), 2));
+    dispatcher.addNames();
+    dispatcher.addAttributes();
+    dispatcher.addFiles();
+    dispatcher.addLocks();
+    return dispatcher.table.address();
+  }
+
+  /**
+   * Replaces libfuse's default capabilities. Without asynchronous reads, read-ahead arrives in
+   * order. The kernel keeps the tasks of truncating at open and of clearing setuid bits.
+   */
+  private static void negotiate(long connection) {
+    int capable = NativeMemory.getInt(connection + CONNECTION_CAPABLE);
+    NativeMemory.putInt(
+        connection + CONNECTION_WANT,
+        capable & (CAP_POSIX_LOCKS | CAP_FLOCK_LOCKS | CAP_PARALLEL_DIROPS));
+    NativeMemory.putInt(connection + CONNECTION_MAX_WRITE, MAX_IO_BYTES);
+    NativeMemory.putInt(connection + CONNECTION_TIME_GRANULARITY, 1_000_000);
+  }
+
+  private void addNames() {
+    add(Slot.LOOKUP, r -> entry(r, fs.lookUp(r.inode(), r.textAt(2))));
+    add(Slot.FORGET, this::forget);
+    add(Slot.READLINK, r -> r.replyBytes(fs.readLink(r.inode()).getBytes(UTF_8)));
+    add(
+        Slot.MKNOD,
+        r -> entry(r, fs.makeNode(r.caller(), r.inode(), r.textAt(2), r.intAt(3), r.longAt(4))));
+    add(Slot.MKDIR, r -> entry(r, fs.makeDirectory(r.caller(), r.inode(), r.textAt(2), mode(r))));
+    add(
+        Slot.SYMLINK,
+        r -> entry(r, fs.makeSymlink(r.caller(), r.longAt(2), r.textAt(3), r.textAt(1))));
+    addAction(Slot.UNLINK, r -> fs.remove(r.inode(), r.textAt(2)));
+    addAction(Slot.RMDIR, r -> fs.remove(r.inode(), r.textAt(2)));
+    addAction(Slot.RENAME, this::rename);
+    add(Slot.LINK, r -> r.fail(Errno.EPERM));
+    add(Slot.OPENDIR, this::openDirectory);
+    add(Slot.READDIR, this::readDirectory);
+    addAction(Slot.RELEASEDIR, r -> fs.releaseDirectory(r.handleAt(2)));
+    // The master has synced every change of a directory before it replies.
+    add(Slot.FSYNCDIR, Request::succeed);
+  }
+
+  private void addAttributes() {
+    add(Slot.GETATTR, r -> r.replyAttributes(fs.getAttributes(r.inode())));
+    add(
+        Slot.SETATTR,
+        r ->
+            r.replyAttributes(
+                fs.setAttributes(r.inode(), Structs.getChanges(r.longAt(2), r.intAt(3)))));
+    addAction(Slot.ACCESS, r -> fs.checkAccess(r.inode(), r.intAt(2)));
+    add(Slot.STATFS, r -> r.replySpace(fs.space()));
+    addAction(Slot.SETXATTR, this::setXattr);
+    add(Slot.GETXATTR, r -> r.replyXattr(fs.getXattr(r.inode(), r.textAt(2)), r.longAt(3)));
+    add(Slot.LISTXATTR, this::listXattrs);
+    addAction(Slot.REMOVEXATTR, r -> fs.removeXattr(r.inode(), r.textAt(2)));
+  }
+
+  private void addFiles() {
+    add(Slot.CREATE, this::create);
+    add(Slot.OPEN, this::open);
+    add(Slot.READ, this::read);
+    add(Slot.WRITE, this::write);
+    addAction(Slot.FLUSH, r -> fs.flush(r.handleAt(2), Structs.getLockOwner(r.longAt(2))));
+    addAction(Slot.FSYNC, r -> fs.sync(r.handleAt(3)));
+    addAction(Slot.RELEASE, r -> fs.release(r.handleAt(2)));
+    addAction(Slot.FALLOCATE, this::allocate);
+    add(
+        Slot.COPY_FILE_RANGE,
+        r ->
+            r.replyWritten(
+                fs.copyRange(r.handleAt(3), r.longAt(2), r.handleAt(6), r.longAt(5), r.longAt(7))));
+  }
+
+  private void addLocks() {
+    add(Slot.GETLK, r -> r.replyConflict(fs.testLock(r.handleAt(2), rangeLock(r))));
+    add(Slot.SETLK, r -> lock(r, rangeLock(r), r.intAt(4) != 0));
+    add(Slot.FLOCK, r -> lock(r, wholeFileLock(r), (r.intAt(3) & LOCK_NB) == 0));
+  }
+
+  private void add(Slot slot, Handler handler) {
+    NativeFunction.Callback callback = arguments -> serve(new Request(fuse, arguments), handler);
+    table.setAtIndex(JAVA_LONG, slot.index, NativeFunction.pointerTo(callback, slot.arity));
+  }
+
+  /** Adds a request whose reply is only success or an error. */
+  private void addAction(Slot slot, Handler action) {
+    add(
+        slot,
+        request -> {
+          action.handle(request);
+          request.succeed();
+        });
+  }
+
+  /** A handler replies last, so one that throws has not replied. */
+  private void serve(Request request, Handler handler) {
+    try {
+      handler.handle(request);
+    } catch (Throwable failure) {
+      request.fail(fs.errnoOf(failure));
+    }
+  }
+
+  private static int mode(Request request) {
+    return request.intAt(3) & Stat.PERMISSION_MASK;
+  }
+
+  private void entry(Request request, Stat stat) {
+    if (!request.replyEntry(stat)) {
+      fs.forget(stat.inode(), 1);
+    }
+  }
+
+  private void forget(Request request) {
+    fs.forget(request.inode(), request.longAt(2));
+    request.replyNothing();
+  }
+
+  private void rename(Request request) {
+    int flags = request.intAt(5);
+    if ((flags & ~RENAME_NOREPLACE) != 0) {
+      throw Errno.EINVAL.exception();
+    }
+    fs.rename(request.inode(), request.textAt(2), request.longAt(3), request.textAt(4), flags == 0);
+  }
+
+  private void openDirectory(Request request) {
+    long handle = fs.openDirectory(request.inode());
+    if (!request.replyOpened(new Operations.Opened(handle, false, false), request.longAt(2))) {
+      fs.releaseDirectory(handle);
+    }
+  }
+
+  private void readDirectory(Request request) {
+    request.replyEntries(
+        REPLY_BUFFER.get().asSlice(0, Math.min(MAX_IO_BYTES, request.longAt(2))),
+        entries -> fs.readDirectory(request.handleAt(4), request.longAt(3), entries));
+  }
+
+  private void setXattr(Request request) {
+    Operations.XattrMode mode =
+        switch (request.intAt(5)) {
+          case 0 -> Operations.XattrMode.ANY;
+          case XATTR_CREATE -> Operations.XattrMode.CREATE;
+          case XATTR_REPLACE -> Operations.XattrMode.REPLACE;
+          default -> throw Errno.EINVAL.exception();
+        };
+    byte[] value = request.bytesAt(3).toArray(ValueLayout.JAVA_BYTE);
+    fs.setXattr(request.inode(), request.textAt(2), value, mode);
+  }
+
+  private void listXattrs(Request request) {
+    StringBuilder names = new StringBuilder();
+    fs.listXattrs(request.inode()).forEach(name -> names.append(name).append('\0'));
+    request.replyXattr(names.toString().getBytes(UTF_8), request.longAt(2));
+  }
+
+  private void create(Request request) {
+    long file = request.longAt(4);
+    Operations.Created created =
+        fs.create(
+            request.caller(),
+            request.inode(),
+            request.textAt(2),
+            mode(request),
+            Structs.getFlags(file));
+    if (!request.replyCreated(created, file)) {
+      abandon(created.opened());
+      fs.forget(created.stat().inode(), 1);
+    }
+  }
+
+  private void open(Request request) {
+    long file = request.longAt(2);
+    Operations.Opened opened = fs.open(request.inode(), Structs.getFlags(file));
+    if (!request.replyOpened(opened, file)) {
+      abandon(opened);
+    }
+  }
+
+  /** The request is gone, so a failure can only be logged. */
+  private void abandon(Operations.Opened opened) {
+    try {
+      fs.release(opened.handle());
+    } catch (RuntimeException failure) {
+      var _ = fs.errnoOf(failure);
+    }
+  }
+
+  private void read(Request request) {
+    MemorySegment buffer = REPLY_BUFFER.get().asSlice(0, request.longAt(2));
+    ByteBuffer target = buffer.asByteBuffer();
+    fs.read(request.handleAt(4), request.longAt(3), target);
+    request.replyBytes(buffer, target.position());
+  }
+
+  /** The pages of a mapping arrive without flags, so they are never appended. */
+  private void write(Request request) {
+    ByteBuffer source = request.bytesAt(2).asByteBuffer();
+    if (Structs.getFlags(request.longAt(5)).append()) {
+      fs.append(request.handleAt(5), source);
+    } else {
+      fs.write(request.handleAt(5), request.longAt(4), source);
+    }
+    request.replyWritten(request.longAt(3));
+  }
+
+  private void allocate(Request request) {
+    if (request.intAt(2) != 0) {
+      throw Errno.EOPNOTSUPP.exception();
+    }
+    fs.allocate(request.handleAt(5), request.longAt(3) + request.longAt(4));
+  }
+
+  private static FileLock rangeLock(Request request) {
+    return Structs.getLock(request.longAt(3), Structs.getLockOwner(request.longAt(2)));
+  }
+
+  private static FileLock wholeFileLock(Request request) {
+    FileLock.Type type =
+        switch (request.intAt(3) & ~LOCK_NB) {
+          case LOCK_SH -> FileLock.Type.SHARED;
+          case LOCK_EX -> FileLock.Type.EXCLUSIVE;
+          default -> FileLock.Type.UNLOCKED;
+        };
+    long owner = Structs.getLockOwner(request.longAt(2));
+    return new FileLock(FileLock.Family.FLOCK, owner, type, 0, Long.MAX_VALUE, 0);
+  }
+
+  /** A waiter gets its own thread, so that waiters cannot keep the holder from being served. */
+  private void lock(Request request, FileLock lock, boolean wait) {
+    long handle = request.handleAt(2);
+    if (!wait || lock.type() == FileLock.Type.UNLOCKED) {
+      fs.setLock(handle, lock);
+      request.succeed();
+      return;
+    }
+    if (!lockWaiters.tryAcquire()) {
+      throw Errno.ENOLCK.exception();
+    }
+    Handler waiter =
+        _ -> {
+          try {
+            fs.awaitLock(handle, lock, request::isInterrupted);
+          } finally {
+            lockWaiters.release();
+          }
+          request.succeed();
+        };
+    Thread.ofPlatform().daemon().name("fuse-lock").start(() -> serve(request, waiter));
+  }
+}

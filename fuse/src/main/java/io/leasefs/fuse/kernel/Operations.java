@@ -1,0 +1,140 @@
+package io.leasefs.fuse.kernel;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The requests of the kernel, as Java calls. They arrive on many threads at once and may block. A
+ * buffer is valid only during its call. Any exception fails the request with {@link #errnoOf}.
+ */
+public interface Operations {
+  /** The inode number of the mount's root. */
+  long ROOT = 1;
+
+  /** The user and group of the process that creates a file. */
+  record Caller(int uid, int gid) {}
+
+  /** The attributes to set. {@code touch} sets the modification time to the present. */
+  record Changes(
+      OptionalInt mode,
+      OptionalInt uid,
+      OptionalInt gid,
+      OptionalLong lengthBytes,
+      OptionalLong modifiedMillis,
+      boolean touch) {}
+
+  /** The flags with which a file is opened. */
+  record OpenFlags(boolean read, boolean write, boolean append) {}
+
+  /**
+   * An open file.
+   *
+   * @param keepPages whether the pages that the kernel has cached are still current
+   * @param direct whether reads and writes bypass the kernel's page cache
+   */
+  record Opened(long handle, boolean keepPages, boolean direct) {}
+
+  /** A new file, which is open. */
+  record Created(Stat stat, Opened opened) {}
+
+  /** The size of the file system. */
+  record Space(long totalBytes, long freeBytes, long totalFiles, long freeFiles) {}
+
+  /** Whether an extended attribute must be new, must exist, or may be either. */
+  enum XattrMode {
+    ANY,
+    CREATE,
+    REPLACE
+  }
+
+  /** Receives directory entries. */
+  interface Entries {
+    /** Returns false, and adds nothing, if the reply is full. */
+    boolean add(String name, long inode, int type, long nextOffset);
+  }
+
+  /** Returns the error with which a failure is reported. */
+  Errno errnoOf(Throwable failure);
+
+  /** Like every call that returns a new name's attributes, adds one reference to the inode. */
+  Stat lookUp(long parent, String name);
+
+  /** Drops references to an inode. */
+  void forget(long inode, long references);
+
+  Stat getAttributes(long inode);
+
+  Stat setAttributes(long inode, Changes changes);
+
+  /** Fails unless the access, a sum of 4, 2 and 1, is allowed. */
+  void checkAccess(long inode, int access);
+
+  String readLink(long inode);
+
+  Stat makeNode(Caller caller, long parent, String name, int mode, long device);
+
+  Stat makeDirectory(Caller caller, long parent, String name, int mode);
+
+  Stat makeSymlink(Caller caller, long parent, String name, String target);
+
+  /** Removes a file or an empty directory; the kernel has checked which it is. */
+  void remove(long parent, String name);
+
+  void rename(long parent, String name, long newParent, String newName, boolean replace);
+
+  Created create(Caller caller, long parent, String name, int mode, OpenFlags flags);
+
+  Opened open(long inode, OpenFlags flags);
+
+  /** Fills the buffer, unless the file ends first. */
+  void read(long handle, long offset, ByteBuffer target);
+
+  void write(long handle, long offset, ByteBuffer source);
+
+  /** Writes at the end of the file, in one piece. */
+  void append(long handle, ByteBuffer source);
+
+  /** Called for each {@code close} of a descriptor, whose result it decides. */
+  void flush(long handle, long lockOwner);
+
+  void sync(long handle);
+
+  /** Called some time after the last descriptor and mapping of an open file are gone. */
+  void release(long handle);
+
+  /** Makes a file at least this long. */
+  void allocate(long handle, long lengthBytes);
+
+  /** Returns the number of bytes copied. After EOPNOTSUPP the kernel copies them itself. */
+  long copyRange(long source, long sourceOffset, long target, long targetOffset, long bytes);
+
+  long openDirectory(long inode);
+
+  /** Adds entries, from an offset that is 0 or that an earlier entry gave. */
+  void readDirectory(long handle, long offset, Entries entries);
+
+  void releaseDirectory(long handle);
+
+  Space space();
+
+  byte[] getXattr(long inode, String name);
+
+  List<String> listXattrs(long inode);
+
+  void setXattr(long inode, String name, byte[] value, XattrMode mode);
+
+  void removeXattr(long inode, String name);
+
+  /** Returns a lock of another owner that conflicts with this one. */
+  Optional<FileLock> testLock(long handle, FileLock lock);
+
+  /** Sets or removes a lock, or fails with EAGAIN. */
+  void setLock(long handle, FileLock lock);
+
+  /** Waits for a lock, or fails with EINTR once the caller has been interrupted. */
+  void awaitLock(long handle, FileLock lock, BooleanSupplier interrupted);
+}

@@ -1,0 +1,157 @@
+package io.leasefs.fuse.kernel;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.LongUnaryOperator;
+
+/** One call from libfuse: its arguments, by position, and the means to answer it exactly once. */
+final class Request {
+  private final Libfuse fuse;
+  private final long[] arguments;
+  private final long id;
+
+  Request(Libfuse fuse, long[] arguments) {
+    this.fuse = fuse;
+    this.arguments = arguments;
+    this.id = arguments[0];
+  }
+
+  /** The inode or parent directory, which every request names first. */
+  long inode() {
+    return arguments[1];
+  }
+
+  long longAt(int position) {
+    return arguments[position];
+  }
+
+  int intAt(int position) {
+    return (int) arguments[position];
+  }
+
+  String textAt(int position) {
+    return NativeMemory.getString(arguments[position]);
+  }
+
+  /** The memory at this argument, whose length is the next argument. */
+  MemorySegment bytesAt(int position) {
+    return NativeMemory.slice(arguments[position], arguments[position + 1]);
+  }
+
+  /** The handle in the {@code fuse_file_info} at this position. */
+  long handleAt(int position) {
+    return Structs.getHandle(arguments[position]);
+  }
+
+  Operations.Caller caller() {
+    return Structs.getCaller(fuse.context.call(id));
+  }
+
+  boolean isInterrupted() {
+    return fuse.interrupted.callForInt(id) != 0;
+  }
+
+  void fail(Errno errno) {
+    fuse.replyError.call(id, errno.number);
+  }
+
+  void succeed() {
+    fuse.replyError.call(id, 0);
+  }
+
+  void replyNothing() {
+    fuse.replyNone.call(id);
+  }
+
+  /** Returns false if the kernel has abandoned the request, and so took no reference. */
+  boolean replyEntry(Stat stat) {
+    return withStruct(at -> Structs.putEntry(at, stat), at -> fuse.replyEntry.call(id, at));
+  }
+
+  /** Returns false if the kernel has abandoned the request, and so will not release the file. */
+  boolean replyCreated(Operations.Created created, long file) {
+    Structs.putOpened(file, created.opened());
+    return withStruct(
+        at -> Structs.putEntry(at, created.stat()), at -> fuse.replyCreate.call(id, at, file));
+  }
+
+  /** Returns false if the kernel has abandoned the request, and so will not release the file. */
+  boolean replyOpened(Operations.Opened opened, long file) {
+    Structs.putOpened(file, opened);
+    return fuse.replyOpen.callForInt(id, file) == 0;
+  }
+
+  void replyAttributes(Stat stat) {
+    try (Arena arena = Arena.ofConfined()) {
+      long at = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
+      Structs.putStat(at, stat);
+      fuse.replyAttributes(id, at, Structs.validSeconds(stat));
+    }
+  }
+
+  void replySpace(Operations.Space space) {
+    withStruct(at -> Structs.putSpace(at, space), at -> fuse.replyStatfs.call(id, at));
+  }
+
+  void replyConflict(Optional<FileLock> conflict) {
+    withStruct(at -> Structs.putConflict(at, conflict), at -> fuse.replyLock.call(id, at));
+  }
+
+  void replyWritten(long bytes) {
+    fuse.replyWrite.call(id, bytes);
+  }
+
+  void replyBytes(MemorySegment buffer, long bytes) {
+    fuse.replyBuffer.call(id, buffer.address(), bytes);
+  }
+
+  void replyBytes(byte[] bytes) {
+    try (Arena arena = Arena.ofConfined()) {
+      replyBytes(arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes), bytes.length);
+    }
+  }
+
+  /** Answers a request for an extended attribute, or for its size if {@code room} is 0. */
+  void replyXattr(byte[] value, long room) {
+    if (room == 0) {
+      fuse.replyXattrSize.call(id, value.length);
+    } else if (room < value.length) {
+      fail(Errno.ERANGE);
+    } else {
+      replyBytes(value);
+    }
+  }
+
+  /** Answers with as many entries as fit into the buffer. */
+  void replyEntries(MemorySegment buffer, Consumer<Operations.Entries> source) {
+    try (Arena arena = Arena.ofConfined()) {
+      long stat = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
+      long[] used = {0};
+      source.accept(
+          (name, inode, type, nextOffset) -> {
+            Structs.putType(stat, inode, type);
+            long room = buffer.byteSize() - used[0];
+            long text = arena.allocateFrom(name).address();
+            long needed =
+                fuse.addEntry.call(id, buffer.address() + used[0], room, text, stat, nextOffset);
+            if (needed <= room) {
+              used[0] += needed;
+            }
+            return needed <= room;
+          });
+      replyBytes(buffer, used[0]);
+    }
+  }
+
+  private static boolean withStruct(LongConsumer fill, LongUnaryOperator reply) {
+    try (Arena arena = Arena.ofConfined()) {
+      long at = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
+      fill.accept(at);
+      return (int) reply.applyAsLong(at) == 0;
+    }
+  }
+}

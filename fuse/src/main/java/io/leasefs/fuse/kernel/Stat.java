@@ -1,0 +1,28 @@
+package io.leasefs.fuse.kernel;
+
+import java.time.Duration;
+
+/**
+ * The attributes of an inode.
+ *
+ * @param mode the file type and the permission bits
+ * @param device the number of a device file; otherwise 0
+ * @param valid how long the kernel may cache these attributes
+ */
+public record Stat(
+    long inode,
+    int mode,
+    int links,
+    int uid,
+    int gid,
+    long device,
+    long lengthBytes,
+    long modifiedMillis,
+    long changedMillis,
+    Duration valid) {
+  public static final int TYPE_MASK = 0170000;
+  public static final int DIRECTORY = 0040000;
+  public static final int REGULAR = 0100000;
+  public static final int SYMLINK = 0120000;
+  public static final int PERMISSION_MASK = 07777;
+}

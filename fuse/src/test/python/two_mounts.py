@@ -1,0 +1,184 @@
+"""Checks what one mount sees of another's changes.
+
+usage: two_mounts.py DIRECTORY_IN_FIRST_MOUNT SAME_DIRECTORY_IN_SECOND_MOUNT SECOND_MOUNT_PID
+"""
+
+import errno
+import fcntl
+import os
+import signal
+import sqlite3
+import struct
+import sys
+import tempfile
+import time
+import unittest
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
+from pathlib import Path
+
+ROUNDS = 15
+FLOCK = "hhqqi4x"
+
+
+def range_lock(file, command, kind, start, length):
+    """Uses locks of the open file, so that one process can play several owners."""
+    answer = fcntl.fcntl(file, command, struct.pack(FLOCK, kind, os.SEEK_SET, start, length, 0))
+    kind, _, start, length, _ = struct.unpack(FLOCK, answer)
+    return kind, start, length
+
+
+def insert_rows(path, writer, count):
+    database = sqlite3.connect(path, timeout=120, isolation_level=None)
+    for number in range(count):
+        database.execute("BEGIN IMMEDIATE")
+        database.execute("INSERT INTO rows VALUES (?, ?, randomblob(3000))", (writer, number))
+        database.execute("COMMIT")
+        time.sleep(0.05)  # Lets the other writer, which polls, take its turn.
+    database.close()
+
+
+class TwoMounts(unittest.TestCase):
+    def setUp(self):
+        self.a = Path(tempfile.mkdtemp(dir=FIRST))
+        self.b = Path(SECOND, self.a.name)
+
+    def assert_errno(self, expected, function, *arguments):
+        with self.assertRaises(OSError) as caught:
+            function(*arguments)
+        self.assertEqual(errno.errorcode[caught.exception.errno], errno.errorcode[expected])
+
+    def test_attributes_are_never_stale(self):
+        (self.a / "f").write_bytes(b"")
+        with open(self.b / "f", "rb") as held:
+            for n in range(1, ROUNDS):
+                for change, field, expected in (
+                    (lambda: os.chmod(self.a / "f", 0o600 + n), "st_mode", 0o100600 + n),
+                    (lambda: os.utime(self.a / "f", (n, n)), "st_mtime", n),
+                    (lambda: os.truncate(self.a / "f", n), "st_size", n),
+                ):
+                    os.stat(self.b / "f")
+                    os.fstat(held.fileno())  # The kernel now answers from its cache.
+                    change()
+                    self.assertEqual(getattr(os.fstat(held.fileno()), field), expected)
+                    self.assertEqual(getattr(os.stat(self.b / "f"), field), expected)
+
+    def test_names_are_never_stale(self):
+        for n in range(ROUNDS):
+            self.assertFalse((self.b / "d/f").exists())
+            (self.a / "new").mkdir()
+            (self.a / "new/f").symlink_to(f"/{n}")
+            self.assertEqual(os.listdir(self.b), ["new"])
+            (self.a / "new").rename(self.a / "d")
+            self.assertEqual(os.readlink(self.b / "d/f"), f"/{n}")
+            self.assertFalse((self.b / "new").exists())
+            (self.a / "d/f").unlink()
+            (self.a / "d").rmdir()
+
+    def test_open_directory_follows_a_rename(self):
+        (self.a / "old").mkdir()
+        directory = os.open(self.b / "old", os.O_RDONLY)
+        self.addCleanup(os.close, directory)
+        (self.a / "old").rename(self.a / "new")
+        (self.a / "old").mkdir()
+        os.mkdir("child", dir_fd=directory)
+        self.assertEqual((os.listdir(self.a / "old"), os.listdir(self.a / "new")), ([], ["child"]))
+
+    def test_open_sees_an_overwrite_with_the_same_length_and_time(self):
+        (self.a / "f").write_bytes(b"..")
+        for n in range(ROUNDS):
+            with open(self.a / "f", "r+b") as file:
+                file.write(b"%2d" % n)
+            os.utime(self.a / "f", (1, 1))
+            self.assertEqual((self.b / "f").read_bytes(), b"%2d" % n)
+
+    def test_reader_finishes_a_replaced_file(self):
+        (self.a / "f").write_bytes(b"old")
+        with open(self.b / "f", "rb") as reader:
+            (self.a / "new").write_bytes(b"newer")
+            (self.a / "new").rename(self.a / "f")
+            self.assertEqual((self.b / "f").read_bytes(), b"newer")
+            self.assertEqual(reader.read(), b"old")
+
+    def test_appends_are_atomic(self):
+        def append(directory, letter):
+            with open(directory / "log", "ab", buffering=0) as log:
+                for n in range(50):
+                    log.write(b"%02d" % n + letter * 5000 + b"\n")
+
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(append, (self.a, self.b), (b"a", b"b")))
+        lines = (self.a / "log").read_bytes().splitlines()
+        self.assertEqual(len(lines), 100)
+        for letter in b"a", b"b":
+            expected = [b"%02d" % n + letter * 5000 for n in range(50)]
+            self.assertTrue([line for line in lines if line.endswith(letter)] == expected)
+
+    def test_both_mounts_write_a_new_file(self):
+        with open(self.a / "f", "wb", buffering=0) as first:
+            first.write(b"1111")
+            with open(self.b / "f", "r+b") as second:
+                os.pwrite(second.fileno(), b"3333", 8)
+            first.write(b"2222")
+        self.assertEqual((self.b / "f").read_bytes(), b"111122223333")
+
+    def test_flock(self):
+        with open(self.a / "f", "w") as first, open(self.b / "f") as second:
+            fcntl.flock(first, fcntl.LOCK_SH)
+            self.assert_errno(errno.EAGAIN, fcntl.flock, second, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            fcntl.flock(second, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            with ThreadPoolExecutor() as pool:
+                waiter = pool.submit(fcntl.flock, second, fcntl.LOCK_EX)
+                first.close()
+                waiter.result()
+
+    def test_range_locks(self):
+        with open(self.a / "f", "w+") as first, open(self.b / "f", "r+") as second:
+            range_lock(first, fcntl.F_OFD_SETLK, fcntl.F_WRLCK, 0, 0)
+            range_lock(first, fcntl.F_OFD_SETLK, fcntl.F_UNLCK, 10, 10)
+            range_lock(second, fcntl.F_OFD_SETLK, fcntl.F_WRLCK, 10, 10)
+            self.assert_errno(
+                errno.EAGAIN, range_lock, second, fcntl.F_OFD_SETLK, fcntl.F_RDLCK, 9, 2
+            )
+            conflict = range_lock(second, fcntl.F_OFD_GETLK, fcntl.F_RDLCK, 15, 10)
+            self.assertEqual(conflict, (fcntl.F_WRLCK, 20, 0))
+
+    def test_signal_ends_a_wait_for_a_lock(self):
+        signal.signal(signal.SIGALRM, signal.default_int_handler)
+        with open(self.a / "f", "w") as first, open(self.b / "f", "w") as second:
+            fcntl.lockf(first, fcntl.LOCK_EX)
+            with self.assertRaises(KeyboardInterrupt):
+                signal.setitimer(signal.ITIMER_REAL, 0.3)
+                fcntl.lockf(second, fcntl.LOCK_EX)
+
+    def test_sqlite(self):
+        database = sqlite3.connect(self.a / "db")
+        database.execute("CREATE TABLE rows (writer, number, filler, UNIQUE (writer, number))")
+        with ProcessPoolExecutor(2) as pool:
+            list(pool.map(insert_rows, (self.a / "db", self.b / "db"), "ab", (ROUNDS, ROUNDS)))
+        self.assertEqual(database.execute("PRAGMA integrity_check").fetchall(), [("ok",)])
+        self.assertEqual(
+            database.execute("SELECT writer, number FROM rows ORDER BY 1, 2").fetchall(),
+            [(writer, number) for writer in "ab" for number in range(ROUNDS)],
+        )
+        database.close()
+
+    def test_frozen_mount_loses_its_leases_and_locks(self):
+        (self.a / "f").write_bytes(b"kept")
+        with open(self.a / "f", "rb") as first, open(self.b / "f", "r+b", buffering=0) as second:
+            fcntl.flock(second, fcntl.LOCK_EX)
+            os.fstat(second.fileno())
+            os.kill(SECOND_PID, signal.SIGSTOP)
+            try:
+                os.chmod(self.a / "f", 0o600)
+                fcntl.flock(first, fcntl.LOCK_EX)
+            finally:
+                os.kill(SECOND_PID, signal.SIGCONT)
+            self.assertEqual(os.fstat(second.fileno()).st_mode, 0o100600)
+            self.assert_errno(errno.EIO, second.write, b"late")
+            fcntl.flock(second, fcntl.LOCK_UN)
+            self.assertEqual(first.read(), b"kept")
+
+
+if __name__ == "__main__":
+    FIRST, SECOND, SECOND_PID = sys.argv[1], sys.argv[2], int(sys.argv[3])
+    unittest.main(argv=sys.argv[:1] + sys.argv[4:])
