@@ -21,6 +21,7 @@
     <module>console</module>
     <module>testkit</module>
     <module>hadoop</module>
+    <module>fuse</module>
     <module>tools</module>
     <module>cluster</module>
   </modules>
@@ -111,6 +112,7 @@
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-tools</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-fuse</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${snakeyaml.version}</version></dependency>
