@@ -1,0 +1,48 @@
+package io.leasefs.s3;
+
+import io.leasefs.common.config.Credentials;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.Optional;
+
+/**
+ * A key that may sign requests.
+ *
+ * @param identity the certificate with which its requests reach a secure cluster; empty for the
+ *     gateway's own
+ */
+public record AccessKey(String id, String secret, Optional<Credentials> identity) {
+  private static final int MIN_SECRET_CHARS = 8;
+
+  public AccessKey {
+    if (!id.matches("[\\w.@+-]{1,128}")) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "an access key has 1 to 128 letters, digits or characters of _.@+-");
+    }
+    if (secret.length() < MIN_SECRET_CHARS) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "the secret key of " + id + " has fewer than " + MIN_SECRET_CHARS + " characters",
+          "create one with 'openssl rand -hex 20'");
+    }
+  }
+
+  /** Returns a new key for the gateway's own identity. */
+  public static AccessKey random() {
+    byte[] bytes = new byte[28];
+    new SecureRandom().nextBytes(bytes);
+    return new AccessKey(
+        "LFS" + HexFormat.of().withUpperCase().formatHex(bytes, 0, 8),
+        HexFormat.of().formatHex(bytes, 8, 28),
+        Optional.empty());
+  }
+
+  /** Leaves out the secret. */
+  @Override
+  public String toString() {
+    return id;
+  }
+}

@@ -1,0 +1,110 @@
+package io.leasefs.s3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
+import io.leasefs.common.config.Credentials;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Reads the gateway's keys from the environment or from a file. */
+public final class AccessKeys {
+  static final String ID_VARIABLE = "LEASEFS_S3_ACCESS_KEY";
+  static final String SECRET_VARIABLE = "LEASEFS_S3_SECRET_KEY";
+  private static final int MAX_FILE_BYTES = 1 << 20;
+
+  private AccessKeys() {}
+
+  /** Returns empty if neither variable is set. */
+  public static Optional<AccessKey> fromEnvironment(Map<String, String> environment) {
+    String id = environment.getOrDefault(ID_VARIABLE, "");
+    String secret = environment.getOrDefault(SECRET_VARIABLE, "");
+    if (id.isEmpty() != secret.isEmpty()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          (id.isEmpty() ? ID_VARIABLE : SECRET_VARIABLE) + " is not set",
+          "set both " + ID_VARIABLE + " and " + SECRET_VARIABLE);
+    }
+    return id.isEmpty()
+        ? Optional.empty()
+        : Optional.of(new AccessKey(id, secret, Optional.empty()));
+  }
+
+  /**
+   * Reads lines of {@code ACCESS_KEY SECRET_KEY [IDENTITY]}. An identity is the path of a
+   * certificate without {@code .crt}, relative to the file.
+   *
+   * @param secure whether the gateway has a certificate, which keys must then not use implicitly
+   */
+  static List<AccessKey> fromFile(Path file, boolean secure) throws IOException {
+    Map<String, AccessKey> keys = new LinkedHashMap<>();
+    List<String> lines = read(file).lines().map(String::strip).toList();
+    for (int i = 0; i < lines.size(); i++) {
+      if (lines.get(i).isEmpty() || lines.get(i).startsWith("#")) {
+        continue;
+      }
+      try {
+        AccessKey key = parse(lines.get(i), file, secure);
+        if (keys.put(key.id(), key) != null) {
+          throw new LeaseFsException(
+              ErrorCode.INVALID_ARGUMENT, "the access key " + key.id() + " is listed twice");
+        }
+      } catch (LeaseFsException e) {
+        throw e.saying(file + ":" + (i + 1) + ": " + e.getMessage());
+      }
+    }
+    if (keys.isEmpty()) {
+      throw invalid(file + ": contains no key");
+    }
+    return List.copyOf(keys.values());
+  }
+
+  private static String read(Path file) throws IOException {
+    if (!Files.isReadable(file) || Files.isDirectory(file)) {
+      throw invalid(file + ": is not a readable file");
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
+      if (bytes.length > MAX_FILE_BYTES) {
+        throw invalid(file + ": is larger than 1 MiB");
+      }
+      return new String(bytes, UTF_8);
+    }
+  }
+
+  private static AccessKey parse(String line, Path file, boolean secure) {
+    List<String> words =
+        Splitter.on(CharMatcher.whitespace()).omitEmptyStrings().limit(3).splitToList(line);
+    if (words.size() < (secure ? 3 : 2)) {
+      throw invalid(
+          words.size() == 1
+              ? "the secret key is missing"
+              : "a key needs an identity in secure mode");
+    }
+    Optional<Credentials> identity =
+        words.stream()
+            .skip(2)
+            .findFirst()
+            .map(name -> file.toAbsolutePath().resolveSibling(name))
+            .map(
+                path ->
+                    Credentials.in(path.resolveSibling(""), String.valueOf(path.getFileName())));
+    return new AccessKey(words.get(0), words.get(1), identity);
+  }
+
+  private static LeaseFsException invalid(String message) {
+    return new LeaseFsException(
+        ErrorCode.INVALID_ARGUMENT,
+        message,
+        "write one key per line: ACCESS_KEY SECRET_KEY [certs/NAME]");
+  }
+}

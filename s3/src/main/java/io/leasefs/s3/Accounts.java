@@ -1,0 +1,48 @@
+package io.leasefs.s3;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.config.Credentials;
+import io.leasefs.s3.store.ObjectStore;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/** One client of the cluster for each identity, and the store that each access key uses. */
+final class Accounts implements AutoCloseable {
+  private final Map<Optional<Credentials>, LeaseFs> clients = new LinkedHashMap<>();
+  private final Map<String, ObjectStore> stores = new HashMap<>();
+
+  /** Fails if the cluster does not answer or refuses an identity. */
+  Accounts(GatewayConfig config) {
+    try {
+      for (AccessKey key : config.keys()) {
+        LeaseFs fs =
+            clients.computeIfAbsent(
+                key.identity(),
+                identity ->
+                    LeaseFs.connect(
+                        identity.map(config.cluster()::withCredentials).orElse(config.cluster())));
+        stores.put(key.id(), new ObjectStore(fs, config.skipTrash()));
+      }
+    } catch (RuntimeException e) {
+      close();
+      throw e;
+    }
+  }
+
+  ObjectStore store(String accessKey) {
+    return Objects.requireNonNull(stores.get(accessKey));
+  }
+
+  List<LeaseFs> clients() {
+    return List.copyOf(clients.values());
+  }
+
+  @Override
+  public void close() {
+    clients.values().forEach(LeaseFs::close);
+  }
+}

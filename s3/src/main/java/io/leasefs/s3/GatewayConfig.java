@@ -1,0 +1,38 @@
+package io.leasefs.s3;
+
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.common.model.ServerAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The settings of a gateway.
+ *
+ * @param listen port 0 lets the kernel choose
+ * @param admin the address of /health and /metrics
+ * @param domain requests for BUCKET.DOMAIN name their bucket by host; empty for none
+ * @param uploadExpiry how long a multipart upload may go without a new part
+ * @param skipTrash whether replaced and deleted objects are deleted permanently
+ */
+public record GatewayConfig(
+    LeaseFsConfig cluster,
+    List<AccessKey> keys,
+    ServerAddress listen,
+    ServerAddress admin,
+    Optional<HttpsCertificate> https,
+    String domain,
+    Duration uploadExpiry,
+    boolean skipTrash) {
+
+  /** The default settings, with plain HTTP on free loopback ports. */
+  public static GatewayConfig onLoopback(LeaseFsConfig cluster, AccessKey key) {
+    ServerAddress free = new ServerAddress("127.0.0.1", 0);
+    return new GatewayConfig(
+        cluster, List.of(key), free, free, Optional.empty(), "", Duration.ofDays(1), false);
+  }
+
+  public GatewayConfig withSkipTrash() {
+    return new GatewayConfig(cluster, keys, listen, admin, https, domain, uploadExpiry, true);
+  }
+}

@@ -1,0 +1,125 @@
+package io.leasefs.s3;
+
+import com.google.common.io.ByteStreams;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Request;
+import io.leasefs.s3.protocol.S3Response;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ThreadLocalRandom;
+import org.eclipse.jetty.http.HttpField;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.RetainableByteBuffer;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+
+/** Converts between Jetty's request and response and the gateway's. Calls block. */
+final class HttpExchange {
+  static final int BUFFER_BYTES = 256 << 10;
+  private static final long MAX_DISCARDED_BYTES = 16 << 20;
+
+  private final Request request;
+  private final Response response;
+  private final InputStream body;
+  private final String id =
+      HexFormat.of().withUpperCase().toHexDigits(ThreadLocalRandom.current().nextLong());
+
+  HttpExchange(Request request, Response response) {
+    this.request = request;
+    this.response = response;
+    this.body = Content.Source.asInputStream(request);
+  }
+
+  String id() {
+    return id;
+  }
+
+  S3Request parse(String domain) {
+    SortedMap<String, String> headers = new TreeMap<>();
+    for (HttpField field : request.getHeaders()) {
+      headers.merge(
+          field.getLowerCaseName(),
+          Objects.requireNonNullElse(field.getValue(), ""),
+          (first, next) -> first + "," + next);
+    }
+    String host = Objects.requireNonNullElse(request.getHttpURI().getHost(), "");
+    String bucket =
+        !domain.isEmpty() && host.endsWith("." + domain)
+            ? host.substring(0, host.length() - domain.length() - 1)
+            : "";
+    String path = request.getHttpURI().getPath();
+    if (path == null || !path.startsWith("/")) {
+      throw S3Error.INVALID_URI.exception("The path must begin with '/'.");
+    }
+    return new S3Request(
+        request.getMethod(),
+        path,
+        S3Request.parseQuery(request.getHttpURI().getQuery()),
+        headers,
+        bucket,
+        body);
+  }
+
+  /** Commits the headers only after the first bytes of the body have been produced. */
+  void send(S3Response answer) throws IOException {
+    response.reset();
+    response.setStatus(answer.status());
+    answer.headers().forEach(response.getHeaders()::put);
+    response.getHeaders().put("x-amz-request-id", id);
+    if (answer.status() != 204) {
+      response.getHeaders().put(HttpHeader.CONTENT_LENGTH, answer.length());
+    }
+    boolean unread = answer.status() >= 400 && hasUnreadBody();
+    if (unread) {
+      response.getHeaders().put(HttpHeader.CONNECTION, "close");
+    }
+    sendBody(answer.body(), request.getMethod().equals("HEAD") ? 0 : answer.length());
+    if (unread) {
+      discardBody();
+    }
+  }
+
+  private void sendBody(S3Response.Body content, long length) throws IOException {
+    RetainableByteBuffer loan =
+        request
+            .getComponents()
+            .getByteBufferPool()
+            .acquire(Math.clamp(length, 1, BUFFER_BYTES), true);
+    try {
+      long left = length;
+      do {
+        ByteBuffer buffer = loan.getByteBuffer().clear().limit((int) Math.min(left, BUFFER_BYTES));
+        if (left > 0) {
+          content.fill(buffer);
+        }
+        left -= buffer.flip().remaining();
+        Content.Sink.write(response, left == 0, buffer);
+      } while (left > 0);
+    } finally {
+      loan.release();
+    }
+  }
+
+  private boolean hasUnreadBody() {
+    return request.getHeaders().contains(HttpHeader.TRANSFER_ENCODING)
+        || Request.getContentBytesRead(request) < request.getLength();
+  }
+
+  /** Closing a socket with unread input resets it, and the client would then miss the error. */
+  private void discardBody() {
+    if (Request.getContentBytesRead(request) > 0
+        || !request.getHeaders().contains(HttpHeader.EXPECT)) {
+      try {
+        ByteStreams.exhaust(ByteStreams.limit(body, MAX_DISCARDED_BYTES));
+      } catch (IOException closed) {
+        // The client has stopped sending.
+      }
+    }
+  }
+}

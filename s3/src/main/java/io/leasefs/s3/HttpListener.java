@@ -1,0 +1,135 @@
+package io.leasefs.s3;
+
+import com.google.common.base.Throwables;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.protocol.S3Response;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import org.eclipse.jetty.http.UriCompliance;
+import org.eclipse.jetty.io.ArrayByteBufferPool;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.NetworkConnectionLimit;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.server.SecureRequestCustomizer;
+import org.eclipse.jetty.server.Server;
+import org.eclipse.jetty.server.ServerConnector;
+import org.eclipse.jetty.server.handler.GracefulHandler;
+import org.eclipse.jetty.util.Callback;
+import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The Jetty server, with its limits. */
+final class HttpListener implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(HttpListener.class);
+  private static final int MAX_THREADS = 256;
+  private static final int MAX_CONNECTIONS = 4096;
+  private static final int MAX_HEADER_BYTES = 16 << 10;
+  private static final long MAX_POOLED_BYTES = 64 << 20;
+  private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+
+  private final Server server;
+  private final URI endpoint;
+
+  HttpListener(GatewayConfig config, Handler handler) {
+    QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS);
+    threads.setName("s3");
+    server =
+        new Server(
+            threads,
+            null,
+            new ArrayByteBufferPool.Quadratic(
+                0, HttpExchange.BUFFER_BYTES, MAX_THREADS, MAX_POOLED_BYTES, MAX_POOLED_BYTES));
+    HttpConnectionFactory http = new HttpConnectionFactory(httpConfiguration(config));
+    ServerConnector connector =
+        config
+            .https()
+            .map(certificate -> new ServerConnector(server, certificate.load(), http))
+            .orElseGet(() -> new ServerConnector(server, http));
+    connector.setHost(config.listen().host());
+    connector.setPort(config.listen().port());
+    connector.setAcceptQueueSize(1024);
+    connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());
+    connector.setShutdownIdleTimeout(200);
+    server.addConnector(connector);
+    server.addBean(new NetworkConnectionLimit(MAX_CONNECTIONS, server));
+    server.setHandler(new GracefulHandler(handler));
+    server.setErrorHandler(HttpListener::refuse);
+    server.setStopTimeout(STOP_TIMEOUT.toMillis());
+    try {
+      server.start();
+    } catch (Exception e) {
+      close();
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          config.listen()
+              + ": the S3 port cannot be opened: "
+              + Throwables.getRootCause(e).getMessage(),
+          "choose a free address of this host with --listen, or port 0 for any",
+          e);
+    }
+    endpoint =
+        URI.create(
+            (config.https().isPresent() ? "https://" : "http://")
+                + new ServerAddress(config.listen().host(), connector.getLocalPort()));
+  }
+
+  private static HttpConfiguration httpConfiguration(GatewayConfig config) {
+    HttpConfiguration http = new HttpConfiguration();
+    // A path is a key, which ObjectKey validates. Jetty must neither refuse nor normalize it.
+    http.setUriCompliance(UriCompliance.UNSAFE);
+    // Jetty would otherwise change the case of common values, which breaks their signature.
+    http.setHeaderCacheCaseSensitive(true);
+    http.setHeaderCacheSize(0);
+    http.setRequestHeaderSize(MAX_HEADER_BYTES);
+    http.setMaxResponseHeaderSize(2 * MAX_HEADER_BYTES);
+    http.setInputBufferSize(64 << 10);
+    http.setSendServerVersion(false);
+    config.https().ifPresent(_ -> http.addCustomizer(new SecureRequestCustomizer(false)));
+    return http;
+  }
+
+  /** Reports a request that Jetty has refused in S3's format. */
+  private static boolean refuse(Request request, Response response, Callback callback) {
+    S3Exception error =
+        switch (response.getStatus()) {
+          case 414, 431 ->
+              S3Error.REQUEST_HEADER_SECTION_TOO_LARGE.exception(
+                  "The request line and headers have at most " + MAX_HEADER_BYTES + " bytes.");
+          case 500, 503 ->
+              S3Error.SERVICE_UNAVAILABLE.exception("The gateway cannot serve the request now.");
+          default ->
+              S3Error.INVALID_REQUEST.exception("The HTTP request or its path is not valid.");
+        };
+    S3Response answer = S3Response.of(error, "");
+    ByteBuffer document = ByteBuffer.allocate((int) answer.length());
+    answer.body().fill(document);
+    response.setStatus(answer.status());
+    answer.headers().forEach(response.getHeaders()::put);
+    response.write(true, document.flip(), callback);
+    return true;
+  }
+
+  URI endpoint() {
+    return endpoint;
+  }
+
+  /** Lets requests in progress finish, for a limited time. */
+  @Override
+  public void close() {
+    try {
+      server.stop();
+    } catch (Exception e) {
+      LOG.warn("requests were cut off at shutdown: {}", e.toString());
+    }
+  }
+}

@@ -1,0 +1,43 @@
+package io.leasefs.s3.api;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.s3.protocol.PercentEncoding;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Request;
+import io.leasefs.s3.store.Bucket;
+import io.leasefs.s3.store.ObjectKey;
+import io.leasefs.s3.store.StoredObject;
+
+/** Resolves the x-amz-copy-source headers. */
+final class CopySource {
+  static final String HEADER = "x-amz-copy-source";
+
+  private CopySource() {}
+
+  static ObjectKey key(S3Request request) {
+    // Some clients leave the UTF-8 bytes of the key unescaped.
+    String source = new String(request.header(HEADER).orElseThrow().getBytes(ISO_8859_1), UTF_8);
+    int version = source.indexOf("?versionId=");
+    if (version >= 0) {
+      UnsupportedHeaders.checkVersion(source.substring(source.indexOf('=', version) + 1));
+    }
+    String path =
+        PercentEncoding.decode(
+            source.substring(
+                source.startsWith("/") ? 1 : 0, version < 0 ? source.length() : version));
+    int slash = path.indexOf('/');
+    if (slash < 0) {
+      throw S3Error.INVALID_ARGUMENT.exception(HEADER + " must have the form BUCKET/KEY.");
+    }
+    return new ObjectKey(new Bucket(path.substring(0, slash)), path.substring(slash + 1));
+  }
+
+  static void checkConditions(S3Request request, StoredObject source) {
+    ReadConditions conditions = new ReadConditions(request, HEADER + "-", source);
+    if (conditions.fail() || conditions.isNotModified()) {
+      throw ReadConditions.failure();
+    }
+  }
+}

@@ -1,0 +1,78 @@
+package io.leasefs.s3.api;
+
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
+import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.XmlElement;
+import io.leasefs.s3.protocol.XmlWriter;
+import io.leasefs.s3.store.ObjectKey;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** DeleteObject and DeleteObjects. */
+final class DeleteOperations {
+  private static final int MAX_KEYS = 1000;
+
+  private DeleteOperations() {}
+
+  static S3Response one(S3Call call) {
+    if (call.request().header("if-match").isPresent()) {
+      throw conditional();
+    }
+    call.store().delete(call.key());
+    return S3Response.noContent();
+  }
+
+  static S3Response batch(S3Call call) {
+    XmlElement request =
+        XmlElement.parse(
+            RequestContent.document(call, ChecksumHeaders.sent(call.request())), "Delete");
+    List<XmlElement> objects = request.all("Object");
+    if (objects.isEmpty() || objects.size() > MAX_KEYS) {
+      throw XmlElement.malformed("it must list 1 to " + MAX_KEYS + " objects");
+    }
+    objects.forEach(object -> object.require("Key"));
+    call.store().buckets().require(call.bucket());
+    boolean quiet = request.find("Quiet").filter("true"::equals).isPresent();
+    XmlWriter result = new XmlWriter("DeleteResult");
+    for (XmlElement object : objects) {
+      Optional<S3Exception> failure = delete(call, object);
+      if (failure.isPresent() || !quiet) {
+        result
+            .begin(failure.isPresent() ? "Error" : "Deleted")
+            .add("Key", object.require("Key"))
+            .addIfSet("VersionId", object.find("VersionId").orElse(""));
+        failure.ifPresent(
+            error -> result.add("Code", error.error().code()).add("Message", error.description()));
+        result.end();
+      }
+    }
+    return S3Response.of(result);
+  }
+
+  private static Optional<S3Exception> delete(S3Call call, XmlElement object) {
+    try {
+      object.find("VersionId").ifPresent(UnsupportedHeaders::checkVersion);
+      if (Stream.of("ETag", "LastModifiedTime", "Size")
+          .anyMatch(name -> object.find(name).isPresent())) {
+        throw conditional();
+      }
+      call.store().delete(new ObjectKey(call.bucket(), object.require("Key")));
+      return Optional.empty();
+    } catch (S3Exception failure) {
+      return Optional.of(failure);
+    } catch (LeaseFsException failure) {
+      S3Exception translated = S3Exception.of(failure);
+      if (translated.error() == S3Error.SERVICE_UNAVAILABLE) {
+        throw translated; // Each remaining key would wait for the same timeout.
+      }
+      return Optional.of(translated);
+    }
+  }
+
+  private static S3Exception conditional() {
+    return S3Error.NOT_IMPLEMENTED.exception("Conditional deletes are not implemented.");
+  }
+}

@@ -1,0 +1,174 @@
+package io.leasefs.s3.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.s3.protocol.PercentEncoding;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Request;
+import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Timestamps;
+import io.leasefs.s3.protocol.XmlWriter;
+import io.leasefs.s3.store.ObjectListing;
+import io.leasefs.s3.store.StoredObject;
+import io.leasefs.s3.store.Upload;
+import io.leasefs.s3.store.UploadListing;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** The four listings of a bucket. An instance answers one request. */
+final class ListOperations {
+  private static final Pattern MUST_ENCODE = Pattern.compile("[%+\\p{Cntrl}&&[^\t\n\r]]");
+
+  private final S3Call call;
+  private final S3Request request;
+  private final String encoding;
+
+  ListOperations(S3Call call) {
+    this.call = call;
+    this.request = call.request();
+    this.encoding = request.text("encoding-type");
+    if (!encoding.isEmpty() && !encoding.equals("url")) {
+      throw S3Error.INVALID_ARGUMENT.exception("encoding-type must be 'url'.");
+    }
+  }
+
+  S3Response objects() {
+    ObjectListing.Query query = query(request.text("marker"), "max-keys");
+    ObjectListing page = call.store().list(call.bucket(), query);
+    XmlWriter xml =
+        begin("ListBucketResult", query, page, encodeSparingly(query.prefix()))
+            .add("Marker", encode(query.marker()))
+            .addIfSet("NextMarker", encode(page.next()));
+    page.objects().forEach(object -> addObject(xml.begin("Contents"), object, true).end());
+    return finish(xml, page.commonPrefixes());
+  }
+
+  S3Response objectsV2() {
+    if (!request.text("list-type").equals("2")) {
+      throw S3Error.INVALID_ARGUMENT.exception("list-type must be 2.");
+    }
+    String token = request.text("continuation-token");
+    ObjectListing.Query query =
+        query(token.isEmpty() ? request.text("start-after") : markerOf(token), "max-keys");
+    ObjectListing page = call.store().list(call.bucket(), query);
+    XmlWriter xml =
+        begin("ListBucketResult", query, page, encode(query.prefix()))
+            .add("KeyCount", page.objects().size() + page.commonPrefixes().size())
+            .addIfSet("StartAfter", encode(request.text("start-after")))
+            .addIfSet(
+                "NextContinuationToken",
+                Base64.getUrlEncoder()
+                    .withoutPadding()
+                    .encodeToString(page.next().getBytes(UTF_8)));
+    request.parameter("continuation-token").ifPresent(sent -> xml.add("ContinuationToken", sent));
+    boolean withOwner = request.text("fetch-owner").equalsIgnoreCase("true");
+    page.objects().forEach(object -> addObject(xml.begin("Contents"), object, withOwner).end());
+    return finish(xml, page.commonPrefixes());
+  }
+
+  /** Lists each object as its only version, which tools use to empty a bucket. */
+  S3Response versions() {
+    ObjectListing.Query query = query(request.text("key-marker"), "max-keys");
+    ObjectListing page = call.store().list(call.bucket(), query);
+    XmlWriter xml =
+        begin("ListVersionsResult", query, page, encode(query.prefix()))
+            .add("KeyMarker", encode(query.marker()))
+            .add("VersionIdMarker", request.text("version-id-marker"));
+    if (page.isTruncated()) {
+      xml.add("NextKeyMarker", encode(page.next())).add("NextVersionIdMarker", "null");
+    }
+    page.objects()
+        .forEach(
+            object ->
+                addObject(xml.begin("Version"), object, true)
+                    .add("VersionId", "null")
+                    .add("IsLatest", true)
+                    .end());
+    return finish(xml, page.commonPrefixes());
+  }
+
+  S3Response uploads() {
+    ObjectListing.Query query = query(request.text("key-marker"), "max-uploads");
+    UploadListing page =
+        call.store().uploads().list(call.bucket(), query, request.text("upload-id-marker"));
+    XmlWriter xml =
+        addQuery(new XmlWriter("ListMultipartUploadsResult").add("Bucket", request.bucket()), query)
+            .add("Prefix", encode(query.prefix()))
+            .add("MaxUploads", query.maxKeys())
+            .add("IsTruncated", !page.nextKey().isEmpty())
+            .add("KeyMarker", encode(query.marker()))
+            .add("UploadIdMarker", request.text("upload-id-marker"))
+            .addIfSet("NextKeyMarker", encode(page.nextKey()))
+            .addIfSet("NextUploadIdMarker", page.nextId());
+    for (Upload upload : page.uploads()) {
+      xml.begin("Upload")
+          .add("Key", encode(upload.key().text()))
+          .add("UploadId", upload.id())
+          .add("Initiated", Timestamps.xml(upload.initiatedMillis()))
+          .add("StorageClass", "STANDARD")
+          .end();
+    }
+    return finish(xml, page.commonPrefixes());
+  }
+
+  private ObjectListing.Query query(String marker, String limit) {
+    int maxKeys = Math.min(request.number(limit, ObjectListing.MAX_KEYS), ObjectListing.MAX_KEYS);
+    return new ObjectListing.Query(
+        request.text("prefix"), request.text("delimiter"), marker, maxKeys);
+  }
+
+  private static String markerOf(String token) {
+    try {
+      return UTF_8
+          .newDecoder()
+          .decode(ByteBuffer.wrap(Base64.getUrlDecoder().decode(token)))
+          .toString();
+    } catch (IllegalArgumentException | CharacterCodingException e) {
+      throw S3Error.INVALID_ARGUMENT.exception("The continuation token is not valid.");
+    }
+  }
+
+  private XmlWriter begin(
+      String root, ObjectListing.Query query, ObjectListing page, String prefix) {
+    return addQuery(new XmlWriter(root).add("Name", request.bucket()), query)
+        .add("Prefix", prefix)
+        .add("MaxKeys", query.maxKeys())
+        .add("IsTruncated", page.isTruncated());
+  }
+
+  private XmlWriter addQuery(XmlWriter xml, ObjectListing.Query query) {
+    return xml.addIfSet("Delimiter", encode(query.delimiter())).addIfSet("EncodingType", encoding);
+  }
+
+  private XmlWriter addObject(XmlWriter xml, StoredObject object, boolean withOwner) {
+    xml.add("Key", encode(object.key()))
+        .add("LastModified", Timestamps.xml(object.status().modifiedMillis()))
+        .add("ETag", object.quotedEtag())
+        .add("Size", object.size())
+        .add("StorageClass", "STANDARD");
+    if (withOwner) {
+      String owner = FileStatus.displayName(object.status().owner());
+      xml.begin("Owner").add("ID", owner).add("DisplayName", owner).end();
+    }
+    return xml;
+  }
+
+  private S3Response finish(XmlWriter xml, List<String> commonPrefixes) {
+    commonPrefixes.forEach(
+        prefix -> xml.begin("CommonPrefixes").add("Prefix", encode(prefix)).end());
+    return S3Response.of(xml);
+  }
+
+  /** Some SDKs decode the Prefix of a version 1 listing and others do not. */
+  private String encodeSparingly(String text) {
+    return MUST_ENCODE.matcher(text).replaceAll(match -> encode(match.group()));
+  }
+
+  private String encode(String text) {
+    return encoding.isEmpty() ? text : PercentEncoding.encodePath(text);
+  }
+}

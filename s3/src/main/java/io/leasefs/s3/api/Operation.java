@@ -1,0 +1,113 @@
+package io.leasefs.s3.api;
+
+import com.google.common.base.CaseFormat;
+import com.google.common.base.Splitter;
+import com.google.common.collect.ImmutableSet;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Request;
+import java.util.Locale;
+
+/**
+ * The supported operations. A request selects the first one whose method, target and required
+ * parameters it has, and is refused if it has any parameter that this one does not know.
+ */
+public enum Operation {
+  LIST_BUCKETS("GET", Target.SERVICE, "", "prefix max-buckets continuation-token"),
+  CREATE_BUCKET("PUT", Target.BUCKET, "", ""),
+  HEAD_BUCKET("HEAD", Target.BUCKET, "", ""),
+  DELETE_BUCKET("DELETE", Target.BUCKET, "", ""),
+  GET_BUCKET_LOCATION("GET", Target.BUCKET, "location", ""),
+  GET_BUCKET_VERSIONING("GET", Target.BUCKET, "versioning", ""),
+  LIST_MULTIPART_UPLOADS(
+      "GET",
+      Target.BUCKET,
+      "uploads",
+      "prefix delimiter encoding-type key-marker upload-id-marker max-uploads"),
+  LIST_OBJECT_VERSIONS(
+      "GET",
+      Target.BUCKET,
+      "versions",
+      "prefix delimiter encoding-type max-keys key-marker version-id-marker"),
+  LIST_OBJECTS_V2(
+      "GET",
+      Target.BUCKET,
+      "list-type",
+      "prefix delimiter encoding-type max-keys continuation-token start-after fetch-owner"),
+  LIST_OBJECTS("GET", Target.BUCKET, "", "prefix delimiter encoding-type max-keys marker"),
+  DELETE_OBJECTS("POST", Target.BUCKET, "delete", ""),
+  CREATE_MULTIPART_UPLOAD("POST", Target.OBJECT, "uploads", ""),
+  COMPLETE_MULTIPART_UPLOAD("POST", Target.OBJECT, "uploadId", ""),
+  ABORT_MULTIPART_UPLOAD("DELETE", Target.OBJECT, "uploadId", ""),
+  LIST_PARTS("GET", Target.OBJECT, "uploadId", "max-parts part-number-marker"),
+  UPLOAD_PART("PUT", Target.OBJECT, "uploadId", "partNumber"),
+  UPLOAD_PART_COPY("PUT", Target.COPY, "uploadId", "partNumber"),
+  PUT_OBJECT("PUT", Target.OBJECT, "", ""),
+  COPY_OBJECT("PUT", Target.COPY, "", ""),
+  GET_OBJECT_TAGGING("GET", Target.OBJECT, "tagging", "versionId"),
+  GET_OBJECT("GET", Target.OBJECT, "", "versionId partNumber response-"),
+  HEAD_OBJECT("HEAD", Target.OBJECT, "", "versionId partNumber response-"),
+  DELETE_OBJECT("DELETE", Target.OBJECT, "", "versionId");
+
+  private enum Target {
+    SERVICE,
+    BUCKET,
+    OBJECT,
+    COPY
+  }
+
+  /** Parameters of any request, besides x-amz- ones: an SDK's label and a version 2 signature. */
+  private static final ImmutableSet<String> COMMON =
+      ImmutableSet.of(
+          "x-id", "AWSAccessKeyId", "Expires", "Signature", "content-type", "content-md5");
+
+  private final String method;
+  private final Target target;
+  private final String required;
+  private final ImmutableSet<String> optional;
+  private final String label = CaseFormat.UPPER_UNDERSCORE.to(CaseFormat.UPPER_CAMEL, name());
+
+  Operation(String method, Target target, String required, String optional) {
+    this.method = method;
+    this.target = target;
+    this.required = required;
+    this.optional = ImmutableSet.copyOf(Splitter.on(' ').omitEmptyStrings().split(optional));
+  }
+
+  /** Fails with NotImplemented if the request is no supported operation. */
+  public static Operation of(S3Request request) {
+    Target target = targetOf(request);
+    for (Operation operation : values()) {
+      if (operation.method.equals(request.method())
+          && operation.target == target
+          && (operation.required.isEmpty() || request.query().containsKey(operation.required))) {
+        request.query().keySet().forEach(operation::checkParameter);
+        return operation;
+      }
+    }
+    throw S3Error.NOT_IMPLEMENTED.exception("This operation is not implemented.");
+  }
+
+  private static Target targetOf(S3Request request) {
+    if (request.key().isEmpty()) {
+      return request.bucket().isEmpty() ? Target.SERVICE : Target.BUCKET;
+    }
+    return request.header(CopySource.HEADER).isPresent() ? Target.COPY : Target.OBJECT;
+  }
+
+  private void checkParameter(String name) {
+    boolean known =
+        name.equals(required)
+            || COMMON.contains(name)
+            || optional.contains(name.startsWith("response-") ? "response-" : name)
+            || name.toLowerCase(Locale.ROOT).startsWith(S3Request.AMZ);
+    if (!known) {
+      throw S3Error.NOT_IMPLEMENTED.exception(
+          method + " with the parameter '" + name + "' is not implemented.");
+    }
+  }
+
+  /** S3's name, such as {@code PutObject}. */
+  public String label() {
+    return label;
+  }
+}

@@ -1,0 +1,95 @@
+package io.leasefs.s3.api;
+
+import io.leasefs.s3.protocol.ByteRange;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Request;
+import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Timestamps;
+import io.leasefs.s3.protocol.XmlWriter;
+import io.leasefs.s3.store.OpenObject;
+import io.leasefs.s3.store.StoredObject;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** GetObject, HeadObject and GetObjectTagging. */
+final class ReadOperations {
+  private ReadOperations() {}
+
+  static S3Response get(S3Call call) {
+    OpenObject open = call.store().open(call.key());
+    // A reader holds nothing until its first read, so only the body has to close it.
+    return respond(call.request(), open.object(), open::body);
+  }
+
+  static S3Response head(S3Call call) {
+    return respond(call.request(), call.store().stat(call.key()), _ -> _ -> {});
+  }
+
+  /** No object has tags. Clients ask for them when they copy in parts. */
+  static S3Response tags(S3Call call) {
+    call.store().stat(call.key());
+    return S3Response.of(new XmlWriter("Tagging").begin("TagSet"));
+  }
+
+  private static S3Response respond(
+      S3Request request, StoredObject object, Function<ByteRange, S3Response.Body> content) {
+    ReadConditions conditions = new ReadConditions(request, "", object);
+    if (conditions.fail()) {
+      throw ReadConditions.failure();
+    }
+    if (conditions.isNotModified()) {
+      return describe(new S3Response(304), request, object);
+    }
+    boolean byPart = request.parameter("partNumber").isPresent();
+    List<ByteRange> parts = byPart ? object.metadata().parts().ranges() : List.of();
+    Optional<ByteRange> range =
+        byPart
+            ? part(request, parts)
+            : request
+                .header("range")
+                .filter(_ -> conditions.allowsRange())
+                .flatMap(header -> ByteRange.ofHeader(header, object.size()));
+    S3Response response = describe(new S3Response(range.isPresent() ? 206 : 200), request, object);
+    range.ifPresent(
+        selected -> response.header("Content-Range", selected.contentRange(object.size())));
+    if (!parts.isEmpty()) {
+      response.header("x-amz-mp-parts-count", parts.size());
+    }
+    if (range.isEmpty()
+        && request.header(ChecksumHeaders.MODE).filter("ENABLED"::equalsIgnoreCase).isPresent()) {
+      ChecksumHeaders.add(response, object);
+    }
+    ByteRange sent = range.orElse(new ByteRange(0, object.size()));
+    return response.body(sent.length(), content.apply(sent));
+  }
+
+  /** An object that was not uploaded in parts is its own first part. */
+  private static Optional<ByteRange> part(S3Request request, List<ByteRange> parts) {
+    int number = MultipartOperations.partNumber(request);
+    if (request.header("range").isPresent()) {
+      throw S3Error.INVALID_REQUEST.exception("A request cannot have both Range and partNumber.");
+    }
+    if (number > Math.max(1, parts.size())) {
+      throw S3Error.INVALID_PART.exception("The object has no part " + number + ".");
+    }
+    return parts.size() <= 1 ? Optional.empty() : Optional.of(parts.get(number - 1));
+  }
+
+  private static S3Response describe(S3Response response, S3Request request, StoredObject object) {
+    response
+        .header("ETag", object.quotedEtag())
+        .header("Last-Modified", Timestamps.http(object.status().modifiedMillis()))
+        .header("Accept-Ranges", "bytes")
+        .header(
+            "content-type",
+            object.status().isDirectory() ? "application/x-directory" : "application/octet-stream");
+    object.metadata().headers().forEach(response::header);
+    for (String name : ObjectHeaders.CONTENT) {
+      request
+          .parameter("response-" + name)
+          .ifPresent(value -> response.header(name, S3Request.headerValue(name, value)));
+    }
+    return response;
+  }
+}

@@ -1,0 +1,84 @@
+package io.leasefs.s3.api;
+
+import io.leasefs.s3.checksum.Checksum;
+import io.leasefs.s3.checksum.ChecksumAlgorithm;
+import io.leasefs.s3.protocol.ByteRange;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Request;
+import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.protocol.Timestamps;
+import io.leasefs.s3.protocol.XmlWriter;
+import io.leasefs.s3.store.ObjectKey;
+import io.leasefs.s3.store.ObjectMetadata;
+import io.leasefs.s3.store.OpenObject;
+import io.leasefs.s3.store.StoredObject;
+import io.leasefs.s3.store.WriteCondition;
+import java.util.Optional;
+
+/** PutObject and CopyObject. */
+final class WriteOperations {
+  private WriteOperations() {}
+
+  static S3Response put(S3Call call) {
+    return stored(
+        call.store()
+            .put(call.key(), RequestContent.ofObject(call), WriteCondition.of(call.request())));
+  }
+
+  static S3Response stored(StoredObject object) {
+    return ChecksumHeaders.add(S3Response.ok().header("ETag", object.quotedEtag()), object);
+  }
+
+  static S3Response copy(S3Call call) {
+    S3Request request = call.request();
+    ObjectKey from = CopySource.key(request);
+    boolean replacesHeaders = replacesHeaders(request);
+    Optional<ChecksumAlgorithm> algorithm = ChecksumHeaders.requested(request);
+    try (OpenObject open = call.store().open(from)) {
+      StoredObject source = open.object();
+      CopySource.checkConditions(request, source);
+      if (from.equals(call.key()) && !replacesHeaders && algorithm.isEmpty()) {
+        throw S3Error.INVALID_REQUEST.exception(
+            "Copying an object to itself requires new metadata or a new checksum.");
+      }
+      ObjectMetadata metadata =
+          replacesHeaders
+              ? source.metadata().withHeaders(ObjectHeaders.of(request))
+              : source.metadata();
+      WriteCondition condition = WriteCondition.of(request);
+      boolean needsChecksum =
+          algorithm.isPresent() && !algorithm.equals(metadata.checksum().map(Checksum::algorithm));
+      StoredObject copy =
+          needsChecksum || source.size() == 0
+              ? call.store()
+                  .put(
+                      call.key(),
+                      new CopiedContent(
+                          open,
+                          new ByteRange(0, source.size()),
+                          algorithm.or(() -> metadata.checksum().map(Checksum::algorithm)),
+                          metadata.headers()),
+                      condition)
+              : call.store().copy(source, call.key(), metadata, condition);
+      return copied("CopyObjectResult", copy);
+    }
+  }
+
+  static S3Response copied(String root, StoredObject copy) {
+    XmlWriter result =
+        new XmlWriter(root)
+            .add("ETag", copy.quotedEtag())
+            .add("LastModified", Timestamps.xml(copy.status().modifiedMillis()));
+    return S3Response.of(ChecksumHeaders.add(result, copy));
+  }
+
+  private static boolean replacesHeaders(S3Request request) {
+    return switch (request.header("x-amz-metadata-directive").orElse("COPY")) {
+      case "COPY" -> false;
+      case "REPLACE" -> true;
+      default ->
+          throw S3Error.INVALID_ARGUMENT.exception(
+              "x-amz-metadata-directive must be COPY or REPLACE.");
+    };
+  }
+}

@@ -1,0 +1,87 @@
+package io.leasefs.s3.protocol;
+
+import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/** A status, headers and a body that has yet to be sent. It must be closed. */
+public final class S3Response implements AutoCloseable {
+  /** Content of a known length that is produced on demand. */
+  public interface Body extends AutoCloseable {
+    /** Fills the buffer with the next bytes. It never has room for more than remain. */
+    void fill(ByteBuffer target);
+
+    @Override
+    default void close() {}
+  }
+
+  private final int status;
+  private final Map<String, String> headers = new LinkedHashMap<>();
+  private long length;
+  private Body body = _ -> {};
+
+  public S3Response(int status) {
+    this.status = status;
+  }
+
+  public static S3Response ok() {
+    return new S3Response(200);
+  }
+
+  public static S3Response noContent() {
+    return new S3Response(204);
+  }
+
+  public static S3Response of(XmlWriter document) {
+    return ok().xml(document);
+  }
+
+  public static S3Response of(S3Exception failure, String requestId) {
+    return new S3Response(failure.error().status())
+        .xml(
+            XmlWriter.withoutNamespace("Error")
+                .add("Code", failure.error().code())
+                .add("Message", failure.description())
+                .add("RequestId", requestId));
+  }
+
+  private S3Response xml(XmlWriter document) {
+    ByteBuffer bytes = ByteBuffer.wrap(document.finish());
+    return header("Content-Type", "application/xml")
+        .body(
+            bytes.capacity(),
+            target -> target.put(bytes.limit(bytes.position() + target.remaining())));
+  }
+
+  public S3Response header(String name, Object value) {
+    headers.put(name, value.toString());
+    return this;
+  }
+
+  public S3Response body(long bytes, Body content) {
+    length = bytes;
+    body = content;
+    return this;
+  }
+
+  public Body body() {
+    return body;
+  }
+
+  public int status() {
+    return status;
+  }
+
+  public Map<String, String> headers() {
+    return headers;
+  }
+
+  public long length() {
+    return length;
+  }
+
+  @Override
+  public void close() {
+    body.close();
+  }
+}

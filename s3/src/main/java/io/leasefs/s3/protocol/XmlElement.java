@@ -1,0 +1,88 @@
+package io.leasefs.s3.protocol;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.StringReader;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import javax.xml.stream.XMLInputFactory;
+import javax.xml.stream.XMLStreamConstants;
+import javax.xml.stream.XMLStreamException;
+import javax.xml.stream.XMLStreamReader;
+
+/** An element of a request's XML document. Namespaces and attributes are ignored. */
+public record XmlElement(String name, String text, List<XmlElement> children) {
+  public static final int MAX_BYTES = 4 << 20;
+  private static final int MAX_DEPTH = 8;
+  private static final int MAX_ELEMENTS = 100_000;
+
+  /** Fails with MalformedXML if the document is invalid, has a DTD or has another root. */
+  public static XmlElement parse(byte[] document, String root) {
+    XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
+    factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
+    factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
+    try {
+      // Decoded here, because the parser prints encoding errors to standard error.
+      String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(document)).toString();
+      XMLStreamReader reader = factory.createXMLStreamReader(new StringReader(text));
+      reader.nextTag();
+      XmlElement element = new Parser(reader).element(1);
+      while (reader.hasNext()) {
+        reader.next();
+      }
+      if (!element.name.equals(root)) {
+        throw malformed("the root element must be " + root);
+      }
+      return element;
+    } catch (XMLStreamException | CharacterCodingException e) {
+      throw malformed("it must be well-formed UTF-8 and have no DTD");
+    }
+  }
+
+  public static S3Exception malformed(String why) {
+    return S3Error.MALFORMED_XML.exception("The XML of the request is not valid: " + why + ".");
+  }
+
+  public List<XmlElement> all(String child) {
+    return children.stream().filter(element -> element.name.equals(child)).toList();
+  }
+
+  /** The text of the first child with this name. */
+  public Optional<String> find(String child) {
+    return all(child).stream().findFirst().map(XmlElement::text);
+  }
+
+  public String require(String child) {
+    return find(child).orElseThrow(() -> malformed(name + " has no " + child));
+  }
+
+  private static final class Parser {
+    private final XMLStreamReader reader;
+    private int elements;
+
+    Parser(XMLStreamReader reader) {
+      this.reader = reader;
+    }
+
+    XmlElement element(int depth) throws XMLStreamException {
+      if (depth > MAX_DEPTH || ++elements > MAX_ELEMENTS) {
+        throw malformed(
+            "the limits are " + MAX_DEPTH + " levels and " + MAX_ELEMENTS + " elements");
+      }
+      String name = reader.getLocalName();
+      StringBuilder text = new StringBuilder();
+      List<XmlElement> children = new ArrayList<>();
+      while (reader.next() != XMLStreamConstants.END_ELEMENT) {
+        if (reader.isStartElement()) {
+          children.add(element(depth + 1));
+        } else if (reader.isCharacters()) {
+          text.append(reader.getText());
+        }
+      }
+      return new XmlElement(name, text.toString(), children);
+    }
+  }
+}

@@ -1,0 +1,53 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileStatus;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Lookups for which a missing path, or a file in place of its directory, is not an error. */
+final class Lookups {
+  private Lookups() {}
+
+  static boolean isMissing(LeaseFsException failure) {
+    return failure.code() == ErrorCode.NOT_FOUND || failure.code() == ErrorCode.NOT_A_DIRECTORY;
+  }
+
+  static <T> Optional<T> ifPresent(Supplier<T> lookup) {
+    try {
+      return Optional.of(lookup.get());
+    } catch (LeaseFsException failure) {
+      if (isMissing(failure)) {
+        return Optional.empty();
+      }
+      throw failure;
+    }
+  }
+
+  static Optional<FileStatus> find(LeaseFs fs, String path) {
+    return ifPresent(() -> fs.stat(path));
+  }
+
+  static Optional<StoredObject> findObject(LeaseFs fs, ObjectKey key) {
+    return find(fs, key.path())
+        .filter(status -> StoredObject.isObjectAt(key.text(), status))
+        .map(status -> StoredObject.of(key.text(), status));
+  }
+
+  static FileStatus requireBucket(LeaseFs fs, Bucket bucket) {
+    return find(fs, bucket.path()).filter(FileStatus::isDirectory).orElseThrow(bucket::missing);
+  }
+
+  /** Deletes a file or a tree permanently, if it exists. */
+  static void discard(LeaseFs fs, String path) {
+    try {
+      fs.delete(path, true, true);
+    } catch (LeaseFsException failure) {
+      if (!isMissing(failure)) {
+        throw failure;
+      }
+    }
+  }
+}

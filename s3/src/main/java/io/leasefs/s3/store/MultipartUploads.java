@@ -1,0 +1,121 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.s3.checksum.ChecksumAlgorithm;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Exception;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/**
+ * Keeps each multipart upload in a directory of its bucket, so that any gateway can continue it.
+ */
+public final class MultipartUploads {
+  public static final int MAX_PARTS = 10_000;
+
+  private final LeaseFs fs;
+  private final Publisher publisher;
+
+  MultipartUploads(LeaseFs fs, Publisher publisher) {
+    this.fs = fs;
+    this.publisher = publisher;
+  }
+
+  public Upload create(
+      ObjectKey key,
+      SortedMap<String, String> headers,
+      Optional<ChecksumAlgorithm> algorithm,
+      boolean fullObject) {
+    if (key.isDirectory()) {
+      throw ObjectStore.directoryWithContent();
+    }
+    Upload upload =
+        new Upload(
+            key, StagingName.newId(), System.currentTimeMillis(), headers, algorithm, fullObject);
+    var _ =
+        Lookups.ifPresent(() -> fs.mkdir(upload.path(), false, 0700))
+            .orElseThrow(key.bucket()::missing);
+    S3Attributes.setUpload(fs, upload.path(), upload.toFields());
+    return upload;
+  }
+
+  /** Fails with NoSuchUpload or NoSuchBucket. */
+  public Upload require(ObjectKey key, String id) {
+    return find(key, id).orElseThrow(() -> missing(key));
+  }
+
+  private Optional<Upload> find(ObjectKey key, String id) {
+    return Optional.of(id)
+        .filter(StagingName::isId)
+        .flatMap(_ -> Lookups.find(fs, StagingName.path(key.bucket(), id)))
+        .flatMap(directory -> Upload.of(key.bucket(), directory))
+        .filter(upload -> upload.key().equals(key));
+  }
+
+  private S3Exception missing(ObjectKey key) {
+    Lookups.requireBucket(fs, key.bucket());
+    return S3Error.NO_SUCH_UPLOAD.exception(
+        "The upload does not exist. It may have been completed, aborted or expired.");
+  }
+
+  /** Stores or replaces a part atomically. */
+  public StoredObject putPart(Upload upload, int number, Content content) {
+    return Lookups.ifPresent(() -> publisher.putPart(upload, Upload.partName(number), content))
+        .orElseThrow(() -> missing(upload.key()));
+  }
+
+  /** Returns up to {@code limit} parts after a number. The key of each is its number. */
+  public List<StoredObject> parts(Upload upload, int after, int limit) {
+    return Lookups.ifPresent(
+            () -> fs.list(upload.path(), Upload.partName(Math.min(after, MAX_PARTS)), limit))
+        .orElseThrow(() -> missing(upload.key()))
+        .stream()
+        .filter(entry -> Character.isDigit(entry.path().name().charAt(0)))
+        .map(entry -> StoredObject.of(entry.path().name(), entry))
+        .toList();
+  }
+
+  /**
+   * Joins the parts and publishes the object. Repeating the call resumes it after any failure, and
+   * returns the same object after a success.
+   */
+  public StoredObject complete(ObjectKey key, String id, PartList parts, WriteCondition condition) {
+    try {
+      Upload upload = require(key, id);
+      Optional<StoredObject> published = published(key, id, parts);
+      if (published.isEmpty()) {
+        publisher.check(key, condition);
+        StoredObject joined = new PartAssembly(fs, upload, parts).join();
+        published =
+            Optional.of(publisher.publish(joined.status(), key, joined.metadata(), condition));
+      }
+      Lookups.discard(fs, upload.path());
+      return published.get();
+    } catch (S3Exception | LeaseFsException failure) {
+      return published(key, id, parts).orElseThrow(() -> failure);
+    }
+  }
+
+  private Optional<StoredObject> published(ObjectKey key, String id, PartList parts) {
+    return Lookups.findObject(fs, key)
+        .filter(
+            object ->
+                !id.isEmpty()
+                    && object.metadata().uploadId().equals(id)
+                    && object.metadata().etag().equals(parts.etag()));
+  }
+
+  public void abort(Upload upload) {
+    Lookups.discard(fs, upload.path());
+  }
+
+  public UploadListing list(Bucket bucket, ObjectListing.Query query, String idMarker) {
+    Lookups.requireBucket(fs, bucket);
+    return UploadListing.of(
+        StagingName.list(fs, bucket).stream().flatMap(entry -> Upload.of(bucket, entry).stream()),
+        query,
+        idMarker);
+  }
+}

@@ -1,0 +1,65 @@
+package io.leasefs.s3.store;
+
+import com.google.common.base.Splitter;
+import com.google.common.base.Utf8;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.s3.protocol.S3Error;
+import java.util.Optional;
+
+/**
+ * A key that is a path inside its bucket. A key that ends in a slash names a directory. The
+ * constructor refuses any other key.
+ */
+public record ObjectKey(Bucket bucket, String text) {
+  private static final int MAX_BYTES = 1024;
+
+  public ObjectKey {
+    if (Utf8.encodedLength(text) > MAX_BYTES) {
+      throw S3Error.KEY_TOO_LONG_ERROR.exception("A key has at most " + MAX_BYTES + " bytes.");
+    }
+    Optional<String> problem = problem(withoutFinalSlash(text));
+    if (problem.isPresent()) {
+      throw S3Error.INVALID_ARGUMENT.exception(
+          "The key cannot be a file path: " + problem.get() + ".");
+    }
+  }
+
+  /** Returns why a relative path is not valid. */
+  static Optional<String> problem(String path) {
+    for (String name : Splitter.on('/').split(path)) {
+      if (name.isEmpty()) {
+        return Optional.of("it has a leading or doubled '/'");
+      }
+      if (name.equals(".") || name.equals("..")) {
+        return Optional.of("it has a segment '.' or '..'");
+      }
+      if (Utf8.encodedLength(name) > FilePath.MAX_NAME_BYTES) {
+        return Optional.of("a segment has more than " + FilePath.MAX_NAME_BYTES + " bytes");
+      }
+      if (name.indexOf(0) >= 0 || name.indexOf(0xfffd) >= 0) {
+        return Optional.of("it contains U+0000 or U+FFFD");
+      }
+      if (name.startsWith(FilePath.HIDDEN_PREFIX) || name.startsWith(StagingName.PREFIX)) {
+        return Optional.of(
+            "names that begin with "
+                + FilePath.HIDDEN_PREFIX
+                + " or "
+                + StagingName.PREFIX
+                + " are reserved");
+      }
+    }
+    return Optional.empty();
+  }
+
+  public boolean isDirectory() {
+    return text.endsWith("/");
+  }
+
+  String path() {
+    return bucket.child(withoutFinalSlash(text));
+  }
+
+  private static String withoutFinalSlash(String text) {
+    return text.endsWith("/") ? text.substring(0, text.length() - 1) : text;
+  }
+}

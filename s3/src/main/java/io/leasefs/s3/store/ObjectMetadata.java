@@ -1,0 +1,64 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.s3.checksum.Checksum;
+import io.leasefs.s3.checksum.ChecksumAlgorithm;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.SortedMap;
+
+/**
+ * What S3 knows about an object beyond its file's status.
+ *
+ * @param etag without quotes
+ * @param headers the content headers and user metadata, by lower-case name
+ * @param uploadId the multipart upload that created the object, or empty
+ */
+public record ObjectMetadata(
+    String etag,
+    Optional<Checksum> checksum,
+    SortedMap<String, String> headers,
+    PartSizes parts,
+    String uploadId) {
+
+  /** The metadata of an object that was not uploaded in parts. */
+  public ObjectMetadata(
+      String etag, Optional<Checksum> checksum, SortedMap<String, String> headers) {
+    this(etag, checksum, headers, PartSizes.NONE, "");
+  }
+
+  public ObjectMetadata withHeaders(SortedMap<String, String> replacement) {
+    return new ObjectMetadata(etag, checksum, replacement, parts, uploadId);
+  }
+
+  /** Returns the fields to store for a file with this content. */
+  Fields toFields(String contentStamp) {
+    Fields fields =
+        new Fields()
+            .put("content", contentStamp)
+            .put("etag", etag)
+            .put("parts", parts.text())
+            .put("upload", uploadId)
+            .putHeaders(headers);
+    checksum.ifPresent(present -> fields.put(present.algorithm().name(), present.value()));
+    return fields;
+  }
+
+  /** Returns empty if the fields describe other content, because the file has been modified. */
+  static Optional<ObjectMetadata> fromFields(Fields fields, String contentStamp) {
+    if (!fields.get("content").equals(contentStamp)) {
+      return Optional.empty();
+    }
+    Optional<Checksum> checksum =
+        Arrays.stream(ChecksumAlgorithm.values())
+            .map(algorithm -> new Checksum(algorithm, fields.get(algorithm.name())))
+            .filter(candidate -> !candidate.value().isEmpty())
+            .findFirst();
+    return Optional.of(
+        new ObjectMetadata(
+            fields.get("etag"),
+            checksum,
+            fields.headers(),
+            new PartSizes(fields.get("parts")),
+            fields.get("upload")));
+  }
+}

@@ -1,0 +1,88 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Xattrs;
+import java.util.Optional;
+
+/**
+ * The gateway's extended attributes.
+ *
+ * <p>An object's metadata names the content version and length that it describes, so it ceases to
+ * apply when the file is modified by other means.
+ */
+final class S3Attributes {
+  private static final String OBJECT = "s3.object";
+  private static final String UPLOAD = "s3.upload";
+
+  /** Stands for the content of a staged file whose version is not known yet. */
+  private static final String PLANNED = "planned";
+
+  private S3Attributes() {}
+
+  static String contentStamp(FileStatus status) {
+    return status.isDirectory()
+        ? "directory"
+        : stamp(status.details().contentVersion(), status.lengthBytes());
+  }
+
+  private static String stamp(long version, long length) {
+    return version + "/" + length;
+  }
+
+  static Optional<ObjectMetadata> metadata(FileStatus status) {
+    return read(status, OBJECT)
+        .flatMap(fields -> ObjectMetadata.fromFields(fields, contentStamp(status)));
+  }
+
+  /** A file's content version becomes 0 with its first extended attribute. */
+  static Xattrs ofNewFile(ObjectMetadata metadata, long length) {
+    return of(metadata, stamp(0, length));
+  }
+
+  static Xattrs ofStagedFile(ObjectMetadata metadata, FileStatus staged) {
+    return staged.details().xattrs().isEmpty()
+        ? ofNewFile(metadata, staged.lengthBytes())
+        : of(metadata, contentStamp(staged));
+  }
+
+  private static Xattrs of(ObjectMetadata metadata, String stamp) {
+    return Xattrs.NONE.with(OBJECT, metadata.toFields(stamp).encode());
+  }
+
+  static void setMetadata(LeaseFs fs, FileStatus status, ObjectMetadata metadata) {
+    fs.setXattr(status.path().text(), OBJECT, metadata.toFields(contentStamp(status)).encode());
+  }
+
+  static void removeMetadata(LeaseFs fs, String path) {
+    try {
+      fs.removeXattr(path, OBJECT);
+    } catch (LeaseFsException failure) {
+      if (failure.reason() != ErrorReason.NO_SUCH_XATTR) {
+        throw failure;
+      }
+    }
+  }
+
+  static Optional<ObjectMetadata> plannedMetadata(FileStatus staged) {
+    return read(staged, OBJECT).flatMap(fields -> ObjectMetadata.fromFields(fields, PLANNED));
+  }
+
+  static void setPlannedMetadata(LeaseFs fs, String stagedPath, ObjectMetadata metadata) {
+    fs.setXattr(stagedPath, OBJECT, metadata.toFields(PLANNED).encode());
+  }
+
+  static Optional<Fields> upload(FileStatus directory) {
+    return read(directory, UPLOAD);
+  }
+
+  static void setUpload(LeaseFs fs, String path, Fields fields) {
+    fs.setXattr(path, UPLOAD, fields.encode());
+  }
+
+  private static Optional<Fields> read(FileStatus status, String name) {
+    return status.details().xattrs().get(name).map(Fields::parse);
+  }
+}

@@ -1,0 +1,53 @@
+package io.leasefs.s3.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.s3.checksum.Digests;
+import io.leasefs.s3.protocol.EntityTags;
+import java.util.Collections;
+import java.util.Optional;
+
+/** A file or directory seen as an object. */
+public record StoredObject(String key, FileStatus status, ObjectMetadata metadata) {
+  private static final String EMPTY_MD5 = Digests.hex(Digests.md5().digest());
+
+  static StoredObject of(String key, FileStatus status) {
+    return new StoredObject(
+        key,
+        status,
+        S3Attributes.metadata(status)
+            .orElseGet(
+                () ->
+                    new ObjectMetadata(
+                        derivedEtag(status), Optional.empty(), Collections.emptySortedMap())));
+  }
+
+  /** A directory is an object if a client has put it, or if it is empty. A link is not. */
+  static boolean isObject(FileStatus status) {
+    return status.isDirectory()
+        ? status.chunkCount() == 0 || S3Attributes.metadata(status).isPresent()
+        : !status.isSymlink();
+  }
+
+  static boolean isObjectAt(String key, FileStatus status) {
+    return status.isDirectory() == key.endsWith("/") && isObject(status);
+  }
+
+  /** The suffix, like that of a multipart ETag, tells clients that this is not an MD5. */
+  private static String derivedEtag(FileStatus status) {
+    if (status.isDirectory()) {
+      return EMPTY_MD5;
+    }
+    String identity = status.id() + " " + S3Attributes.contentStamp(status);
+    return Digests.hex(Digests.md5().digest(identity.getBytes(UTF_8))) + "-1";
+  }
+
+  public long size() {
+    return status.isDirectory() ? 0 : status.lengthBytes();
+  }
+
+  public String quotedEtag() {
+    return EntityTags.quote(metadata.etag());
+  }
+}

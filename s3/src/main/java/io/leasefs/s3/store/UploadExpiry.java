@@ -1,0 +1,48 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileStatus;
+import java.time.Instant;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Deletes abandoned multipart uploads, and the staged files of gateways that have crashed. */
+public final class UploadExpiry {
+  private static final Logger LOG = LoggerFactory.getLogger(UploadExpiry.class);
+
+  private UploadExpiry() {}
+
+  /** Deletes what this client may delete and has not changed since a time. */
+  public static void run(LeaseFs fs, Instant unchangedSince) {
+    for (FileStatus directory : new Buckets(fs).list("", "", Integer.MAX_VALUE)) {
+      Bucket bucket = new Bucket(directory.path().name());
+      unlessForeign(
+          () -> {
+            for (FileStatus entry : StagingName.list(fs, bucket)) {
+              if (Math.max(entry.createdMillis(), entry.modifiedMillis())
+                  < unchangedSince.toEpochMilli()) {
+                unlessForeign(() -> expire(fs, entry));
+              }
+            }
+          });
+    }
+  }
+
+  private static void expire(LeaseFs fs, FileStatus entry) {
+    fs.delete(entry.path().text(), true, true);
+    LOG.info("upload expired path={}", entry.path());
+  }
+
+  /** Skips what belongs to another identity or has just been deleted. */
+  private static void unlessForeign(Runnable step) {
+    try {
+      step.run();
+    } catch (LeaseFsException failure) {
+      if (failure.code() != ErrorCode.PERMISSION && !Lookups.isMissing(failure)) {
+        throw failure;
+      }
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.s3.protocol.EntityTags;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.S3Request;
+import java.util.Optional;
+
+/** The If-Match and If-None-Match headers of a write. */
+public record WriteCondition(Optional<String> ifMatch, Optional<String> ifNoneMatch) {
+  static final WriteCondition NONE = new WriteCondition(Optional.empty(), Optional.empty());
+
+  public static WriteCondition of(S3Request request) {
+    return new WriteCondition(request.header("if-match"), request.header("if-none-match"));
+  }
+
+  boolean isNone() {
+    return ifMatch.isEmpty() && ifNoneMatch.isEmpty();
+  }
+
+  /** Fails unless the condition holds for the current object. */
+  void check(Optional<StoredObject> current) {
+    if (ifMatch.isPresent() && current.isEmpty()) {
+      throw S3Error.NO_SUCH_KEY.exception("If-Match requires an existing object.");
+    }
+    current
+        .map(object -> object.metadata().etag())
+        .ifPresent(
+            etag -> {
+              if (!EntityTags.matches(ifMatch.orElse("*"), etag)
+                  || ifNoneMatch.filter(header -> EntityTags.matches(header, etag)).isPresent()) {
+                throw S3Error.PRECONDITION_FAILED.exception(
+                    "The condition does not hold for the current object.");
+              }
+            });
+  }
+}

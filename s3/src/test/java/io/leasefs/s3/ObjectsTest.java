@@ -1,0 +1,250 @@
+package io.leasefs.s3;
+
+import static io.leasefs.s3.TestGateways.assertFails;
+import static io.leasefs.s3.TestGateways.bytes;
+import static io.leasefs.s3.TestGateways.entries;
+import static io.leasefs.s3.TestGateways.fs;
+import static io.leasefs.s3.TestGateways.get;
+import static io.leasefs.s3.TestGateways.newBucket;
+import static io.leasefs.s3.TestGateways.other;
+import static io.leasefs.s3.TestGateways.put;
+import static io.leasefs.s3.TestGateways.s3;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.model.Quota;
+import io.leasefs.s3.checksum.Digests;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.ChecksumMode;
+import software.amazon.awssdk.services.s3.model.CopyObjectRequest;
+import software.amazon.awssdk.services.s3.model.DeletedObject;
+import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
+import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.S3Object;
+
+@ExtendWith(TestGateways.class)
+class ObjectsTest {
+  private final String bucket = newBucket();
+
+  @Test
+  void objectsAreOrdinaryFilesWithAnMd5Etag() throws IOException {
+    for (int size : new int[] {0, 1, 256 << 10, (256 << 10) + 1, 3 << 20}) {
+      byte[] content = bytes(size, size);
+      String key = "a b/+%25\\;?#ü😀/" + size;
+      assertThat(put(bucket, key, content))
+          .isEqualTo('"' + Digests.hex(Digests.md5().digest(content)) + '"');
+      assertThat(get(bucket, key)).isEqualTo(content);
+      try (InputStream file = fs.newInputStream("/" + bucket + "/" + key)) {
+        assertThat(file.readAllBytes()).isEqualTo(content);
+      }
+    }
+    assertThat(entries(bucket)).isEqualTo(1);
+  }
+
+  @Test
+  void anEditThroughTheFileSystemChangesTheEtagAndDropsTheChecksum() throws IOException {
+    for (int size : new int[] {10, 300_000}) {
+      byte[] content = bytes(size, 1);
+      String before = put(bucket, "edited", content);
+      try (var channel = fs.newByteChannel("/" + bucket + "/edited")) {
+        channel.write(ByteBuffer.wrap(new byte[] {++content[0]}));
+      }
+      var read =
+          s3.getObjectAsBytes(
+              request -> request.bucket(bucket).key("edited").checksumMode(ChecksumMode.ENABLED));
+      assertThat(read.asByteArray()).isEqualTo(content);
+      assertThat(read.response().eTag()).isNotEqualTo(before).endsWith("-1\"");
+      assertThat(read.response().checksumCRC32()).isNull();
+    }
+  }
+
+  @Test
+  void copyKeepsOrReplacesMetadata() {
+    byte[] content = bytes(1 << 20, 2);
+    String etag =
+        s3.putObject(
+                request ->
+                    request
+                        .bucket(bucket)
+                        .key("source")
+                        .contentType("text/plain; charset=UTF-8")
+                        .metadata(Map.of("colour", "dark  red")),
+                RequestBody.fromBytes(content))
+            .eTag();
+    var copy =
+        CopyObjectRequest.builder()
+            .sourceBucket(bucket)
+            .sourceKey("source")
+            .destinationBucket(bucket);
+    s3.copyObject(copy.destinationKey("x/kept").build());
+    s3.copyObject(
+        copy.destinationKey("replaced")
+            .metadataDirective("REPLACE")
+            .metadata(Map.of("size", "xl"))
+            .build());
+
+    HeadObjectResponse kept = other.headObject(request -> request.bucket(bucket).key("x/kept"));
+    assertThat(kept.eTag()).isEqualTo(etag);
+    assertThat(kept.contentType()).isEqualTo("text/plain; charset=UTF-8");
+    assertThat(kept.metadata()).isEqualTo(Map.of("colour", "dark  red"));
+    assertThat(other.headObject(request -> request.bucket(bucket).key("replaced")).metadata())
+        .isEqualTo(Map.of("size", "xl"));
+
+    s3.deleteObject(request -> request.bucket(bucket).key("source"));
+    assertThat(get(bucket, "x/kept")).isEqualTo(content);
+  }
+
+  @Test
+  void rangesSelectTheirBytes() {
+    byte[] content = bytes(1_000_000, 3);
+    put(bucket, "key", content);
+    Function<String, byte[]> range =
+        header ->
+            s3.getObjectAsBytes(request -> request.bucket(bucket).key("key").range(header))
+                .asByteArray();
+    assertThat(range.apply("bytes=5-9")).isEqualTo(Arrays.copyOfRange(content, 5, 10));
+    assertThat(range.apply("bytes=1-")).isEqualTo(Arrays.copyOfRange(content, 1, 1_000_000));
+    assertThat(range.apply("bytes=-3")).isEqualTo(Arrays.copyOfRange(content, 999_997, 1_000_000));
+    assertThat(range.apply("bytes=999999-99999999999999999999")).containsExactly(content[999_999]);
+    assertFails("InvalidRange", () -> range.apply("bytes=1000000-"));
+  }
+
+  @Test
+  void aDownloadFinishesAfterItsObjectIsReplaced() throws IOException {
+    byte[] content = bytes(16 << 20, 4);
+    put(bucket, "key", content);
+    try (InputStream download = s3.getObject(request -> request.bucket(bucket).key("key"))) {
+      put(bucket, "key", bytes(1, 5));
+      assertThat(Arrays.equals(download.readAllBytes(), content)).isTrue();
+    }
+  }
+
+  @Test
+  void deletingTheLastObjectRemovesOnlyPlainDirectories() {
+    put(bucket, "marked/", new byte[0]);
+    List<String> keys = List.of("plain/deep/x", "marked/x", "limited/x");
+    keys.forEach(key -> put(bucket, key, new byte[1]));
+    fs.setQuota("/" + bucket + "/limited", new Quota(1 << 30, Quota.UNLIMITED));
+    assertFails("BucketNotEmpty", () -> s3.deleteBucket(request -> request.bucket(bucket)));
+
+    var deleted =
+        s3.deleteObjects(
+            request ->
+                request
+                    .bucket(bucket)
+                    .delete(
+                        delete ->
+                            delete.objects(
+                                keys.stream()
+                                    .map(key -> ObjectIdentifier.builder().key(key).build())
+                                    .toList())));
+
+    assertThat(deleted.deleted()).extracting(DeletedObject::key).isEqualTo(keys);
+    assertThat(s3.listObjectsV2(request -> request.bucket(bucket)).contents())
+        .extracting(S3Object::key)
+        .containsExactly("limited/", "marked/");
+  }
+
+  @Test
+  void aFileAndADirectoryCannotShareAName() {
+    put(bucket, "file", new byte[1]);
+    put(bucket, "directory/x", new byte[1]);
+    for (int size : new int[] {1, 300_000}) {
+      for (String key : List.of("file/x", "file/x/y", "directory")) {
+        assertFails("KeyConflict", () -> put(bucket, key, new byte[size]));
+      }
+      assertFails("NoSuchBucket", () -> put("absent", "a/b", new byte[size]));
+    }
+    assertFails("NoSuchKey", () -> get(bucket, "directory"));
+    assertFails("NoSuchKey", () -> get(bucket, "file/"));
+    assertThat(entries(bucket)).isEqualTo(2);
+    assertThat(fs.exists("/absent")).isFalse();
+  }
+
+  @Test
+  void unsupportedFeaturesAreRefused() {
+    put(bucket, "key", new byte[1]);
+    assertFails(
+        "NotImplemented", () -> s3.putBucketPolicy(request -> request.bucket(bucket).policy("{}")));
+    assertFails(
+        "NotImplemented",
+        () -> s3.deleteObjectTagging(request -> request.bucket(bucket).key("key")));
+    assertFails(
+        "NotImplemented",
+        () -> s3.deleteObject(request -> request.bucket(bucket).key("key").versionId("7")));
+    assertFails(
+        "NotImplemented",
+        () ->
+            s3.putObject(
+                request -> request.bucket(bucket).key("key").serverSideEncryption("AES256"),
+                RequestBody.empty()));
+    assertThat(get(bucket, "key")).hasSize(1);
+  }
+
+  @Test
+  void oneOfSixteenConditionalWritersWinsThroughTwoGateways() throws Exception {
+    for (int size : new int[] {100, 300_000}) {
+      String key = "race/" + size;
+      String created = race(key, size, 0, request -> request.ifNoneMatch("*"));
+      assertThat(race(key, size, 100, request -> request.ifMatch(created))).isNotEqualTo(created);
+    }
+    assertThat(entries(bucket)).isEqualTo(1);
+  }
+
+  private String race(
+      String key, int size, int seed, UnaryOperator<PutObjectRequest.Builder> condition)
+      throws Exception {
+    CyclicBarrier start = new CyclicBarrier(16);
+    Map<Integer, String> winners = new ConcurrentHashMap<>();
+    try (ExecutorService pool = Executors.newFixedThreadPool(16)) {
+      List<Future<Integer>> statuses =
+          IntStream.range(seed, seed + 16)
+              .mapToObj(
+                  writer ->
+                      pool.submit(
+                          () -> {
+                            var request =
+                                condition
+                                    .apply(PutObjectRequest.builder().bucket(bucket).key(key))
+                                    .build();
+                            start.await();
+                            try {
+                              winners.put(
+                                  writer,
+                                  (writer % 2 == 0 ? s3 : other)
+                                      .putObject(
+                                          request, RequestBody.fromBytes(bytes(size, writer)))
+                                      .eTag());
+                              return 200;
+                            } catch (S3Exception e) {
+                              return e.statusCode();
+                            }
+                          }))
+              .toList();
+      for (Future<Integer> status : statuses) {
+        assertThat(status.get()).isIn(200, 412);
+      }
+    }
+    assertThat(winners).hasSize(1);
+    int winner = winners.keySet().iterator().next();
+    assertThat(get(bucket, key)).isEqualTo(bytes(size, winner));
+    return winners.get(winner);
+  }
+}

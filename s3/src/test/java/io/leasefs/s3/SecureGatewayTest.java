@@ -1,0 +1,124 @@
+package io.leasefs.s3;
+
+import static io.leasefs.s3.TestGateways.assertFails;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.MiniConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+
+@Tag("slow")
+class SecureGatewayTest {
+  @Test
+  void eachKeyActsAsItsIdentity(@TempDir Path directory) throws IOException {
+    try (MiniCluster cluster =
+            MiniCluster.start(
+                MiniConfig.inNewFolder("leasefs-s3-", false, 3, List.of(), List.of())
+                    .withJvmFlags("-XX:TieredStopAtLevel=1")
+                    .withSecure(true));
+        LeaseFs admin = cluster.connect()) {
+      for (String name : List.of("alice", "bob")) {
+        Instant now = Instant.now();
+        cluster
+            .authority()
+            .issue(
+                new Identity(name, Role.USER),
+                List.of(),
+                now.minusSeconds(60),
+                now.plusSeconds(3600),
+                directory);
+      }
+      Path file =
+          Files.writeString(
+              directory.resolve("keys"),
+              "# id secret identity\nA secret-a alice\n\nB secret-b bob\n");
+      List<AccessKey> keys = AccessKeys.fromFile(file, true);
+      admin.mkdirs("/home");
+      admin.setOwner("/home", "alice", null);
+      ServerAddress free = new ServerAddress("127.0.0.1", 0);
+      try (S3Gateway gateway =
+              S3Gateway.start(
+                  new GatewayConfig(
+                      cluster.clientConfig(),
+                      keys,
+                      free,
+                      free,
+                      Optional.empty(),
+                      "",
+                      Duration.ofDays(1),
+                      true));
+          S3Client alice = TestGateways.client(gateway, keys.get(0)).build();
+          S3Client bob = TestGateways.client(gateway, keys.get(1)).build()) {
+        for (int size : new int[] {1, 300_000}) {
+          RequestBody body = RequestBody.fromBytes(new byte[size]);
+          alice.putObject(request -> request.bucket("home").key("a/key"), body);
+          assertThat(admin.stat("/home/a/key").owner()).isEqualTo("alice");
+          assertThat(
+                  bob.getObjectAsBytes(request -> request.bucket("home").key("a/key"))
+                      .asByteArray())
+              .hasSize(size);
+          assertFails(
+              "AccessDenied",
+              () -> bob.putObject(request -> request.bucket("home").key("a/key"), body));
+        }
+        alice.copyObject(
+            request ->
+                request
+                    .sourceBucket("home")
+                    .sourceKey("a/key")
+                    .destinationBucket("home")
+                    .destinationKey("copy"));
+        String id =
+            alice.createMultipartUpload(request -> request.bucket("home").key("joined")).uploadId();
+        String etag =
+            alice
+                .uploadPart(
+                    request -> request.bucket("home").key("joined").uploadId(id).partNumber(1),
+                    RequestBody.fromString("part"))
+                .eTag();
+        assertFails(
+            "AccessDenied",
+            () ->
+                bob.abortMultipartUpload(
+                    request -> request.bucket("home").key("joined").uploadId(id)));
+        alice.completeMultipartUpload(
+            request ->
+                request
+                    .bucket("home")
+                    .key("joined")
+                    .uploadId(id)
+                    .multipartUpload(
+                        upload ->
+                            upload.parts(
+                                CompletedPart.builder().partNumber(1).eTag(etag).build())));
+        assertThat(admin.entries("/home"))
+            .extracting(entry -> entry.path().name())
+            .containsExactly("a", "copy", "joined");
+
+        admin.setMode("/home/a/key", 0600);
+        assertFails(
+            "AccessDenied",
+            () -> bob.getObjectAsBytes(request -> request.bucket("home").key("a/key")));
+        assertFails(
+            "AccessDenied", () -> bob.deleteObject(request -> request.bucket("home").key("copy")));
+        assertThat(admin.trash()).isEmpty();
+      }
+    }
+  }
+}

@@ -1,0 +1,118 @@
+package io.leasefs.s3;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.MiniConfig;
+import java.io.IOException;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.assertj.core.api.ThrowableAssert;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/** One cluster and two gateways, shared by all test classes. Each test uses its own bucket. */
+final class TestGateways implements BeforeAllCallback {
+  static final AccessKey KEY = AccessKey.random();
+
+  static MiniCluster cluster;
+  static LeaseFs fs;
+  static S3Gateway gateway;
+  static S3Client s3;
+
+  /** A client of the second gateway. */
+  static S3Client other;
+
+  private static final AtomicInteger BUCKETS = new AtomicInteger();
+
+  static {
+    System.setProperty("aws.disableEc2Metadata", "true");
+  }
+
+  @Override
+  public void beforeAll(ExtensionContext context) throws IOException {
+    if (cluster != null) {
+      return;
+    }
+    cluster =
+        MiniCluster.start(
+            MiniConfig.inNewFolder("leasefs-s3-", false, 3, List.of("--lease-ttl", "3s"), List.of())
+                .withJvmFlags("-XX:TieredStopAtLevel=1"));
+    fs = cluster.connect();
+    gateway = S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), KEY));
+    S3Gateway second = S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), KEY));
+    s3 = client(gateway, KEY).build();
+    other = client(second, KEY).build();
+    // JUnit closes these in reverse order after the last test.
+    ExtensionContext.Store store = context.getRoot().getStore(ExtensionContext.Namespace.GLOBAL);
+    List.of(cluster, fs, gateway, second, s3, other)
+        .forEach(resource -> store.put(resource, resource));
+  }
+
+  /** The client never retries, so that it hides no failure. */
+  static S3ClientBuilder client(S3Gateway target, AccessKey key) {
+    return S3Client.builder()
+        .endpointOverride(target.endpoint())
+        .region(Region.US_EAST_1)
+        .forcePathStyle(true)
+        .credentialsProvider(credentials(key))
+        .httpClientBuilder(
+            UrlConnectionHttpClient.builder()
+                .proxyConfiguration(
+                    proxy ->
+                        proxy.useSystemPropertyValues(false).useEnvironmentVariablesValues(false)))
+        .overrideConfiguration(settings -> settings.retryStrategy(AwsRetryStrategy.doNotRetry()));
+  }
+
+  static StaticCredentialsProvider credentials(AccessKey key) {
+    return StaticCredentialsProvider.create(AwsBasicCredentials.create(key.id(), key.secret()));
+  }
+
+  static String newBucket() {
+    String name = "bucket-" + BUCKETS.incrementAndGet();
+    s3.createBucket(request -> request.bucket(name));
+    return name;
+  }
+
+  static String put(String bucket, String key, byte[] content) {
+    return s3.putObject(request -> request.bucket(bucket).key(key), RequestBody.fromBytes(content))
+        .eTag();
+  }
+
+  static byte[] get(String bucket, String key) {
+    return other.getObjectAsBytes(request -> request.bucket(bucket).key(key)).asByteArray();
+  }
+
+  static byte[] bytes(int length, long seed) {
+    byte[] content = new byte[length];
+    new SplittableRandom(seed).nextBytes(content);
+    return content;
+  }
+
+  static void assertFails(String code, ThrowableAssert.ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .isInstanceOfSatisfying(
+            S3Exception.class,
+            failure ->
+                assertThat(failure.awsErrorDetails().errorCode())
+                    .as(failure.getMessage())
+                    .isEqualTo(code));
+  }
+
+  /** The number of entries of a bucket's directory, including hidden ones. */
+  static int entries(String bucket) {
+    return fs.stat("/" + bucket).chunkCount();
+  }
+}
