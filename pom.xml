@@ -22,6 +22,7 @@
     <module>testkit</module>
     <module>hadoop</module>
     <module>fuse</module>
+    <module>s3</module>
     <module>tools</module>
     <module>cluster</module>
   </modules>
@@ -112,6 +113,7 @@
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-tools</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-s3</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-fuse</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>

@@ -16,6 +16,7 @@
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-chunkserver</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-cli</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-tools</artifactId></dependency>
+    <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-s3</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-fuse</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-console</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-testkit</artifactId></dependency>
