@@ -1,6 +1,7 @@
 package io.leasefs.client.nio;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.LinkOption;
 import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -11,6 +12,7 @@ import java.nio.file.attribute.GroupPrincipal;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -22,9 +24,14 @@ import org.jspecify.annotations.Nullable;
 final class AttributeViews {
   private static final Map<Class<?>, String> NAME_BY_TYPE =
       Map.of(
-          BasicFileAttributeView.class, "basic",
-          FileOwnerAttributeView.class, "owner",
-          PosixFileAttributeView.class, "posix");
+          BasicFileAttributeView.class,
+          "basic",
+          FileOwnerAttributeView.class,
+          "owner",
+          PosixFileAttributeView.class,
+          "posix",
+          UserDefinedFileAttributeView.class,
+          UserView.NAME);
 
   static final Set<String> NAMES = Set.copyOf(NAME_BY_TYPE.values());
 
@@ -49,9 +56,14 @@ final class AttributeViews {
   static <V extends FileAttributeView> @Nullable V view(
       ClusterPath path, Class<V> type, LinkOption... options) {
     String name = NAME_BY_TYPE.get(type);
-    return name == null
-        ? null
-        : type.cast(new StatusView(name, path, Lookup.followsLinks(options)));
+    if (name == null) {
+      return null;
+    }
+    boolean follows = Lookup.followsLinks(options);
+    return type.cast(
+        name.equals(UserView.NAME)
+            ? new UserView(path, follows)
+            : new StatusView(name, path, follows));
   }
 
   static <A extends BasicFileAttributes> A read(
@@ -65,8 +77,10 @@ final class AttributeViews {
   static Map<String, Object> read(ClusterPath path, String attributes, LinkOption... options)
       throws IOException {
     Selector selector = Selector.parse(attributes);
-    Map<String, Object> all =
-        values(selector.view(), read(path, PosixFileAttributes.class, options));
+    Map<String, ?> all =
+        selector.view().equals(UserView.NAME)
+            ? new UserView(path, Lookup.followsLinks(options)).values()
+            : values(selector.view(), read(path, PosixFileAttributes.class, options));
     Map<String, Object> selected = new LinkedHashMap<>();
     for (String name : selector.names().split(",", -1)) {
       Object value = all.get(name);
@@ -110,6 +124,12 @@ final class AttributeViews {
       throws IOException {
     Objects.requireNonNull(value);
     Selector selector = Selector.parse(attribute);
+    if (selector.view().equals(UserView.NAME)) {
+      ByteBuffer bytes =
+          value instanceof byte[] array ? ByteBuffer.wrap(array) : (ByteBuffer) value;
+      new UserView(path, Lookup.followsLinks(options)).write(selector.names(), bytes);
+      return;
+    }
     StatusView view = new StatusView(selector.view(), path, Lookup.followsLinks(options));
     switch (selector.view() + ":" + selector.names()) {
       case "basic:lastModifiedTime", "posix:lastModifiedTime" ->

@@ -1,6 +1,7 @@
 package io.leasefs.client.nio;
 
-import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
@@ -24,15 +25,15 @@ final class ClusterFileChannel extends FileChannel {
   private static final int TRANSFER_BYTES = 1 << 20;
 
   private final ClusterPath path;
-  private final FileStatus opened;
+  private final String stablePath;
   private final OpenFlags flags;
   private final FileContent content;
   private final Object positionLock = new Object();
   private long position;
 
-  ClusterFileChannel(ClusterPath path, FileStatus opened, OpenFlags flags, FileContent content) {
+  ClusterFileChannel(ClusterPath path, String stablePath, OpenFlags flags, FileContent content) {
     this.path = path;
-    this.opened = opened;
+    this.stablePath = stablePath;
     this.flags = flags;
     this.content = content;
   }
@@ -226,12 +227,21 @@ final class ClusterFileChannel extends FileChannel {
   @Override
   protected void implCloseChannel() throws IOException {
     path.getFileSystem().unregister(this);
-    Failures.closeAll(List.of(() -> Failures.run(path, content::close), this::deleteIfRequested));
+    Failures.closeAll(
+        List.of(
+            () -> Failures.run(path, content::close),
+            () -> Failures.run(path, this::deleteIfRequested)));
   }
 
-  private void deleteIfRequested() throws IOException {
-    if (flags.deleteOnClose()) {
-      Failures.run(path, () -> path.client().delete(opened.path().text(), false, true));
+  private void deleteIfRequested() {
+    try {
+      if (flags.deleteOnClose()) {
+        path.client().delete(stablePath, false, true);
+      }
+    } catch (LeaseFsException failure) {
+      if (failure.code() != ErrorCode.NOT_FOUND) {
+        throw failure;
+      }
     }
   }
 

@@ -4,9 +4,11 @@ import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
 import java.io.IOException;
 import java.nio.file.AccessMode;
+import java.nio.file.NotLinkException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Operations on a single directory entry. */
@@ -18,6 +20,20 @@ final class Entries {
   static void createDirectory(ClusterPath path, FileAttribute<?>... attributes) throws IOException {
     int mode = Modes.initial(DIRECTORY_MODE, attributes);
     Lookup.withoutFollowing(path, text -> path.client().mkdir(text, false, mode));
+  }
+
+  static void createLink(ClusterPath link, ClusterPath target, FileAttribute<?>... attributes)
+      throws IOException {
+    if (attributes.length > 0) {
+      throw new UnsupportedOperationException("a symbolic link has no initial attributes");
+    }
+    Lookup.withoutFollowing(link, text -> link.client().createSymlink(text, target.toString()));
+  }
+
+  static Path readLink(ClusterPath link) throws IOException {
+    Optional<String> target = Lookup.existing(link, false).details().linkTarget();
+    return link.getFileSystem()
+        .getPath(target.orElseThrow(() -> new NotLinkException(link.toString())));
   }
 
   static void delete(ClusterPath path) throws IOException {

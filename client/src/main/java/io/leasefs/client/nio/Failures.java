@@ -1,6 +1,7 @@
 package io.leasefs.client.nio;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.Closeable;
 import java.io.IOException;
@@ -63,7 +64,10 @@ final class Failures {
     IOException translated =
         switch (failure.code()) {
           // NOT_A_DIRECTORY concerns an ancestor, so the path itself does not exist.
-          case NOT_FOUND, NOT_A_DIRECTORY -> new NoSuchFileException(file, other, reason);
+          case NOT_FOUND, NOT_A_DIRECTORY ->
+              failure.reason() == ErrorReason.NO_SUCH_XATTR
+                  ? new FileSystemException(file, other, reason)
+                  : new NoSuchFileException(file, other, reason);
           case ALREADY_EXISTS -> new FileAlreadyExistsException(other == null ? file : other);
           case NOT_EMPTY -> new DirectoryNotEmptyException(other == null ? file : other);
           case PERMISSION -> new AccessDeniedException(file, other, reason);
@@ -78,6 +82,10 @@ final class Failures {
 
   static boolean hasCode(IOException translated, ErrorCode code) {
     return translated.getCause() instanceof LeaseFsException failure && failure.code() == code;
+  }
+
+  static boolean hasReason(IOException translated, ErrorReason reason) {
+    return translated.getCause() instanceof LeaseFsException failure && failure.reason() == reason;
   }
 
   static FileSystemException of(Path path, String reason) {

@@ -81,11 +81,9 @@ interface FileContent extends Closeable {
   /** Writes at the end of the file whatever the offset, like {@code O_APPEND} on Linux. */
   record AppendOnly(LeaseFs client, String path, FileWriter writer) implements FileContent {
     @Override
-    public void write(ByteBuffer source, long offset) {
-      synchronized (writer) {
-        writer.write(source);
-        writer.flush();
-      }
+    public synchronized void write(ByteBuffer source, long offset) {
+      writer.write(source);
+      writer.flush();
     }
 
     @Override
@@ -112,26 +110,25 @@ interface FileContent extends Closeable {
   }
 
   /** Reads and writes at any offset, without a cache. */
-  record RandomAccess(LeaseFsChannel channel) implements FileContent {
+  record RandomAccess(LeaseFs client, String path, LeaseFsChannel channel) implements FileContent {
     @Override
     public int read(ByteBuffer target, long offset) throws IOException {
       return channel.read(target, offset);
     }
 
+    /** One write at a time, because each of two threads would append zeros for the same gap. */
     @Override
-    public void write(ByteBuffer source, long offset) throws IOException {
+    public synchronized void write(ByteBuffer source, long offset) throws IOException {
       int start = source.position();
       try {
         channel.write(source, offset);
       } catch (IOException failure) {
-        long next = offset + source.position() - start;
         if (!Failures.hasCode(failure, ErrorCode.INVALID_ARGUMENT)) {
           throw failure;
         }
         // The write starts past the end, and files have no holes.
-        for (long end = size(); end < next; ) {
-          end += channel.write(ByteBuffer.allocate((int) Math.min(1 << 20, next - end)), end);
-        }
+        long next = offset + source.position() - start;
+        client.extend(path, next);
         channel.write(source, next);
       }
     }

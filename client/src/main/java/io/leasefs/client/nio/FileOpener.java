@@ -5,10 +5,13 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -16,6 +19,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.attribute.FileAttribute;
@@ -85,7 +89,19 @@ final class FileOpener {
   private InputStream openInputStream() throws IOException {
     return flags.deleteOnClose()
         ? Channels.newInputStream(openChannel(defaultMode()))
-        : client.newInputStream(prepare(defaultMode()).path());
+        : openForReading(client::newInputStream);
+  }
+
+  /** Looks for a link only after a refusal, so that opening a regular file takes one request. */
+  private <T> T openForReading(Lookup.PathCall<T> open) throws IOException {
+    try {
+      return Lookup.withoutFollowing(path, open);
+    } catch (FileSystemException failure) {
+      if (!flags.followLinks() || !Failures.hasReason(failure, ErrorReason.IS_A_SYMLINK)) {
+        throw failure;
+      }
+      return open.call(Lookup.existing(path, true).path().text());
+    }
   }
 
   private OutputStream openOutputStream() throws IOException {
@@ -98,16 +114,20 @@ final class FileOpener {
     }
     // The stream overwrites the file from its start.
     return new BufferedOutputStream(
-        Channels.newOutputStream(channelOf(file)), OVERWRITE_BUFFER_BYTES);
+        Channels.newOutputStream(writableChannel(file)), OVERWRITE_BUFFER_BYTES);
   }
 
   private FileChannel openChannel(int mode) throws IOException {
+    if (!flags.write()) {
+      FileReader reader = openForReading(client::open);
+      return channelOf(reader.status(), new FileContent.ReadOnly(reader));
+    }
     // A channel opens a new file a second time, which a read-only mode would forbid.
     Prepared file = prepare(mode | OWNER_READ_WRITE);
-    FileChannel channel = channelOf(file);
+    FileChannel channel = writableChannel(file);
     if (file.creator().isPresent() && file.status().mode() != mode) {
       try {
-        Failures.run(path, () -> client.setMode(file.path(), mode));
+        Failures.run(path, () -> client.setMode(stablePath(file.status()), mode));
       } catch (IOException failure) {
         throw Failures.closeAfter(failure, channel);
       }
@@ -115,20 +135,26 @@ final class FileOpener {
     return channel;
   }
 
-  private FileChannel channelOf(Prepared file) throws IOException {
-    return path.getFileSystem()
-        .register(new ClusterFileChannel(path, file.status(), flags, content(file)));
-  }
-
-  private FileContent content(Prepared file) throws IOException {
-    if (!flags.write()) {
-      return new FileContent.ReadOnly(client.open(file.path()));
-    }
+  private FileChannel writableChannel(Prepared file) throws IOException {
+    String stablePath = stablePath(file.status());
     if (flags.append()) {
-      return new FileContent.AppendOnly(client, file.path(), appender(file));
+      return channelOf(
+          file.status(), new FileContent.AppendOnly(client, stablePath, appender(file)));
     }
     file.creator().ifPresent(FileWriter::close);
-    return new FileContent.RandomAccess(client.newByteChannel(file.path()));
+    return channelOf(
+        file.status(),
+        new FileContent.RandomAccess(client, stablePath, client.newByteChannel(stablePath)));
+  }
+
+  private FileChannel channelOf(FileStatus file, FileContent content) {
+    return path.getFileSystem()
+        .register(new ClusterFileChannel(path, stablePath(file), flags, content));
+  }
+
+  /** Returns a path that follows the file when it is renamed, unless the master is too old. */
+  private String stablePath(FileStatus file) {
+    return (client.greeting().fileDetails() ? FilePath.ofId(file.id()) : file.path()).text();
   }
 
   private FileWriter appender(Prepared file) {
@@ -155,8 +181,8 @@ final class FileOpener {
     if (status.isDirectory()) {
       throw Failures.of(path, "is a directory");
     }
-    if (Lookup.linkTarget(status).isPresent()) {
-      throw Failures.of(path, "is a symbolic link, which the options forbid following");
+    if (status.isSymlink()) {
+      throw Failures.of(path, "is a symbolic link");
     }
     if (flags.truncate() && (status.lengthBytes() > 0 || status.lengthIncomplete())) {
       client.truncate(entry.path(), 0);

@@ -139,6 +139,17 @@ public final class LeaseFsProvider extends FileSystemProvider {
   }
 
   @Override
+  public void createSymbolicLink(Path link, Path target, FileAttribute<?>... attributes)
+      throws IOException {
+    Entries.createLink(ClusterPath.of(link), ClusterPath.of(target), attributes);
+  }
+
+  @Override
+  public Path readSymbolicLink(Path link) throws IOException {
+    return Entries.readLink(ClusterPath.of(link));
+  }
+
+  @Override
   public void delete(Path path) throws IOException {
     Entries.delete(ClusterPath.of(path));
   }

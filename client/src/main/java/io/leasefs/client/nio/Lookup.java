@@ -50,7 +50,7 @@ final class Lookup {
 
   static Entry entry(ClusterPath path, boolean followLast) throws IOException {
     Entry entry = withoutFollowing(path, text -> new Entry(text, path.client().find(text)));
-    return followLast && entry.status().flatMap(Lookup::linkTarget).isPresent()
+    return followLast && entry.status().filter(FileStatus::isSymlink).isPresent()
         ? walk(path, true)
         : entry;
   }
@@ -68,10 +68,6 @@ final class Lookup {
     }
     String resolved = walk(path, false).path();
     return Failures.call(path, () -> call.call(resolved));
-  }
-
-  static Optional<String> linkTarget(FileStatus status) {
-    return Optional.empty();
   }
 
   /** Refuses to remove a directory under the name {@code .} or {@code ..}, as POSIX does. */
@@ -102,7 +98,7 @@ final class Lookup {
       }
       FilePath next = directory.child(name);
       Optional<FileStatus> status = client.find(next.text());
-      Optional<String> target = status.flatMap(Lookup::linkTarget);
+      Optional<String> target = status.flatMap(found -> found.details().linkTarget());
       if (target.isPresent() && (followLast || !names.isEmpty())) {
         if (++links > MAX_LINKS) {
           throw Failures.of(path, "too many levels of symbolic links");

@@ -41,7 +41,7 @@ record StatusAttributes(String authority, FileStatus status) implements PosixFil
 
   @Override
   public boolean isSymbolicLink() {
-    return Lookup.linkTarget(status).isPresent();
+    return status.isSymlink();
   }
 
   @Override

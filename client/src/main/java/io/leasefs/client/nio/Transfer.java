@@ -14,7 +14,9 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
+import io.leasefs.common.model.Xattrs;
 import java.io.IOException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.CopyOption;
@@ -138,6 +140,9 @@ final class Transfer {
     if (from.isDirectory()) {
       deleteTarget();
       target.client().mkdir(to.path(), false, from.mode());
+    } else if (from.isSymlink()) {
+      deleteTarget();
+      target.client().createSymlink(to.path(), from.details().linkTarget().orElseThrow());
     } else {
       copyFile(replace);
     }
@@ -156,13 +161,14 @@ final class Transfer {
   private void copyFile(boolean replace) throws IOException {
     CreateOptions options = target.getFileSystem().newFiles().withMode(from.mode());
     try (FileReader reader = source.client().open(from.path().text())) {
-      if (to.status().filter(FileStatus::isDirectory).isPresent()
-          || !target.getFileSystem().usesTrash()) {
+      if (to.status().filter(FileStatus::isDirectory).isPresent()) {
         deleteTarget();
       }
       try (AtomicPut put = target.client().put(to.path(), options, replace)) {
         reader.stream().transferTo(put.writer());
-        put.commit();
+        put.commit(
+            Optional.empty(),
+            PublishOptions.NONE.withSkipTrash(replace && !target.getFileSystem().usesTrash()));
       }
     }
   }
@@ -173,6 +179,12 @@ final class Transfer {
         client.setAttributes(
             to.path(),
             new Attributes(Optional.empty(), Optional.empty(), Optional.of(from.modifiedMillis())));
+    Xattrs xattrs = from.details().xattrs();
+    for (String name : xattrs.names()) {
+      if (name.startsWith(UserView.PREFIX)) {
+        client.setXattr(to.path(), name, xattrs.get(name).orElseThrow());
+      }
+    }
     // An empty name means the administrators, and cannot be assigned.
     if (!from.group().isEmpty() && !copy.group().equals(from.group())) {
       setOwnerIfPermitted(null, from.group());

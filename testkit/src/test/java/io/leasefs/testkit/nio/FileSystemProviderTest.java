@@ -1,8 +1,11 @@
 package io.leasefs.testkit.nio;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardCopyOption.COPY_ATTRIBUTES;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -33,13 +36,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.nio.file.attribute.UserPrincipalLookupService;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -211,6 +219,71 @@ class FileSystemProviderTest {
     assertThat(client.list(directory.toString(), "", 10))
         .singleElement()
         .satisfies(file -> assertThat(file.lengthBytes()).isEqualTo(10));
+  }
+
+  @Test
+  void channelsFollowTheirFileThroughARename() throws IOException {
+    Path first = directory.resolve("first");
+    Path second = directory.resolve("second");
+    try (FileChannel random = FileChannel.open(first, CREATE, WRITE, DELETE_ON_CLOSE);
+        FileChannel log = FileChannel.open(first, APPEND)) {
+      Files.move(first, second);
+      Files.writeString(first, "another file");
+      random.write(UTF_8.encode("a"), 2);
+      log.write(UTF_8.encode("bc"));
+      assertThat(log.truncate(4).size()).isEqualTo(4);
+      assertThat(Files.readString(second)).isEqualTo("\0\0ab");
+    }
+    assertThat(Files.notExists(second)).isTrue();
+    assertThat(Files.readString(first)).isEqualTo("another file");
+  }
+
+  @Test
+  void threadsCanFillAFileInAnyOrder() throws Exception {
+    Path file = directory.resolve("file");
+    try (FileChannel channel = FileChannel.open(file, CREATE, WRITE);
+        ExecutorService threads = Executors.newFixedThreadPool(4)) {
+      List<Callable<Integer>> writes = new ArrayList<>();
+      for (int offset : List.of(5, 2, 7, 0, 3, 6, 1, 4)) {
+        writes.add(() -> channel.write(UTF_8.encode("" + offset), offset));
+      }
+      threads.invokeAll(writes);
+    }
+    assertThat(Files.readString(file)).isEqualTo("01234567");
+  }
+
+  @Test
+  void linksAreFollowedUnlessForbiddenOrCircular() throws IOException {
+    Path link =
+        Files.createSymbolicLink(
+            directory.resolve("link"), directory.getFileSystem().getPath("file"));
+    Files.writeString(link, "through a dangling link");
+    assertThat(Files.readString(directory.resolve("file"))).isEqualTo("through a dangling link");
+    assertThatThrownBy(() -> Files.newInputStream(link, NOFOLLOW_LINKS))
+        .hasMessage(link + ": is a symbolic link");
+    assertThatThrownBy(() -> Files.newOutputStream(link, NOFOLLOW_LINKS))
+        .hasMessage(link + ": is a symbolic link");
+    Path loop = Files.createSymbolicLink(directory.resolve("loop"), directory.resolve("loop"));
+    assertThatThrownBy(() -> Files.readString(loop)).hasMessageContaining("too many levels");
+  }
+
+  @Test
+  void userViewShowsOnlyTheUserNamespace(LeaseFs client) throws IOException {
+    Path file = Files.createFile(directory.resolve("file"));
+    client.setXattr(file.toString(), "trusted.other", new byte[1]);
+    UserDefinedFileAttributeView view =
+        Files.getFileAttributeView(file, UserDefinedFileAttributeView.class);
+    assertThat(view.write("type", UTF_8.encode("text"))).isEqualTo(4);
+    ByteBuffer value = ByteBuffer.allocate(view.size("type"));
+    view.read("type", value);
+
+    assertThat(value.array()).asString(UTF_8).isEqualTo("text");
+    assertThat(view.list()).containsExactly("type");
+    assertThat(client.stat(file.toString()).details().xattrs().names()).contains("user.type");
+    assertThatThrownBy(() -> view.read("type", value)).hasMessageContaining("buffer of 4 bytes");
+    view.delete("type");
+    assertThatThrownBy(() -> view.delete("type")).isExactlyInstanceOf(FileSystemException.class);
+    assertThatThrownBy(() -> view.size("type")).isExactlyInstanceOf(FileSystemException.class);
   }
 
   @Test

@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
@@ -94,7 +95,7 @@ final class RandomFileOperations {
     String path = path();
     LinkOption[] links = some(NOFOLLOW_LINKS).toArray(LinkOption[]::new);
     String arguments = path + " " + List.of(links);
-    return switch (random.nextInt(24)) {
+    return switch (random.nextInt(26)) {
       case 0, 1 ->
           new Operation("createDirectory", path, base -> Files.createDirectory(base.resolve(path)));
       case 2 -> new Operation("createFile", path, base -> Files.createFile(base.resolve(path)));
@@ -118,7 +119,11 @@ final class RandomFileOperations {
                       Files.exists(base.resolve(path), links),
                       Files.notExists(base.resolve(path), links)));
       case 20 -> new Operation("toRealPath", path, base -> base.resolve(path).toRealPath());
-      default -> write(path);
+      case 21, 22 -> link(path);
+      case 23 ->
+          new Operation(
+              "readSymbolicLink", path, base -> Files.readSymbolicLink(base.resolve(path)));
+      default -> userAttribute(path);
     };
   }
 
@@ -275,6 +280,34 @@ final class RandomFileOperations {
         });
   }
 
+  private Operation link(String path) {
+    String target = path();
+    boolean absolute = random.nextBoolean();
+    return new Operation(
+        "createSymbolicLink",
+        path + " " + (absolute ? "BASE/" : "") + target,
+        base ->
+            Files.createSymbolicLink(
+                base.resolve(path),
+                absolute ? base.resolve(target) : base.getFileSystem().getPath(target)));
+  }
+
+  private Operation userAttribute(String path) {
+    String name = "user:" + pick("x", "y");
+    byte[] value = bytes();
+    return new Operation(
+        "userAttribute",
+        path + " " + name,
+        base -> userAttributes(Files.setAttribute(base.resolve(path), name, value)));
+  }
+
+  private static Map<String, String> userAttributes(Path path) throws IOException {
+    Map<String, String> values = new TreeMap<>();
+    Files.readAttributes(path, "user:*")
+        .forEach((name, value) -> values.put(name, hex((byte[]) value)));
+    return values;
+  }
+
   private Operation setAttribute(String path) {
     String name = pick("posix:permissions", "lastModifiedTime");
     Object value =
@@ -296,7 +329,9 @@ final class RandomFileOperations {
     }
     // Jimfs has one default mode for files and directories, so execute bits are left out.
     String mode = PosixFilePermissions.toString(read.permissions()).replace('x', '-');
-    return mode + (read.isDirectory() ? " directory" : " file " + read.size());
+    return mode
+        + userAttributes(path)
+        + (read.isDirectory() ? " directory" : " file " + read.size());
   }
 
   private String path() {
