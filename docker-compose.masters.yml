@@ -71,6 +71,7 @@ services:
   cs2: *client
   cs3: *client
   cs4: *client
+  s3: *client
   cli: *client
 
 volumes:

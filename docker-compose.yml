@@ -108,6 +108,18 @@ services:
     ports: ["127.0.0.1:9814:9802", "127.0.0.1:9824:9801"]
     volumes: ["cs4:/data"]
 
+  # "docker compose up -d s3" starts it, once the two keys are set in the environment.
+  s3:
+    <<: *server
+    profiles: [s3]
+    depends_on: [master]
+    environment:
+      <<: *environment
+      LEASEFS_S3_ACCESS_KEY: ${LEASEFS_S3_ACCESS_KEY:-}
+      LEASEFS_S3_SECRET_KEY: ${LEASEFS_S3_SECRET_KEY:-}
+    command: [s3, "--listen=0.0.0.0:9000", "--admin=0.0.0.0:9801"]
+    ports: ["127.0.0.1:9000:9000", "127.0.0.1:9001:9801"]
+
   # For "docker compose run --rm cli COMMAND"; "up" does not start it.
   cli:
     <<: *server

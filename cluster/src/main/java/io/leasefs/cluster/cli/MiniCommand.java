@@ -7,6 +7,7 @@ import io.leasefs.cli.context.ContextFile;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.s3.AccessKey;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.RestartRequests;
@@ -69,6 +70,9 @@ public final class MiniCommand extends BaseCommand {
   @Option(names = "--secure", description = "Use mutual TLS, with a CA of its own.")
   private boolean secure;
 
+  @Option(names = "--s3", description = "Also serve S3, and print its endpoint and keys.")
+  private boolean s3;
+
   @Option(
       names = "--ttl",
       paramLabel = "DURATION",
@@ -99,12 +103,18 @@ public final class MiniCommand extends BaseCommand {
   @Override
   protected int run() throws Exception {
     long begun = System.nanoTime();
+    Optional<AccessKey> s3Key =
+        s3 ? Optional.of(MiniS3.key(streams().environment())) : Optional.empty();
     try (MiniCluster cluster = MiniCluster.start(config().withMasters(masters).withSecure(secure));
-        var _ = MiniProcess.register(cluster.folder())) {
+        var _ = MiniProcess.register(cluster.folder());
+        MiniS3 gateway = s3Key.map(key -> new MiniS3(cluster, key)).orElse(null)) {
       String context = writeContext(cluster);
       Thread forget = new Thread(() -> forget(context, cluster), "forget the context");
       Runtime.getRuntime().addShutdownHook(forget);
       announce(cluster, context, System.nanoTime() - begun);
+      if (gateway != null) {
+        gateway.announce(out());
+      }
       cluster.shortage().ifPresent(why -> warn(why.getMessage() + ": " + why.hint()));
       int exitCode = watch(cluster);
       forget(context, cluster);

@@ -40,25 +40,37 @@ final class BucketOperations {
     return S3Response.of(result);
   }
 
-  /** Accepts any location, since a cluster answers for every region. */
   static S3Response create(S3Call call) {
     byte[] document = RequestContent.document(call, ChecksumHeaders.sent(call.request()));
-    if (document.length > 0) {
-      for (XmlElement setting :
-          XmlElement.parse(document, "CreateBucketConfiguration").children()) {
-        if (!setting.name().equals("LocationConstraint") && !setting.children().isEmpty()) {
-          throw S3Error.NOT_IMPLEMENTED.exception(
-              "The bucket setting " + setting.name() + " is not implemented.");
-        }
-      }
-    }
-    call.store().buckets().create(call.bucket());
+    call.store().buckets().create(call.bucket(), document.length == 0 ? "" : locationIn(document));
     return S3Response.ok().header("Location", "/" + PercentEncoding.encode(call.bucket().name()));
   }
 
+  /** A location is only a label, since a cluster answers for every region. */
+  private static String locationIn(byte[] document) {
+    XmlElement configuration = XmlElement.parse(document, "CreateBucketConfiguration");
+    for (XmlElement setting : configuration.children()) {
+      if (!setting.children().isEmpty()) {
+        throw S3Error.NOT_IMPLEMENTED.exception(
+            "The bucket setting " + setting.name() + " is not implemented.");
+      }
+    }
+    String location = configuration.find("LocationConstraint").orElse("");
+    if (!location.matches("[\\w.:-]{0,64}")) {
+      throw S3Error.INVALID_ARGUMENT.exception("LocationConstraint must be the name of a region.");
+    }
+    return location;
+  }
+
   static S3Response head(S3Call call) {
-    call.store().buckets().require(call.bucket());
-    return S3Response.ok().header("x-amz-bucket-region", "us-east-1");
+    String location = call.store().buckets().location(call.bucket());
+    return S3Response.ok()
+        .header("x-amz-bucket-region", location.isEmpty() ? "us-east-1" : location);
+  }
+
+  static S3Response location(S3Call call) {
+    return S3Response.of(
+        new XmlWriter("LocationConstraint").text(call.store().buckets().location(call.bucket())));
   }
 
   static S3Response delete(S3Call call) {
@@ -66,9 +78,9 @@ final class BucketOperations {
     return S3Response.noContent();
   }
 
-  /** Reports a setting that always has its default. */
-  static S3Response emptySetting(S3Call call, String root) {
+  /** Versioning is never enabled. */
+  static S3Response versioning(S3Call call) {
     call.store().buckets().require(call.bucket());
-    return S3Response.of(new XmlWriter(root));
+    return S3Response.of(new XmlWriter("VersioningConfiguration"));
   }
 }

@@ -18,6 +18,7 @@ import io.leasefs.s3.store.PartList;
 import io.leasefs.s3.store.StoredObject;
 import io.leasefs.s3.store.Upload;
 import io.leasefs.s3.store.WriteCondition;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -124,10 +125,7 @@ final class MultipartOperations {
         XmlElement.parse(
             RequestContent.document(call, Optional.empty()), "CompleteMultipartUpload");
     PartList parts =
-        new PartList(
-            document.all("Part").stream().map(MultipartOperations::part).toList(),
-            ChecksumHeaders.sent(request),
-            objectSize(request));
+        new PartList(parts(document), ChecksumHeaders.sent(request), objectSize(request));
     StoredObject object =
         call.store()
             .uploads()
@@ -138,6 +136,19 @@ final class MultipartOperations {
             .add("ETag", object.quotedEtag())
             .addIfSet("ChecksumType", object.metadata().checksum().map(Checksum::type).orElse(""));
     return S3Response.of(ChecksumHeaders.add(xml, object));
+  }
+
+  /** A client that has sent a part again may list it twice in a row. The later entry counts. */
+  private static List<PartList.Part> parts(XmlElement document) {
+    List<PartList.Part> parts = new ArrayList<>();
+    for (XmlElement element : document.all("Part")) {
+      PartList.Part part = part(element);
+      if (!parts.isEmpty() && parts.getLast().number() == part.number()) {
+        parts.removeLast();
+      }
+      parts.add(part);
+    }
+    return parts;
   }
 
   private static PartList.Part part(XmlElement element) {

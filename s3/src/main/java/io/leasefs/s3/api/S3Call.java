@@ -16,8 +16,8 @@ public record S3Call(S3Request request, Payload payload, ObjectStore store) {
       case CREATE_BUCKET -> BucketOperations.create(this);
       case HEAD_BUCKET -> BucketOperations.head(this);
       case DELETE_BUCKET -> BucketOperations.delete(this);
-      case GET_BUCKET_LOCATION -> BucketOperations.emptySetting(this, "LocationConstraint");
-      case GET_BUCKET_VERSIONING -> BucketOperations.emptySetting(this, "VersioningConfiguration");
+      case GET_BUCKET_LOCATION -> BucketOperations.location(this);
+      case GET_BUCKET_VERSIONING -> BucketOperations.versioning(this);
       case LIST_OBJECTS -> new ListOperations(this).objects();
       case LIST_OBJECTS_V2 -> new ListOperations(this).objectsV2();
       case LIST_OBJECT_VERSIONS -> new ListOperations(this).versions();

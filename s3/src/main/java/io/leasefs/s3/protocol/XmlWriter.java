@@ -37,8 +37,11 @@ public final class XmlWriter {
 
   /** Adds an element that contains only text. */
   public XmlWriter add(String name, Object value) {
-    begin(name);
-    String content = value.toString();
+    return begin(name).text(value.toString()).end();
+  }
+
+  /** Adds text to the current element. */
+  public XmlWriter text(String content) {
     for (int i = 0; i < content.length(); i++) {
       char next = content.charAt(i);
       switch (next) {
@@ -54,7 +57,7 @@ public final class XmlWriter {
         }
       }
     }
-    return end();
+    return this;
   }
 
   /** Adds an element unless its text is empty. */

@@ -24,7 +24,7 @@ public final class Buckets {
   }
 
   /** Succeeds if the bucket exists and the caller may write to it, as S3 does in us-east-1. */
-  public void create(Bucket bucket) {
+  public void create(Bucket bucket, String location) {
     if (!NAME.matcher(bucket.name()).matches() || FORBIDDEN.matcher(bucket.name()).find()) {
       // Tools create a bucket to make sure that it exists.
       if (Lookups.find(fs, bucket.path()).isEmpty()) {
@@ -35,6 +35,9 @@ public final class Buckets {
     try {
       if (Lookups.find(fs, bucket.path()).filter(FileStatus::isDirectory).isEmpty()) {
         fs.mkdirs(bucket.path());
+        if (!location.isEmpty()) {
+          S3Attributes.setLocation(fs, bucket.path(), location);
+        }
       } else if (!isWritable(bucket)) {
         throw taken(bucket);
       }
@@ -58,6 +61,11 @@ public final class Buckets {
   private static S3Exception taken(Bucket bucket) {
     return S3Error.BUCKET_ALREADY_EXISTS.exception(
         bucket.path() + " is a file or another user's directory.");
+  }
+
+  /** Returns the region with which a bucket was created, or the empty string. */
+  public String location(Bucket bucket) {
+    return S3Attributes.location(Lookups.requireBucket(fs, bucket));
   }
 
   public void require(Bucket bucket) {

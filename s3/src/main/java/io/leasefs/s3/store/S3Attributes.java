@@ -16,6 +16,7 @@ import java.util.Optional;
 final class S3Attributes {
   private static final String OBJECT = "s3.object";
   private static final String UPLOAD = "s3.upload";
+  private static final String BUCKET = "s3.bucket";
 
   /** Stands for the content of a staged file whose version is not known yet. */
   private static final String PLANNED = "planned";
@@ -80,6 +81,14 @@ final class S3Attributes {
 
   static void setUpload(LeaseFs fs, String path, Fields fields) {
     fs.setXattr(path, UPLOAD, fields.encode());
+  }
+
+  static String location(FileStatus bucket) {
+    return read(bucket, BUCKET).map(fields -> fields.get("location")).orElse("");
+  }
+
+  static void setLocation(LeaseFs fs, String path, String location) {
+    fs.setXattr(path, BUCKET, new Fields().put("location", location).encode());
   }
 
   private static Optional<Fields> read(FileStatus status, String name) {

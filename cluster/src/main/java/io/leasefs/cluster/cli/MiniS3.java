@@ -1,0 +1,48 @@
+package io.leasefs.cluster.cli;
+
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Output;
+import io.leasefs.s3.AccessKey;
+import io.leasefs.s3.AccessKeys;
+import io.leasefs.s3.GatewayConfig;
+import io.leasefs.s3.S3Gateway;
+import io.leasefs.testkit.MiniCluster;
+import java.util.Map;
+
+/** The S3 gateway that {@code leasefs mini --s3} runs in its own process. */
+final class MiniS3 implements AutoCloseable {
+  private final AccessKey key;
+  private final S3Gateway gateway;
+
+  MiniS3(MiniCluster cluster, AccessKey key) {
+    this.key = key;
+    this.gateway = S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), key));
+  }
+
+  /** Returns the key from the environment, or a new one. */
+  static AccessKey key(Map<String, String> environment) {
+    return AccessKeys.fromEnvironment(environment).orElseGet(AccessKey::random);
+  }
+
+  void announce(Output out) {
+    out.event(
+        Json.object(
+            "s3",
+            gateway.endpoint().toString(),
+            "accessKey",
+            key.id(),
+            "secretKey",
+            key.secret(),
+            "s3Admin",
+            gateway.adminAddress().toString()),
+        String.format(
+            "to use S3, paste this into another terminal:%n"
+                + "  export AWS_ENDPOINT_URL=%s AWS_DEFAULT_REGION=us-east-1 AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY='%s'",
+            gateway.endpoint(), key.id(), key.secret().replace("'", "'\\''")));
+  }
+
+  @Override
+  public void close() {
+    gateway.close();
+  }
+}

@@ -1,0 +1,184 @@
+"""Runs boto3, rclone and pyarrow against real gateways. .ci/s3-check starts it with the source tree's path."""
+
+import concurrent.futures
+import contextlib
+import json
+import os
+import pathlib
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+import urllib.request
+
+import boto3
+import botocore.config
+import botocore.exceptions
+import pyarrow
+import pyarrow.fs
+import pyarrow.parquet
+
+ACCESS_KEY = "s3-check"
+SECRET_KEY = os.urandom(20).hex()
+MIB = 1 << 20
+SOURCE = pathlib.Path(sys.argv.pop(1))
+resources = contextlib.ExitStack()
+
+
+def run(*command):
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout
+
+
+def serve(*arguments):
+    """Starts a leasefs command that runs until the end, and returns its JSON events."""
+    process = resources.enter_context(subprocess.Popen(["leasefs", *arguments, "--json"], stdout=subprocess.PIPE))
+    resources.callback(process.terminate)
+    return map(json.loads, process.stdout)
+
+
+def connect(endpoint, verify=None):
+    config = botocore.config.Config(retries={"total_max_attempts": 1}, max_pool_connections=16)
+    return boto3.client("s3", "us-east-1", endpoint_url=endpoint, verify=verify, config=config,
+                        aws_access_key_id=ACCESS_KEY, aws_secret_access_key=SECRET_KEY)
+
+
+def setUpModule():
+    global scratch, cluster, endpoint, plain, secure, tree
+    unittest.addModuleCleanup(resources.close)
+    scratch = pathlib.Path(resources.enter_context(tempfile.TemporaryDirectory(prefix="leasefs-s3-check-")))
+    for name in [name for name in os.environ if name.startswith(("AWS_", "RCLONE_"))]:
+        del os.environ[name]
+    os.environ.pop("LEASEFS_MASTER", None)
+    os.environ.update(
+        AWS_EC2_METADATA_DISABLED="true", AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull,
+        NO_PROXY="*", no_proxy="*", LEASEFS_CONFIG=str(scratch / "contexts.yaml"),
+        LEASEFS_OPTS="-XX:TieredStopAtLevel=1", LEASEFS_S3_ACCESS_KEY=ACCESS_KEY, LEASEFS_S3_SECRET_KEY=SECRET_KEY)
+
+    events = serve("mini", "--s3", "--ttl", "3s")
+    cluster = next(events)
+    endpoint = next(events)["s3"]
+    plain = connect(endpoint)
+
+    certs = scratch / "certs"
+    run("leasefs", "certs", "init", "--dir", certs)
+    run("leasefs", "certs", "issue", "gateway", "--dir", certs, "--role", "chunkserver", "--host", "127.0.0.1")
+    https = next(serve("s3", "--listen", "127.0.0.1:0",
+                       "--https-cert", certs / "gateway.crt", "--https-key", certs / "gateway.key"))
+    secure = connect(https["endpoint"], str(certs / "ca.crt"))
+
+    os.environ.update(
+        RCLONE_CONFIG=os.devnull, RCLONE_RETRIES="1", RCLONE_LOW_LEVEL_RETRIES="1", RCLONE_CONFIG_LEASEFS_TYPE="s3",
+        RCLONE_CONFIG_LEASEFS_PROVIDER="Other", RCLONE_CONFIG_LEASEFS_ENDPOINT=endpoint,
+        RCLONE_CONFIG_LEASEFS_ACCESS_KEY_ID=ACCESS_KEY, RCLONE_CONFIG_LEASEFS_SECRET_ACCESS_KEY=SECRET_KEY)
+
+    tree = scratch / "tree"
+    run("cp", "-r", SOURCE / "client/src/main", tree)
+    (tree / "a b+c%25&ü.txt").write_text("odd name")
+    (tree / "empty").touch()
+    (tree / "large").write_bytes(random.Random(1).randbytes(20 * MIB + 1))
+
+
+def files_in(directory):
+    return {str(path.relative_to(directory)): path.read_bytes() for path in directory.rglob("*") if path.is_file()}
+
+
+class HeldBody:
+    """A body that stops in the middle until it is released, so that its chunk has a primary."""
+
+    def __init__(self, content):
+        self.content, self.position = content, 0
+        self.released = threading.Event()
+
+    def read(self, size=-1):
+        if self.position > len(self.content) // 2:
+            self.released.wait()
+        part = self.content[self.position:self.position + (size if size >= 0 else len(self.content))]
+        self.position += len(part)
+        return part
+
+
+def kill_primary():
+    while not (leases := run("leasefs", "lease", "ls", "--json").strip(b"[] \n")):
+        time.sleep(0.1)
+    holder = json.JSONDecoder().raw_decode(leases.decode())[0]["holder"]
+    os.kill(next(server["pid"] for server in cluster["chunkservers"] if server["name"] == holder), signal.SIGKILL)
+
+
+def boto3_round_trip(client, bucket):
+    client.create_bucket(Bucket=bucket)
+    for name in files_in(tree):
+        client.upload_file(str(tree / name), bucket, name)
+    pages = client.get_paginator("list_objects_v2").paginate(Bucket=bucket, PaginationConfig={"PageSize": 17})
+    return {key: client.get_object(Bucket=bucket, Key=key)["Body"].read() for key in pages.search("Contents[].Key")}
+
+
+def rclone_round_trip():
+    run("rclone", "sync", tree, "leasefs:rclone", "--s3-upload-cutoff", "8M")
+    run("rclone", "check", "-q", tree, "leasefs:rclone")
+    run("rclone", "sync", "leasefs:rclone", scratch / "rclone")
+    return files_in(scratch / "rclone")
+
+
+class Clients(unittest.TestCase):
+    def test_trees_round_trip_while_a_primary_is_killed(self):
+        expected = files_in(tree)
+        secure.create_bucket(Bucket="held")
+        body = HeldBody(expected["large"])
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            held = pool.submit(secure.put_object, Bucket="held", Key="large", Body=body,
+                               ContentLength=len(body.content))
+            try:
+                trips = [pool.submit(boto3_round_trip, plain, "boto3-http"),
+                         pool.submit(boto3_round_trip, secure, "boto3-https"), pool.submit(rclone_round_trip)]
+                kill_primary()
+            finally:
+                body.released.set()
+            held.result()
+            for trip in trips:
+                self.assertTrue(trip.result() == expected, "the tree differs")
+        self.assertTrue(run("leasefs", "cat", "/held/large") == expected["large"], "the file differs")
+
+    def test_pyarrow_writes_and_reads_parquet(self):
+        plain.create_bucket(Bucket="parquet")
+        s3 = pyarrow.fs.S3FileSystem(access_key=ACCESS_KEY, secret_key=SECRET_KEY, region="us-east-1",
+                                     scheme="http", endpoint_override=endpoint.removeprefix("http://"))
+        table = pyarrow.table({"id": range(200_000), "group": [f"g{i % 3}" for i in range(200_000)]})
+        pyarrow.parquet.write_to_dataset(table, "parquet/table", partition_cols=["group"], filesystem=s3)
+        read = pyarrow.parquet.read_table("parquet/table", filesystem=s3).sort_by("id")
+        self.assertTrue(read.to_pydict() == table.to_pydict(), "the table differs")
+        s3.delete_dir("parquet/table")
+        self.assertEqual(plain.list_objects_v2(Bucket="parquet")["KeyCount"], 0)
+
+    def test_one_of_sixteen_conditional_writers_wins(self):
+        plain.create_bucket(Bucket="race")
+
+        def write(writer):
+            try:
+                [plain, secure][writer % 2].put_object(Bucket="race", Key="log/0", Body=b"%d" % writer, IfNoneMatch="*")
+                return "won"
+            except botocore.exceptions.ClientError as error:
+                return error.response["Error"]["Code"]
+
+        with concurrent.futures.ThreadPoolExecutor(16) as pool:
+            outcomes = list(pool.map(write, range(16)))
+        self.assertEqual(sorted(outcomes), ["PreconditionFailed"] * 15 + ["won"])
+        self.assertEqual(plain.get_object(Bucket="race", Key="log/0")["Body"].read(), b"%d" % outcomes.index("won"))
+
+    def test_default_presigned_url_of_boto3(self):
+        plain.create_bucket(Bucket="presigned")
+        plain.put_object(Bucket="presigned", Key="a b", Body=b"shared")
+        url = plain.generate_presigned_url("get_object", {"Bucket": "presigned", "Key": "a b"})
+        with urllib.request.urlopen(url) as response:
+            self.assertEqual(response.read(), b"shared")
+        with self.assertRaisesRegex(urllib.error.HTTPError, "403"):
+            urllib.request.urlopen(url.replace("a%20b", "other"))
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    with resources:
+        unittest.main(verbosity=2)
