@@ -1,14 +1,21 @@
 /** The console in Chromium and the alerts in Prometheus. The tests share a cluster and run in order. */
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { readFileSync } from "node:fs";
 import { after, before, describe, it } from "node:test";
-import { AxeBuilder } from "@axe-core/playwright";
-import { chromium } from "playwright-core";
 import {
-  TIMEOUT_MILLIS,
-  directory,
+  closeBrowser,
+  follow,
+  inspect,
+  openBrowser,
+  origin,
+  page,
+  press,
+  problems,
+  shown,
+  useOrigin,
+} from "./browser.js";
+import { fileTests, uploadFiles } from "./files.js";
+import {
   dist,
   leasefs,
   run,
@@ -20,7 +27,6 @@ import {
 } from "./fixture.js";
 
 const HEARTBEAT_SECONDS = 1;
-const MARKUP_NAME = `<img src=x> "a&b" #1+2 100%.txt`;
 const SERVER_DOWN = 'ALERTS{alertname="LeaseFsServerDown", alertstate="firing"}';
 
 /** @type {import("./fixture.js").Cluster} */
@@ -29,47 +35,11 @@ let cluster;
 let leader;
 /** @type {Awaited<ReturnType<typeof startPrometheus>>} */
 let query;
-/** @type {import("playwright-core").Browser | undefined} */
-let browser;
-/** @type {import("playwright-core").Page} */
-let page;
-/** Script errors, policy violations and requests to other origins. @type {string[]} */
-const problems = [];
-let origin = "";
-/** The one other origin that a test opens. @type {string | undefined} */
-let otherSite;
 let killed = "";
 let gapSeconds = 0;
 
-/** @param {string} name */
-const press = (name) => page.getByRole("button", { name }).click();
-/** @param {string} name */
-const follow = (name) => page.getByRole("link", { name, exact: true }).click();
 /** @returns {Promise<import("../../main/resources/io/leasefs/console/web/types.js").Overview>} */
 const overview = async () => (await fetch(`${origin}/console/overview`)).json();
-
-/** Waits for text on the page and returns the pattern's groups. @param {RegExp} pattern */
-async function shown(pattern) {
-  return pattern.exec(await page.getByText(pattern).first().innerText())?.slice(1) ?? [];
-}
-
-/** Saves screenshots and checks accessibility, in both color schemes. @param {string} name */
-async function inspect(name) {
-  for (const colorScheme of /** @type {const} */ (["dark", "light"])) {
-    await page.emulateMedia({ colorScheme });
-    await page.screenshot({
-      path: `target/screenshots/${name}-${colorScheme}.png`,
-    });
-    const { violations } = await new AxeBuilder({ page })
-      .setLegacyMode()
-      .options({ preload: false })
-      .analyze();
-    assert.deepEqual(
-      violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`),
-      [],
-    );
-  }
-}
 
 async function findLeader() {
   for (const master of cluster.masters) {
@@ -78,43 +48,11 @@ async function findLeader() {
   }
 }
 
-async function uploadFiles() {
-  const data = `${directory}/data`;
-  mkdirSync(data);
-  for (let i = 10; i < 70; i++) writeFileSync(`${data}/part-${i}`, `part ${i}`);
-  writeFileSync(`${data}/${MARKUP_NAME}`, "text");
-  writeFileSync(`${data}/video.mp4`, Buffer.alloc(2_500_000, "frame"));
-  await leasefs("put", "-r", data, "/data");
-}
-
-async function openBrowser() {
-  browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM,
-    args: ["--disable-gpu", "--disable-quic"],
-  });
-  const context = await browser.newContext({
-    viewport: { width: 1360, height: 880 },
-    deviceScaleFactor: 1.5,
-    reducedMotion: "reduce",
-  });
-  context.setDefaultTimeout(TIMEOUT_MILLIS);
-  page = await context.newPage();
-  page.on("pageerror", (error) => problems.push(error.message));
-  page.on(
-    "console",
-    (line) => /Content.Security.Policy/.test(line.text()) && problems.push(line.text()),
-  );
-  page.on("request", (request) => {
-    const url = request.url();
-    if (!url.startsWith(origin) && !url.startsWith(otherSite ?? origin)) problems.push(url);
-  });
-}
-
 describe("a mini-cluster", () => {
   before(async () => {
     cluster = await startCluster();
     leader = await until("a leader", findLeader);
-    origin = `http://${leader.admin}`;
+    useOrigin(`http://${leader.admin}`);
     const servers = [...cluster.masters, ...cluster.chunkservers];
     query = await startPrometheus(
       servers.map(({ admin }) => admin.replace("127.0.0.1", "localhost")),
@@ -123,7 +61,7 @@ describe("a mini-cluster", () => {
   });
 
   after(async () => {
-    await browser?.close();
+    await closeBrowser();
     await stopAll();
   });
 
@@ -143,43 +81,7 @@ describe("a mini-cluster", () => {
     }
   });
 
-  it("shows file names as text", async () => {
-    await page.goto(`${origin}/#files=/data`);
-    await follow(MARKUP_NAME);
-    await shown(/1 chunk, replication 3/);
-    assert.equal(await page.locator("main img").count(), 0);
-  });
-
-  it("pages a directory and maps a file's replicas", async () => {
-    await follow("data");
-    await shown(/62 entries/);
-    assert.equal(await page.locator("tbody tr").count(), 50);
-    await follow("Next page");
-    await shown(/video.mp4/);
-    assert.equal(await page.locator("tbody tr").count(), 12);
-    await follow("video.mp4");
-    await shown(/3 chunks/);
-    assert.equal(await page.getByRole("cell", { name: "replica" }).count(), 9);
-    await inspect("replicas");
-    await page.goto(`${origin}/#files=/missing`);
-    await shown(/\/missing: no such/);
-  });
-
-  it("refuses an action from a form on another site", async (t) => {
-    const action = `${origin}/console/action?name=start`;
-    const site = createServer((_, response) =>
-      response.end(`<html><form method=post action="${action}"><button>`),
-    );
-    t.after(() => site.close());
-    await once(site.listen(0, "127.0.0.1"), "listening");
-    const { port } = /** @type {import("node:net").AddressInfo} */ (site.address());
-    otherSite = `http://127.0.0.1:${port}/`;
-    await page.goto(otherSite);
-    const [response] = await Promise.all([page.waitForResponse(action), page.click("button")]);
-    await page.waitForURL((url) => url.href === action);
-    assert.equal(response.status(), 403);
-    assert.equal((await overview()).writer, undefined);
-  });
+  describe("files", fileTests);
 
   it("is scraped by host name, with no server down", async () => {
     await until("seven targets", async () => (await query("up == 1")).length === 7);
@@ -222,11 +124,44 @@ describe("a mini-cluster", () => {
     assert.equal(await page.locator(".row", { hasText: killed }).locator(".expiry").count(), 2);
   });
 
-  it("is accessible", () => inspect("failover"));
+  it("is accessible, and shows no error after the kill", async () => {
+    await shown(new RegExp(`Restart ${killed} with`));
+    assert.equal(await page.getByRole("alert").count(), 0);
+    await inspect("failover", ["light", "dark"]);
+  });
+
+  it("keeps the expiry labels clear of the renewals on a phone", async () => {
+    const size = page.viewportSize() ?? { width: 0, height: 0 };
+    await page.setViewportSize({ width: 390, height: 800 });
+    const row = page.locator(".row", { hasText: killed });
+    await row.scrollIntoViewIfNeeded();
+    const tick = await row.locator(".renewal").last().boundingBox();
+    const label = await row.locator(".expiry.master span").boundingBox();
+    await page.screenshot({ path: "target/screenshots/phone-failover.png" });
+    await page.setViewportSize(size);
+    assert.ok(tick && label && label.y >= tick.y + tick.height);
+  });
 
   it("reads back every record", async () => {
     await press("Stop and verify");
     await shown(/records read back, each exactly once/);
+  });
+
+  it("leads from Degraded to the files", async () => {
+    await follow("Show files");
+    await page.getByRole("row", { name: /\/data\/everywhere 0x/ }).waitFor();
+    await inspect("problems");
+    await follow("/data/everywhere");
+    await shown(/replication 4/);
+  });
+
+  it("charts the bytes that clients moved", async () => {
+    await follow("Charts");
+    await press("1 min");
+    await shown(/Client writes .*peak [\d.]+ [KM]iB.s/);
+    assert.match((await page.locator("path.series-1").first().getAttribute("d")) ?? "", /^M.*L/);
+    await inspect("charts");
+    await follow("Overview");
   });
 
   it("fires the server-down alert and exports the same gap", async () => {
@@ -266,14 +201,32 @@ describe("a mini-cluster", () => {
     process.kill(Number(cluster.chunkservers.find(({ name }) => name === frozen)?.pid), "SIGCONT");
   });
 
-  it("works on a follower, and outlives the leader", async () => {
-    await page.goto("about:blank");
-    origin = `http://${cluster.masters.find((master) => master !== leader)?.admin}`;
-    await page.goto(origin);
+  it("leads from a dead leader to a follower, which takes over", async () => {
+    const follower = /** @type {typeof leader} */ (cluster.masters.find((one) => one !== leader));
+    await page.goto(`${useOrigin(`http://${follower.admin}`)}/`);
+    await shown(/continued in a new chunk/);
+    await page.goto(`${useOrigin(`http://${leader.admin}`)}/`);
     await shown(/continued in a new chunk/);
     process.kill(leader.pid, "SIGKILL");
+    const survivor = page.getByRole("alert").getByRole("link", { name: follower.name });
+    await survivor.waitFor();
+    await page.screenshot({ path: "target/screenshots/master-lost.png" });
+    useOrigin(`http://${follower.admin}`);
+    await survivor.click();
+    await page.waitForURL(`${origin}/**`);
     await shown(/^unreachable$/);
     await page.locator("main:not(.outdated)").getByRole("cell", { name: "leader" }).waitFor();
+    await shown(new RegExp(`(?!${leader.name})master\\d .*(leader|serving)`));
+    await page.getByRole("row", { name: new RegExp(`${killed} .* over .* unknown`) }).waitFor();
+  });
+
+  it("asks for a login when the master wants one", async () => {
+    await page.route("**/console/*", (route) => route.fulfill({ status: 401 }));
+    await shown(/and open the link that it prints/);
+    await page.screenshot({ path: "target/screenshots/login.png" });
+    await page.unrouteAll();
+    await page.reload();
+    await shown(/Chunk leases/);
   });
 
   it("fits a phone, and says when the master is gone", async () => {

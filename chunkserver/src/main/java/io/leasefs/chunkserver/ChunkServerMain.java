@@ -47,6 +47,7 @@ import io.leasefs.server.rpc.DataServer;
 import io.leasefs.server.rpc.RpcService;
 import io.leasefs.server.rpc.ServerIdentity;
 import io.leasefs.server.rpc.Servers;
+import io.leasefs.server.rpc.StatisticsService;
 import io.leasefs.server.rpc.direct.DirectPort;
 import io.leasefs.server.rpc.direct.DirectReadSecurity;
 import io.leasefs.server.security.TokenVerifier;
@@ -292,6 +293,9 @@ public final class ChunkServerMain {
             loops, new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
     process.onStop("listeners", servers);
     process.instrument(servers);
+    servers.extend(
+        new StatisticsService(
+            process.metrics(), stores.keySet().stream().map(one -> one.lock().path()).toList()));
     RpcService endpoint = endpoint(process, server, servers, dataLoops, tokens);
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
     Optional<ServerAddress> boundExternal =

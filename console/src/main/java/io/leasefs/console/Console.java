@@ -1,31 +1,103 @@
 package io.leasefs.console;
 
+import static io.leasefs.server.admin.Audience.ADMIN;
+import static io.leasefs.server.admin.Audience.CLIENT;
+
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.server.admin.AdminPage;
+import io.leasefs.server.admin.AdminRequest;
 import io.leasefs.server.admin.AdminServer;
-import io.leasefs.server.admin.Audience;
+import io.leasefs.server.admin.ConsoleAccess;
 import io.leasefs.server.admin.MasterPlugin;
+import io.leasefs.server.threads.TimerThread;
+import java.util.Optional;
+import java.util.function.Function;
 
 /** Installs the console's pages on a master. */
 public final class Console implements MasterPlugin {
+  /** What the page may offer. {@code user} is empty without TLS. */
+  record Session(ServerId master, Optional<String> user, boolean admin, ConsoleAccess access) {}
+
   @Override
   public AutoCloseable install(AdminServer server, Host host) {
     Leader leader = new Leader(host, server.tls());
     Recorder recorder = new Recorder(host, leader);
+    History history = new History(leader, host.wallMillis());
     FailoverActions actions = new FailoverActions(host, leader);
-    Overview overview = new Overview(host, leader, recorder, actions);
-    FileBrowser browser = new FileBrowser(leader);
+    Overview overview = new Overview(host, leader, recorder, actions, history);
+    UserClients clients = new UserClients(leader::connect, System::nanoTime);
+    TimerThread timer = new TimerThread("console-clients");
 
     server.enableLogin();
     server.setHome(new StaticFiles());
-    server.add("/console/overview", Audience.ADMIN, new JsonPage("GET", overview::get));
-    server.add("/console/masters", Audience.ADMIN, new JsonPage("GET", _ -> overview.masters()));
-    server.add("/console/cache", Audience.ADMIN, new JsonPage("GET", _ -> overview.cacheHolders()));
-    server.add("/console/files", Audience.ADMIN, new JsonPage("GET", browser::get));
-    server.add("/console/action", Audience.ADMIN, new JsonPage("POST", actions::run));
+    server.add("/console/session", CLIENT, get(request -> session(request, host)));
+    server.add("/console/masters", CLIENT, get(_ -> overview.masters()));
+    server.add("/console/overview", ADMIN, get(overview::get));
+    server.add("/console/history", ADMIN, get(history::get));
+    server.add("/console/cache", ADMIN, get(_ -> overview.cacheHolders()));
+    server.add(
+        "/console/problems",
+        ADMIN,
+        get(request -> clients.call(request, client -> Overview.problems(client, request))));
+    server.add("/console/action", ADMIN, new JsonPage("POST", actions::run));
+    addFilePages(server, host.access(), leader, clients);
     recorder.start();
+    closeIdleClients(timer, clients);
     return () -> {
-      actions.close();
-      recorder.close();
-      leader.close();
+      try (leader;
+          recorder;
+          history;
+          clients;
+          timer) {
+        actions.close();
+      }
     };
+  }
+
+  private static void addFilePages(
+      AdminServer server, ConsoleAccess access, Leader leader, UserClients clients) {
+    Quotas quotas = new Quotas(leader);
+    FileTransfers transfers = new FileTransfers(access, clients, quotas);
+    server.add("/console/files", CLIENT, get(new FileBrowser(leader, clients, quotas)::get));
+    server.add(
+        "/console/trash",
+        CLIENT,
+        get(request -> clients.call(request, client -> TrashBrowser.list(client, request))));
+    server.add(
+        "/console/change", CLIENT, new JsonPage("POST", new FileChanges(access, clients)::apply));
+    server.add(
+        "/console/download",
+        CLIENT,
+        request -> JsonPage.checked("GET", request, () -> transfers.download(request)));
+    server.add("/console/check-upload", CLIENT, get(transfers::checkUpload));
+    server.addUpload(
+        "/console/upload",
+        CLIENT,
+        (request, body) ->
+            JsonPage.checked("POST", request, () -> transfers.upload(request, body)));
+  }
+
+  private static AdminPage get(Function<AdminRequest, Object> handler) {
+    return new JsonPage("GET", handler);
+  }
+
+  private static Session session(AdminRequest request, Host host) {
+    Optional<Identity> caller = request.caller();
+    return new Session(
+        host.self(),
+        caller.map(Identity::name),
+        caller.map(Identity::isSuperuser).orElse(true),
+        host.access());
+  }
+
+  private static void closeIdleClients(TimerThread timer, UserClients clients) {
+    var _ =
+        timer.after(
+            UserClients.IDLE_NANOS,
+            () -> {
+              closeIdleClients(timer, clients);
+              clients.closeIdle();
+            });
   }
 }

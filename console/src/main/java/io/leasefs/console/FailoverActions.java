@@ -15,6 +15,8 @@ import io.leasefs.server.threads.ThreadPool;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -92,8 +94,29 @@ final class FailoverActions implements AutoCloseable {
   private ServerId fault(String command, String... arguments) {
     NodeStatus primary = primary(requireRunning().progress().path());
     logger.warn("console injects a fault command={} server={}", command, primary.server());
-    await(leader.chunkServer(primary).fault(command, List.of(arguments)));
+    inject(
+        leader.chunkServer(primary, await(leader.admin().status()).clusterId())::fault,
+        command,
+        List.of(arguments));
     return primary.server();
+  }
+
+  /**
+   * A busy server may die or freeze before it has answered. That counts as success if it has just
+   * accepted a harmless fault command.
+   */
+  static void inject(
+      BiFunction<String, List<String>, CompletableFuture<List<String>>> server,
+      String command,
+      List<String> arguments) {
+    await(server.apply("ls", List.of()));
+    try {
+      await(server.apply(command, arguments));
+    } catch (LeaseFsException e) {
+      if (e.code() != ErrorCode.UNREACHABLE && e.code() != ErrorCode.TIMED_OUT) {
+        throw e;
+      }
+    }
   }
 
   private NodeStatus primary(FilePath path) {

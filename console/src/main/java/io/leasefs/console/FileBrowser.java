@@ -1,114 +1,124 @@
 package io.leasefs.console;
 
-import static io.leasefs.console.Leader.await;
-
-import io.leasefs.common.api.AdminApi;
-import io.leasefs.common.api.AdminApi.ChunkStatus;
-import io.leasefs.common.api.Heartbeat.ReplicaState;
-import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ChunkLayout;
-import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.model.FileLayout;
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.ServerId;
+import io.leasefs.common.security.Identity;
 import io.leasefs.server.admin.AdminRequest;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 
-/** Lists one page of a directory's entries or of a file's chunks. */
+/** Lists one page of a directory's entries or of a file's chunks, as the caller. */
 final class FileBrowser {
-  static final int PAGE = 50;
+  /** The size of each directory takes a call, so a sort by size looks at no more than this. */
+  private static final int MAX_SIZED_DIRECTORIES = 1_000;
 
-  /** {@code next} is the {@code cursor} parameter of the following page, if there is one. */
+  /**
+   * @param chunks empty unless the caller is an administrator
+   * @param next the {@code cursor} parameter of the following page, if there is one
+   * @param partial whether a bound cut the search or the sort short
+   */
   record Page(
-      FileStatus status, List<FileStatus> entries, List<Chunk> chunks, Optional<String> next) {}
-
-  record Chunk(
-      int index,
-      ChunkHandle handle,
-      long version,
-      Optional<Long> sealedBytes,
-      Map<ServerId, Role> replicas) {}
-
-  enum Role {
-    PRIMARY,
-    REPLICA,
-    UNREACHABLE,
-    CORRUPT,
-    COPYING,
-    STALE
-  }
+      Entry status,
+      List<Entry> entries,
+      List<ReplicaMap.Chunk> chunks,
+      List<Quotas.Limit> quotas,
+      Optional<String> next,
+      boolean partial) {}
 
   private final Leader leader;
+  private final UserClients clients;
+  private final Quotas quotas;
 
-  FileBrowser(Leader leader) {
+  FileBrowser(Leader leader, UserClients clients, Quotas quotas) {
     this.leader = leader;
+    this.clients = clients;
+    this.quotas = quotas;
   }
 
+  /**
+   * Parameters: {@code path} and {@code cursor}; for a directory, {@code filter} and {@code sort}.
+   */
   Page get(AdminRequest request) {
-    FileStatus status =
-        await(leader.files().stat(FilePath.parse(request.parameter("path").orElse("/"))));
-    return status.folder()
-        ? directory(status, request.parameter("cursor").orElse(""))
-        : file(status, request.number("cursor", 0, status.chunkCount()));
+    FilePath path = FilePath.parse(request.parameter("path").orElse("/"));
+    return clients.call(
+        request,
+        client -> {
+          // Unlike stat, a listing does not fail when the chunk of an open file is unavailable.
+          FileStatus status =
+              client.list(path.text(), "", 1).stream()
+                  .filter(file -> file.path().equals(path))
+                  .findFirst()
+                  .orElseGet(() -> client.stat(path.text()));
+          return status.folder() ? directory(client, status, request) : file(status, request);
+        });
   }
 
-  private Page directory(FileStatus status, String after) {
-    List<FileStatus> entries = await(leader.files().list(status.path(), after, PAGE + 1));
-    return entries.size() <= PAGE
-        ? new Page(status, entries, List.of(), Optional.empty())
-        : new Page(
-            status,
-            entries.subList(0, PAGE),
-            List.of(),
-            Optional.of(entries.get(PAGE - 1).path().name()));
-  }
-
-  private Page file(FileStatus status, int from) {
-    AdminApi admin = leader.admin();
-    FileLayout layout = await(leader.files().layout(status.id(), from, PAGE));
-    List<CompletableFuture<ChunkStatus>> replies =
-        layout.chunks().stream().map(chunk -> admin.chunk(chunk.handle())).toList();
-    List<Chunk> chunks =
-        replies.stream()
-            .flatMap(reply -> Leader.find(reply).stream())
-            .map(FileBrowser::chunk)
-            .toList();
+  private Page directory(LeaseFs client, FileStatus status, AdminRequest request) {
+    Sizes sizes = new Sizes(client);
+    DirectoryScan scan =
+        new DirectoryScan(
+            (after, limit) -> client.list(status.path().text(), after, limit),
+            request.parameter("filter").orElse(""));
+    DirectoryScan.Result found =
+        switch (request.parameter("sort").orElse("name")) {
+          case "name" -> scan.byName(request.parameter("cursor").orElse(""));
+          case "size" -> scan.byKey(sizes::sortKey, offset(request));
+          case "modified" -> scan.byKey(FileStatus::modifiedMillis, offset(request));
+          default -> throw new IllegalArgumentException("sort must be name, size or modified");
+        };
     return new Page(
-        status,
+        Entry.of(status, sizes.of(status), Optional.empty()),
+        found.entries().stream()
+            .map(
+                file ->
+                    file.folder()
+                        ? Entry.of(file, sizes.of(file), quotas.of(client, file.path()))
+                        : Entry.of(file))
+            .toList(),
         List.of(),
-        chunks,
-        layout.complete()
-            ? Optional.empty()
-            : Optional.of(Integer.toString(from + replies.size())));
+        quotas.applyingTo(client, status.path()),
+        found.next(),
+        found.partial() || sizes.skipped);
   }
 
-  private static Chunk chunk(ChunkStatus status) {
-    ChunkLayout layout = status.layout();
-    Map<ServerId, Role> roles = new TreeMap<>();
-    layout
-        .configuration()
-        .members()
-        .forEach(member -> roles.put(member.server(), Role.UNREACHABLE));
-    layout.locations().forEach(location -> roles.put(location.member().server(), Role.REPLICA));
-    layout.primary().ifPresent(location -> roles.put(location.member().server(), Role.PRIMARY));
-    for (AdminApi.KnownReplica replica : status.replicas()) {
-      if (replica.state() == ReplicaState.DAMAGED) {
-        roles.put(replica.server(), Role.CORRUPT);
-      } else if (!replica.member()) {
-        roles.put(
-            replica.server(), replica.state() == ReplicaState.LEARNER ? Role.COPYING : Role.STALE);
-      }
+  private static int offset(AdminRequest request) {
+    return request.number("cursor", 0, DirectoryScan.MAX_SORTED);
+  }
+
+  private Page file(FileStatus status, AdminRequest request) {
+    ReplicaMap map =
+        request.caller().map(Identity::isSuperuser).orElse(true)
+            ? ReplicaMap.of(leader, status.id(), request.number("cursor", 0, status.chunkCount()))
+            : new ReplicaMap(List.of(), Optional.empty());
+    return new Page(Entry.of(status), List.of(), map.chunks(), List.of(), map.next(), false);
+  }
+
+  /** The totals of the directories that one request looks at. */
+  private static final class Sizes {
+    private final LeaseFs client;
+    private final Map<FilePath, Optional<Entry.Totals>> known = new HashMap<>();
+    private boolean skipped;
+
+    Sizes(LeaseFs client) {
+      this.client = client;
     }
-    return new Chunk(
-        layout.index(),
-        layout.handle(),
-        layout.configuration().version(),
-        layout.seal().map(ChunkSeal::lengthBytes),
-        roles);
+
+    Optional<Entry.Totals> of(FileStatus directory) {
+      return known.computeIfAbsent(
+          directory.path(),
+          path -> Leader.visible(() -> client.usage(path.text())).map(Entry.Totals::of));
+    }
+
+    /** Directories of unknown size come last. */
+    long sortKey(FileStatus file) {
+      if (!file.folder()) {
+        return file.lengthBytes();
+      }
+      skipped |= known.size() >= MAX_SIZED_DIRECTORIES;
+      return skipped ? -1 : of(file).map(Entry.Totals::lengthBytes).orElse(-1L);
+    }
   }
 }

@@ -29,16 +29,25 @@ record JsonPage(String method, Function<AdminRequest, Object> handler) implement
 
   @Override
   public AdminAnswer answer(AdminRequest request) {
+    return checked(
+        method,
+        request,
+        () -> new AdminAnswer(200, "application/json", GSON.get().toJson(handler.apply(request))));
+  }
+
+  /** Runs a page if the request has this method, and turns its failure into an HTTP status. */
+  static AdminAnswer checked(String method, AdminRequest request, Supplier<AdminAnswer> page) {
     if (!request.method().equals(method)) {
       return AdminAnswer.text(405, request.path() + " needs " + method + "\n");
     }
     try {
-      return new AdminAnswer(200, "application/json", GSON.get().toJson(handler.apply(request)));
+      return page.get();
     } catch (LeaseFsException e) {
       int status =
           switch (e.code()) {
             case NOT_FOUND -> 404;
             case PERMISSION -> 403;
+            case ALREADY_EXISTS -> 409;
             case BUSY, NOT_LEADER, STARTING, OUTCOME_UNKNOWN, LOG_SHORT, TIMED_OUT, UNREACHABLE ->
                 503;
             case INTERNAL, CORRUPT -> 500;

@@ -1,9 +1,10 @@
 package io.leasefs.console;
 
+import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.NodeStatus;
-import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.error.ErrorCode;
@@ -13,13 +14,16 @@ import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.channel.Channels;
 import io.leasefs.common.rpc.tls.Tls;
+import io.leasefs.common.security.Identity;
 import io.leasefs.server.admin.MasterPlugin.Host;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +31,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Leader implements AutoCloseable {
   private static final long TIMEOUT_NANOS = 3_000_000_000L;
+  private static final long CALL_NANOS = 10_000_000_000L;
+  private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(20);
+  private static final long WRITE_WINDOW_BYTES = 4 << 20;
+  private static final int READ_AHEAD_PARTS = 2;
 
   private final Host host;
   private final Optional<Tls> tls;
@@ -51,19 +59,32 @@ final class Leader implements AutoCloseable {
     return tls.map(Tls::credentials).map(config::withCredentials).orElse(config);
   }
 
+  /** Returns a new client that has this user's permissions. Its buffers take a few MiB a stream. */
+  LeaseFs connect(Optional<Identity> user) {
+    LeaseFsConfig config =
+        clientConfig()
+            .withTimeout(CLIENT_TIMEOUT)
+            .withWriteWindowBytes(WRITE_WINDOW_BYTES)
+            .withReadAheadParts(READ_AHEAD_PARTS);
+    if (user.isEmpty()) {
+      return LeaseFs.connect(config);
+    }
+    return LeaseFs.connect(
+        config,
+        new UserNetwork(
+            user.get(),
+            address -> RemoteMaster.onBehalfOf(user.get(), channels(), address, CALL_NANOS),
+            new RemoteNetwork(CALL_NANOS, false, config.credentials())));
+  }
+
   private List<ServerAddress> allMasters() {
     return await(host.masters().list()).stream()
         .flatMap(master -> master.address().stream())
         .toList();
   }
 
-  ChunkApi chunkServer(NodeStatus node) {
-    return new RemoteChunkServer(
-        channels(),
-        node.address(),
-        TIMEOUT_NANOS,
-        node.server(),
-        await(admin().status()).clusterId());
+  RemoteChunkServer chunkServer(NodeStatus node, String cluster) {
+    return new RemoteChunkServer(channels(), node.address(), TIMEOUT_NANOS, node.server(), cluster);
   }
 
   /** Waits for a reply for a bounded time. */
@@ -89,6 +110,18 @@ final class Leader implements AutoCloseable {
         return Optional.empty();
       }
       throw e;
+    }
+  }
+
+  /** Empty if the caller may not see the path, or it has been removed or replaced meanwhile. */
+  static <T> Optional<T> visible(Supplier<T> lookup) {
+    try {
+      return Optional.of(lookup.get());
+    } catch (LeaseFsException e) {
+      return switch (e.code()) {
+        case PERMISSION, NOT_FOUND, NOT_A_DIRECTORY -> Optional.empty();
+        default -> throw e;
+      };
     }
   }
 

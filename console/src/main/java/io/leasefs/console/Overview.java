@@ -2,6 +2,7 @@ package io.leasefs.console;
 
 import static io.leasefs.console.Leader.await;
 
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.AdminApi.NodeStatus;
@@ -11,7 +12,6 @@ import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.common.security.Identity;
 import io.leasefs.server.admin.AdminRequest;
 import io.leasefs.server.admin.MasterPlugin.Host;
 import java.util.Comparator;
@@ -27,6 +27,8 @@ final class Overview {
   /** One more than the page shows, so that it can detect a truncated list. */
   private static final int MAX_ROWS = 101;
 
+  private static final int PROBLEM_ROWS = 50;
+
   record View(
       long now,
       long ttlMillis,
@@ -40,15 +42,20 @@ final class Overview {
       Optional<SampleWriter.Progress> writer,
       List<LockApi.LockStatus> locks,
       Rebalance.Report rebalance,
-      Optional<String> user) {}
+      Optional<Samples.Space> space) {}
+
+  /** {@code next} is the {@code cursor} parameter of the following page, if there may be one. */
+  record Problems(List<AdminApi.Finding> findings, Optional<FilePath> next) {}
 
   private final Host host;
   private final Leader leader;
   private final Recorder recorder;
   private final FailoverActions actions;
   private final Timeline timeline;
+  private final History history;
 
-  Overview(Host host, Leader leader, Recorder recorder, FailoverActions actions) {
+  Overview(Host host, Leader leader, Recorder recorder, FailoverActions actions, History history) {
+    this.history = history;
     this.host = host;
     this.leader = leader;
     this.recorder = recorder;
@@ -84,7 +91,19 @@ final class Overview {
         actions.progress(),
         await(leader.files().listLocks("", MAX_ROWS)),
         await(admin.rebalance(Rebalance.Request.STATUS)),
-        request.caller().map(Identity::name));
+        history.space());
+  }
+
+  /** One page of what {@code fsck} finds. Separate from {@link #get}, because it visits files. */
+  static Problems problems(LeaseFs client, AdminRequest request) {
+    List<AdminApi.Finding> findings =
+        LeaseFs.join(
+            client
+                .admin()
+                .check(FilePath.ROOT, request.parameter("cursor").orElse(""), PROBLEM_ROWS));
+    return new Problems(
+        findings,
+        findings.size() < PROBLEM_ROWS ? Optional.empty() : Optional.of(findings.getLast().path()));
   }
 
   /** Separate from {@link #get}, because it needs no leader. */

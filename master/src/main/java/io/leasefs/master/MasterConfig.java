@@ -8,6 +8,7 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.ratis.RatisSettings;
+import io.leasefs.server.admin.ConsoleAccess;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
 import io.leasefs.server.start.ServerKeys;
@@ -29,6 +30,9 @@ record MasterConfig(
     Optional<SortedMap<ServerId, ServerAddress>> peers) {
   static final ConfigKey<Long> ID =
       ConfigKey.number("id", "number of this master", 1, 99).withDefault("1");
+  static final ConfigKey<ServerAddress> ADVERTISE_ADMIN =
+      ConfigKey.address("advertise.admin", "address at which browsers reach --admin, if different")
+          .optional();
   static final ConfigKey<ServerAddress> LISTEN = ServerKeys.listen(9800);
   static final ConfigKey<DataSize> CHUNK_SIZE =
       ConfigKey.size("chunk.size", "default chunk size, 1MiB to 1GiB").withDefault("64MiB");
@@ -70,6 +74,8 @@ record MasterConfig(
         ServerKeys.ADVERTISE,
         ServerKeys.ADVERTISE_EXTERNAL,
         ServerKeys.ADMIN,
+        ADVERTISE_ADMIN,
+        ConsoleAccess.KEY,
         ServerKeys.CLUSTER_ID,
         ServerKeys.LEASE_TTL,
         CHUNK_SIZE,

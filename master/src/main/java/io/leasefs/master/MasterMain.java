@@ -20,6 +20,7 @@ import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.service.IdentityService;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.server.admin.AdminServer;
+import io.leasefs.server.admin.ConsoleAccess;
 import io.leasefs.server.admin.Health;
 import io.leasefs.server.admin.MasterPlugin;
 import io.leasefs.server.clock.SystemClock;
@@ -118,7 +119,7 @@ public final class MasterMain {
         new ClusterMetrics(process.metrics(), master.operators(Endpoints::internal))::refresh);
     process.monitor(new EventMetrics(process.metrics(), events)::update);
     installPlugins(process, mine, master, group, admin, clock);
-    group.advertise(endpoints, admin.address());
+    group.advertise(endpoints, config.find(MasterConfig.ADVERTISE_ADMIN).orElse(admin.address()));
     group.bindMetrics(process.metrics());
     process.onStop("leadership", group::resign);
     awaitUntil(
@@ -255,13 +256,15 @@ public final class MasterMain {
       throws IOException {
     MasterPlugin.Host host =
         new MasterPlugin.Host(
+            mine.self(),
             group.api(Endpoints::internal),
             master.operators(Endpoints::internal),
             master.clients(Endpoints::internal),
             () -> master.role().leading(),
             clock::wallMillis,
             mine.terms(),
-            process.config().get(ServerKeys.ALLOW_FAULTS));
+            process.config().get(ServerKeys.ALLOW_FAULTS),
+            ConsoleAccess.of(process.config(), admin));
     for (MasterPlugin plugin : ServiceLoader.load(MasterPlugin.class)) {
       process.onStop("admin pages", plugin.install(admin, host));
     }

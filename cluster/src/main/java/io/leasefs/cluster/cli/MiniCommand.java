@@ -126,6 +126,7 @@ public final class MiniCommand extends BaseCommand {
     List<String> masterFlags = new ArrayList<>(MiniConfig.leaseTtl(Quantities.parseDuration(ttl)));
     masterFlags.addAll(List.of("--chunk-size", chunkSize));
     masterFlags.addAll(List.of("--replication", Integer.toString(replication), "--allow-faults"));
+    masterFlags.addAll(List.of("--console-access", "write"));
     List<String> chunkServerFlags = List.of("--allow-faults");
     return data == null
         ? MiniConfig.inNewFolder("leasefs-mini-", keep, nodes, masterFlags, chunkServerFlags)

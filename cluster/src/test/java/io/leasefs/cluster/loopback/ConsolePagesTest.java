@@ -49,6 +49,16 @@ class ConsolePagesTest {
     "GET, /console/files?path=/missing, 404, /missing",
     "GET, /console/action?name=start, 405, needs POST",
     "POST, /console/action?name=start, 403, --allow-faults",
+    "GET, /console/files?sort=owner, 400, sort must be",
+    "GET, /console/session, 200, READ",
+    "GET, /console/trash, 200, entries",
+    "GET, /console/problems, 200, findings",
+    "GET, /console/history?seconds=3601, 400, from 0 to 3600",
+    "GET, /console/download, 400, path is missing",
+    "GET, /console/download?path=/, 400, is a directory",
+    "GET, /console/change?action=mkdir&path=/a, 405, needs POST",
+    "POST, /console/change?action=mkdir&path=/a, 403, --console-access write",
+    "POST, /console/upload?path=/a&size=0, 403, --console-access write",
     "GET, /metrics, 200, leasefs_cluster_chunks_unavailable 0.0",
   })
   void answers(String method, String path, int status, String text) throws Exception {
@@ -62,9 +72,11 @@ class ConsolePagesTest {
   @ParameterizedTest
   @CsvSource({"Origin, http://other.example", "Origin, null", "Sec-Fetch-Site, same-site"})
   void refusesActionsFromOtherSites(String header, String value) throws Exception {
-    HttpResponse<String> response = send("POST", "/console/action?name=start", header, value);
-    assertThat(response.statusCode()).isEqualTo(403);
-    assertThat(response.body()).contains("other web sites");
+    for (String route : List.of("action?name=start", "change?action=delete&path=/a", "upload")) {
+      HttpResponse<String> response = send("POST", "/console/" + route, header, value);
+      assertThat(response.statusCode()).isEqualTo(403);
+      assertThat(response.body()).contains("other web sites");
+    }
   }
 
   @Test

@@ -77,6 +77,7 @@ class RpcAccessTest {
       ua-m ChunkService Mutate Sync Inspect StoreChunks
       --c- ChunkService Peer Copy
       -a-m ChunkService ServerEvents Fault
+      -a-m StatisticsService GetStatistics
       ua-m DirectReadService Offer
       uacm DirectReadService OfferData
       ua-m BatchService Calls
@@ -120,7 +121,7 @@ class RpcAccessTest {
     for (ServiceDescriptor service : services()) {
       List<ServerAddress> ports =
           switch (shortName(service.getName())) {
-            case "ChunkService", "DirectReadService" -> List.of(chunkServer);
+            case "ChunkService", "DirectReadService", "StatisticsService" -> List.of(chunkServer);
             case "BatchService", "Health", "ServerReflection" -> List.of(master, chunkServer);
             default -> List.of(master);
           };

@@ -23,7 +23,10 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Location;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.rpc.RemoteMaster;
+import io.leasefs.common.rpc.channel.Channels;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
@@ -68,6 +71,17 @@ class TokenAndRouteTest {
       CreateOptions.DEFAULT.withReplication(1).withMode(0600);
   private static final Identity ETL = new Identity("etl", Role.USER);
   private static final List<String> OPEN = List.of("/", "/health", "/auth/login", "/auth/logout");
+  private static final List<String> FOR_USERS =
+      List.of(
+          "/auth/code",
+          "/console/session",
+          "/console/masters",
+          "/console/files",
+          "/console/trash",
+          "/console/change",
+          "/console/download",
+          "/console/check-upload",
+          "/console/upload");
 
   private static MiniCluster cluster;
   private static LeaseFs admin;
@@ -79,7 +93,13 @@ class TokenAndRouteTest {
             MiniConfig.in(
                     folder,
                     1,
-                    List.of("--token-ttl", TTL.toSeconds() + "s", "--lease-ttl", "5s"),
+                    List.of(
+                        "--token-ttl",
+                        TTL.toSeconds() + "s",
+                        "--lease-ttl",
+                        "5s",
+                        "--replication",
+                        "1"),
                     List.of())
                 .withSecure(true));
     admin = cluster.connect();
@@ -211,7 +231,10 @@ class TokenAndRouteTest {
     callAll(
         https(issue("some-" + role, role)),
         route ->
-            role == Role.ADMIN || route.equals("/metrics") || OPEN.contains(route)
+            role == Role.ADMIN
+                    || (role == Role.USER && FOR_USERS.contains(route))
+                    || route.equals("/metrics")
+                    || OPEN.contains(route)
                 ? "admitted"
                 : "403");
   }
@@ -244,6 +267,90 @@ class TokenAndRouteTest {
       admin.admin().identities().setRevoked("operator", true).join();
       assertThat(withCookie(browser, "GET", "/console/files", cookie)).isEqualTo(403);
     }
+  }
+
+  @Test
+  void theConsoleActsWithThePermissionsOfItsUser() throws Exception {
+    admin.mkdir("/team", false, 0770);
+    admin.setOwner("/team", null, "data");
+    admin.setQuota("/team", new Quota(10 << 20, Quota.UNLIMITED));
+    String large = "0123456789".repeat(300_000);
+    try (HttpClient member =
+            https(cluster.authority().issue(new Identity("ann", Role.USER, List.of("data"))));
+        HttpClient outsider = https(issue("bob", Role.USER))) {
+      assertThat(upload(member, "/team/large", large)).isEqualTo(200);
+      assertThat(upload(member, "/team/page.html", "<script></script>")).isEqualTo(200);
+      assertThat(upload(member, "/team/page.html", "again")).isEqualTo(409);
+      assertThat(upload(member, "/team/huge", large.repeat(3))).isEqualTo(400);
+      assertThat(post(member, "/console/upload?path=/team/short&size=9", "short").body())
+          .contains("nothing was stored");
+      assertThat(admin.list("/team", "", 10))
+          .extracting(file -> file.path().name() + " " + file.owner())
+          .containsExactly("large ann", "page.html ann");
+      assertThat(
+              AuditLines.await(cluster, "ann", "WriteFiles", "OK", "/team/page.html")
+                  .get("viaMaster")
+                  .getAsString())
+          .isEqualTo("master1");
+
+      assertThat(console(member, "download?path=/team/large").body()).isEqualTo(large);
+      HttpResponse<String> page = console(member, "download?path=/team/page.html");
+      assertThat(page.headers().firstValue("Content-Type")).contains("application/octet-stream");
+      assertThat(page.headers().firstValue("Content-Disposition").orElseThrow())
+          .startsWith("attachment");
+      assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
+          .startsWith("sandbox");
+
+      String delete = "/console/change?action=delete&path=/team/large";
+      assertThat(console(outsider, "download?path=/team/large").statusCode()).isEqualTo(403);
+      assertThat(console(outsider, "files?path=/team").statusCode()).isEqualTo(403);
+      assertThat(console(outsider, "files?filter=team").body())
+          .contains("/team")
+          .doesNotContain("totals", "maxBytes");
+      assertThat(console(member, "files?filter=team").body()).contains("totals", "maxBytes");
+      assertThat(upload(outsider, "/team/mine", "text")).isEqualTo(403);
+      assertThat(post(outsider, delete, "").statusCode()).isEqualTo(403);
+
+      String restore =
+          "/console/change?action=restore&path=/team/large&id=" + admin.stat("/team/large").id();
+      assertThat(post(member, delete, "").statusCode()).isEqualTo(200);
+      assertThat(console(member, "trash").body()).contains("/team/large");
+      assertThat(console(outsider, "trash").body()).doesNotContain("/team");
+      assertThat(post(outsider, restore, "").statusCode()).isEqualTo(404);
+      assertThat(post(member, restore + "0", "").statusCode()).isEqualTo(400);
+      assertThat(post(member, restore, "").statusCode()).isEqualTo(200);
+      assertThat(admin.stat("/team/large").lengthBytes()).isEqualTo(large.length());
+    }
+  }
+
+  @Test
+  void onlyAMasterMayActForAClientThatIsNotRevoked() {
+    Identity gone = new Identity("gone", Role.USER);
+    admin.admin().identities().setRevoked(gone.name(), true).join();
+    for (Role role : Role.values()) {
+      try (Channels channels =
+          new Channels("acting", 1).secure(Tls.load(issue("acting-" + role, role)))) {
+        Function<Identity, RemoteMaster> actFor =
+            user -> RemoteMaster.onBehalfOf(user, channels, cluster.masterAddress(), TIMEOUT_NANOS);
+        if (role == Role.MASTER) {
+          assertThat(actFor.apply(ETL).identities().whoAmI().join()).contains(ETL);
+          assertDenied(actFor.apply(ETL).events(0, 1, 0));
+          assertDenied(actFor.apply(gone).identities().whoAmI());
+          assertDenied(actFor.apply(new Identity("cs1", Role.CHUNKSERVER)).identities().whoAmI());
+        } else {
+          assertDenied(actFor.apply(ETL).identities().whoAmI());
+        }
+      }
+    }
+  }
+
+  private static HttpResponse<String> console(HttpClient client, String page) throws Exception {
+    return get(client, cluster.master(), "/console/" + page);
+  }
+
+  private static int upload(HttpClient client, String path, String text) throws Exception {
+    return post(client, "/console/upload?path=" + path + "&size=" + text.length(), text)
+        .statusCode();
   }
 
   private static void writeAndReadBack(FileWriter writer, FileReader reader) {

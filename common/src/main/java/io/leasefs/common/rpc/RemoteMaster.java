@@ -13,10 +13,12 @@ import io.leasefs.common.rpc.table.ClusterRpcs;
 import io.leasefs.common.rpc.table.LockRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
+import io.leasefs.common.security.Identity;
 import io.leasefs.proto.v1.ClusterServiceGrpc;
 import io.leasefs.proto.v1.HeartbeatRequest;
 import io.leasefs.proto.v1.HeartbeatResponse;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A gRPC client of one master. Each call's deadline is the timeout plus the time that the caller
@@ -41,11 +43,34 @@ public final class RemoteMaster implements MasterRpcs, LockRpcs, AdminRpcs, Clus
   /** With {@code staleLookups}, a master that is not the leader answers lookups too. */
   public RemoteMaster(
       Channels channels, ServerAddress address, long timeoutNanos, boolean staleLookups) {
-    Metadata headers = null;
-    if (staleLookups) {
-      headers = new Metadata();
-      headers.put(CallHeaders.STALE_OK, "true");
-    }
+    this(
+        channels,
+        address,
+        timeoutNanos,
+        staleLookups ? header(CallHeaders.STALE_OK, "true") : null);
+  }
+
+  /**
+   * Creates a client with which a master acts for a user. An older master ignores that and applies
+   * the caller's own rights; {@code whoAmI} tells.
+   */
+  public static RemoteMaster onBehalfOf(
+      Identity user, Channels channels, ServerAddress address, long timeoutNanos) {
+    return new RemoteMaster(
+        channels,
+        address,
+        timeoutNanos,
+        header(CallHeaders.ON_BEHALF_OF, user.subject().getName()));
+  }
+
+  private static Metadata header(Metadata.Key<String> key, String value) {
+    Metadata headers = new Metadata();
+    headers.put(key, value);
+    return headers;
+  }
+
+  private RemoteMaster(
+      Channels channels, ServerAddress address, long timeoutNanos, @Nullable Metadata headers) {
     this.calls =
         new RemoteCalls(
             channels, address, timeoutNanos, MAX_MESSAGE_BYTES, headers, ExpectedPeer.MASTER);

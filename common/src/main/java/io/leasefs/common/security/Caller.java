@@ -14,20 +14,32 @@ import java.util.function.Supplier;
  * another request.
  */
 public final class Caller {
-  private static final ThreadLocal<Optional<Identity>> CURRENT =
-      ThreadLocal.withInitial(Optional::empty);
+  private record Context(Optional<Identity> caller, Optional<Identity> via) {}
+
+  private static final ThreadLocal<Context> CURRENT =
+      ThreadLocal.withInitial(() -> new Context(Optional.empty(), Optional.empty()));
 
   private Caller() {}
 
   /** Empty without TLS, and for calls that a server makes to itself. */
   public static Optional<Identity> current() {
-    return CURRENT.get();
+    return CURRENT.get().caller();
+  }
+
+  /** The master that makes this call for the caller, if its console does. */
+  public static Optional<Identity> via() {
+    return CURRENT.get().via();
   }
 
   /** Runs {@code work} on this thread on behalf of {@code caller}. */
   public static <T> T callAs(Optional<Identity> caller, Supplier<T> work) {
-    Optional<Identity> previous = CURRENT.get();
-    CURRENT.set(caller);
+    return callAs(caller, Optional.empty(), work);
+  }
+
+  /** Like {@link #callAs(Optional, Supplier)}, and sets {@link #via}. */
+  public static <T> T callAs(Optional<Identity> caller, Optional<Identity> via, Supplier<T> work) {
+    Context previous = CURRENT.get();
+    CURRENT.set(new Context(caller, via));
     try {
       return work.get();
     } finally {
@@ -37,8 +49,13 @@ public final class Caller {
 
   /** Like {@link #callAs}, without a result. */
   public static void runAs(Optional<Identity> caller, Runnable work) {
-    Optional<Identity> previous = CURRENT.get();
-    CURRENT.set(caller);
+    runAs(caller, Optional.empty(), work);
+  }
+
+  /** Like {@link #runAs(Optional, Runnable)}, and sets {@link #via}. */
+  public static void runAs(Optional<Identity> caller, Optional<Identity> via, Runnable work) {
+    Context previous = CURRENT.get();
+    CURRENT.set(new Context(caller, via));
     try {
       work.run();
     } finally {

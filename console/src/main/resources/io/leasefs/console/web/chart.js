@@ -2,7 +2,7 @@
 /** @import { ComponentChild } from "./preact.js" */
 /** @import { Bar, Gap, Lane, Overview, Writer } from "./types.js" */
 import { h } from "./preact.js";
-import { duration, printable, time } from "./format.js";
+import { baseName, duration, printable, time } from "./format.js";
 import { link } from "./store.js";
 import { color, div, serverName, span } from "./widgets.js";
 
@@ -140,7 +140,7 @@ export function detailChart(axis, lane, { renewals, writer }) {
  * @type {(axis: Axis, lane: Lane) => ComponentChild}
  */
 export function compactRow(axis, { path, bars, gaps }) {
-  const name = printable(path.slice(path.lastIndexOf("/") + 1));
+  const name = printable(baseName(path));
   return row(
     "compact",
     h("a", { href: link({ leases: path }), title: printable(path) }, name),

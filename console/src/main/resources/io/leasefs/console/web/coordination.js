@@ -3,7 +3,7 @@
 import { h } from "./preact.js";
 import { bytes, count, duration, number, printable } from "./format.js";
 import { loadCacheHolders, state } from "./store.js";
-import { alert, badge, card, div, meter, span, table } from "./widgets.js";
+import { alert, badge, card, consoleLink, div, meter, span, table } from "./widgets.js";
 
 /** The master sends one more, to tell that the list goes on. */
 const MAX_ROWS = 100;
@@ -17,7 +17,13 @@ const hint = (text, command) => div("note", `${text} `, h("code", null, command)
 /** @param {Master[]} masters */
 export function mastersCard(masters) {
   const rows = masters.map((master) => [
-    h("strong", null, master.id),
+    h(
+      "strong",
+      null,
+      master.id === state.session?.master || master.state === "UNREACHABLE"
+        ? master.id
+        : consoleLink(master),
+    ),
     badge(MASTER_TONES[master.state], master.state.toLowerCase()),
     span("muted", master.address),
     master.term,

@@ -1,22 +1,26 @@
 /** The file browser and the replica map. */
-/** @import { FilePage, FileStatus } from "./types.js" */
+/** @import { ComponentChild } from "./preact.js" */
+/** @import { Entry, FilePage, Quota } from "./types.js" */
 import { h } from "./preact.js";
-import { bytes, count, printable } from "./format.js";
-import { link, route, state } from "./store.js";
-import { alert, badge, card, div, serverName, span, table } from "./widgets.js";
+import { url } from "./api.js";
+import { ask, confirm } from "./dialog.js";
+import { baseName, bytes, child, count, date, number, printable } from "./format.js";
+import {
+  breadcrumbs,
+  filterInput,
+  messages,
+  nameCell,
+  pager,
+  refreshButton,
+  relink,
+} from "./listing.js";
+import { previewCard } from "./preview.js";
+import { change, link, mayChange, mayRead, route, state } from "./store.js";
+import { dropTarget, uploadButton } from "./uploads.js";
+import { badge, button, card, div, meter, serverName, span, table } from "./widgets.js";
 
-const DATE = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
 /** @type {Record<string, string>} */
 const ROLE_TONES = { PRIMARY: "info", REPLICA: "good", UNREACHABLE: "warn", CORRUPT: "bad" };
-
-/** @param {string} path */
-function breadcrumbs(path) {
-  const names = path.split("/").filter(Boolean);
-  const links = ["root", ...names].map((name, depth) =>
-    h("a", { href: link({ files: `/${names.slice(0, depth).join("/")}` }) }, printable(name)),
-  );
-  return h("nav", { class: "path", "aria-label": "Path" }, links);
-}
 
 function pathInput() {
   /** @param {{ key: string, currentTarget: HTMLInputElement }} event */
@@ -32,24 +36,153 @@ function pathInput() {
   });
 }
 
-/** @param {FileStatus} file */
-function size({ folder, chunkCount, lengthBytes, lengthIncomplete, openWriters }) {
-  if (folder) return count(chunkCount, "entry", "entries");
-  if (openWriters) return `at least ${bytes(lengthBytes)}, being written`;
-  return lengthIncomplete ? `at least ${bytes(lengthBytes)}` : bytes(lengthBytes);
+/** @param {Entry} file */
+function size(file) {
+  const length = file.folder ? file.totals : file;
+  if (!length) return "no access";
+  const text = `${length.lengthIncomplete ? "at least " : ""}${bytes(length.lengthBytes)}`;
+  return file.openWriters ? `${text}, being written` : text;
 }
 
-/** @param {FileStatus} file */
+/** @param {Quota} quota */
+const quotaMeters = ({ maxBytes, usedBytes, maxFiles, usedFiles }) => [
+  maxBytes >= 0 &&
+    div(
+      "detail",
+      meter("Quota of bytes", usedBytes, maxBytes),
+      `${bytes(usedBytes)} of ${bytes(maxBytes)}`,
+    ),
+  maxFiles >= 0 &&
+    div(
+      "detail",
+      meter("Quota of entries", usedFiles, maxFiles),
+      `${number(usedFiles)} of ${count(maxFiles, "entry", "entries")}`,
+    ),
+];
+
+/** @param {Entry} file */
+async function remove({ path, folder }) {
+  const text = `Move ${path}${folder ? " and everything in it" : ""} to the trash?`;
+  if (await confirm({ title: "Delete", text, action: "Move to trash" })) {
+    await change({ action: "delete", path }, `Moved ${path} to the trash.`);
+  }
+}
+
+/** @param {string} directory */
+async function makeDirectory(directory) {
+  const name = await ask({ title: "New directory", input: "Name", action: "Create" });
+  if (name)
+    await change(
+      { action: "mkdir", path: child(directory, name) },
+      `Created ${child(directory, name)}.`,
+    );
+}
+
+/** @param {string} path */
+const downloadLink = (path) =>
+  mayRead() &&
+  h(
+    "a",
+    {
+      class: "button",
+      href: url("download", { path }),
+      download: "",
+      "aria-label": `Download ${printable(baseName(path))}`,
+    },
+    "Download",
+  );
+
+/** @param {Entry} file */
 function entryCells(file) {
-  const name = file.path.slice(file.path.lastIndexOf("/") + 1) + (file.folder ? "/" : "");
+  const name = baseName(file.path);
   return [
-    h("a", { href: link({ files: file.path }) }, printable(name)),
+    nameCell(name + (file.folder ? "/" : ""), link({ files: file.path })),
     size(file),
-    !file.folder && file.chunkCount,
-    !file.folder && file.replication,
-    span("muted", DATE.format(file.modifiedMillis)),
+    span(
+      "muted",
+      file.folder
+        ? file.totals && count(file.totals.files, "file")
+        : `${count(file.chunkCount, "chunk")} × ${file.replication}`,
+    ),
+    file.quota && quotaMeters(file.quota),
+    span("muted", `${file.owner}:${file.group}`),
+    h("code", null, file.mode),
+    span("muted", date(file.modifiedMillis)),
+    div(
+      "tools",
+      !file.folder && downloadLink(file.path),
+      mayChange() &&
+        button("Delete", () => remove(file), {
+          "aria-label": `Delete ${printable(name)}`,
+          disabled: state.acting,
+        }),
+    ),
   ];
 }
+
+/** @type {(label: string, sort: string, arrow: string) => ComponentChild} */
+function sortLink(label, sort, arrow) {
+  const current = (route().sort ?? "name") === sort;
+  return h(
+    "a",
+    { href: relink({ sort }), "aria-current": current },
+    label,
+    current && h("span", { "aria-hidden": true }, ` ${arrow}`),
+  );
+}
+
+/** @param {FilePage} page */
+function directoryBody({ status, entries, quotas, next, partial }) {
+  const headings = [
+    sortLink("Name", "name", "↑"),
+    sortLink("Size", "size", "↓"),
+    "Content",
+    "Quota",
+    "Owner",
+    "Mode",
+    sortLink("Modified", "modified", "↓"),
+    span("unseen", "Actions"),
+  ];
+  const byName = (route().sort ?? "name") === "name";
+  return [
+    quotas.map((quota) =>
+      div("actions quota", `Quota of ${printable(quota.path)}`, quotaMeters(quota)),
+    ),
+    entries.length
+      ? table(headings, entries.map(entryCells))
+      : div("empty", status.chunkCount ? "No name matches." : "This directory is empty."),
+    partial &&
+      div(
+        "note",
+        byName
+          ? "The search stopped after 100,000 entries. It continues on the next page."
+          : "This directory is too large to sort completely.",
+      ),
+    div(
+      "actions",
+      span(
+        "",
+        count(status.chunkCount, "entry", "entries"),
+        status.totals && `; in all ${count(status.totals.files, "file")}, ${size(status)}`,
+      ),
+      pager(next),
+    ),
+  ];
+}
+
+/** @param {string} path */
+const directoryTools = (path) =>
+  div(
+    "actions",
+    filterInput("Filter by name"),
+    div(
+      "tools",
+      refreshButton(),
+      mayChange()
+        ? [button("New directory", () => makeDirectory(path)), uploadButton(path)]
+        : span("detail", "Changes need ", h("code", null, "--console-access write")),
+    ),
+  );
 
 /** @param {FilePage["chunks"]} chunks */
 function replicaMap(chunks) {
@@ -69,42 +202,36 @@ function replicaMap(chunks) {
 }
 
 /** @param {FilePage} page */
-function footer({ status, next }) {
-  const files = status.path;
-  return div(
+const fileBody = ({ status, chunks, next }) => [
+  div(
     "actions",
-    span("", size(status)),
-    !status.folder && [
-      span(
-        "",
-        `${count(status.chunkCount, "chunk")}, replication ${status.replication}, durability ${status.durability.toLowerCase()}`,
-      ),
-      h("a", { href: link({ leases: files }) }, "Show leases"),
-    ],
-    div(
-      "tools",
-      route().cursor && h("a", { href: link({ files }) }, "First page"),
-      next && h("a", { href: link({ files, cursor: next }) }, "Next page"),
+    h("strong", null, size(status)),
+    h("code", null, status.mode),
+    span("", `${status.owner}:${status.group}`),
+    span("", `modified ${date(status.modifiedMillis)}`),
+    div("tools", downloadLink(status.path)),
+  ),
+  chunks.length > 0 && replicaMap(chunks),
+  div(
+    "actions",
+    span(
+      "",
+      `${count(status.chunkCount, "chunk")}, replication ${status.replication}, durability ${status.durability.toLowerCase()}`,
     ),
-  );
-}
+    state.session?.admin && h("a", { href: link({ leases: status.path }) }, "Show leases"),
+    pager(next),
+  ),
+];
 
-/** @param {FilePage} page */
-function contents({ status, entries, chunks }) {
-  if (status.chunkCount === 0)
-    return div("empty", `This ${status.folder ? "directory" : "file"} is empty.`);
-  return status.folder
-    ? table(["Name", "Size", "Chunks", "Replication", "Modified"], entries.map(entryCells))
-    : replicaMap(chunks);
-}
-
-/** @param {string} path */
-export function filesCard(path) {
-  const page = state.files;
-  return card(
+export function filesPage() {
+  const page = state.page.files;
+  const directory = page?.status.folder ? page.status.path : undefined;
+  const files = card(
     "Files",
-    [breadcrumbs(path), pathInput()],
-    alert(printable(state.filesError)),
-    page && [contents(page), footer(page)],
+    [breadcrumbs(route().files ?? "/"), pathInput()],
+    directory && directoryTools(directory),
+    messages(),
+    page && (directory ? directoryBody(page) : fileBody(page)),
   );
+  return [h("div", directory && mayChange() ? dropTarget(directory) : null, files), previewCard()];
 }

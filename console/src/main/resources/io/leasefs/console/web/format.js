@@ -1,4 +1,5 @@
 const NUMBER = new Intl.NumberFormat("en");
+const DATE = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
 const TIME = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 
 /** @param {number} value */
@@ -10,6 +11,10 @@ export const count = (value, one, many = `${one}s`) =>
 
 /** @param {number} millis */
 export const time = (millis) => TIME.format(millis);
+
+/** Shows a time outside the range of Date as a number. @param {number} millis */
+export const date = (millis) =>
+  Math.abs(millis) <= 8.64e15 ? DATE.format(millis) : String(millis);
 
 /** @param {number} millis */
 export function duration(millis, digits = 1) {
@@ -34,3 +39,9 @@ export const printable = (text) =>
     /[\p{Cc}\p{Bidi_Control}]/gu,
     (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
+
+/** @param {string} path */
+export const baseName = (path) => path.slice(path.lastIndexOf("/") + 1);
+
+/** @type {(directory: string, name: string) => string} */
+export const child = (directory, name) => `${directory === "/" ? "" : directory}/${name}`;

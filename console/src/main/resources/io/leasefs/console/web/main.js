@@ -1,45 +1,57 @@
 /** Lays out the page and keeps it up to date. */
-/** @import { Overview } from "./types.js" */
+/** @import { Master, Overview } from "./types.js" */
 import { h, render } from "./preact.js";
 import { cacheCard, locksCard, mastersCard, rebalanceCard } from "./coordination.js";
-import { filesCard } from "./files.js";
+import { dialog } from "./dialog.js";
+import { filesPage } from "./files.js";
 import { printable } from "./format.js";
+import { historyPage } from "./history.js";
 import { eventsCard, serversCard, tiles } from "./panels.js";
+import { loadPreview } from "./preview.js";
+import { problemsCard } from "./problems.js";
 import {
   authenticate,
   changes,
   link,
   loadCacheHolders,
+  loadPage,
   refresh,
   route,
   state,
   update,
+  view,
 } from "./store.js";
 import { timelineCard } from "./timeline.js";
-import { alert, card, div, span } from "./widgets.js";
+import { trashCard } from "./trash.js";
+import { uploadsCard } from "./uploads.js";
+import { alert, card, consoleLink, div, span } from "./widgets.js";
 
 const POLL_MILLIS = 500;
+const SLOW_POLL_MILLIS = 2000;
 const FRAME_MILLIS = 100;
 
 const isLive = () => !state.paused && !state.loginNeeded && !document.hidden;
 
 function header() {
   const status = state.overview?.status;
-  const user = state.overview?.user;
+  const { user, admin } = state.session ?? {};
   const logOut = () => authenticate("logout").then(refresh);
-  const browsing = Boolean(route().files);
+  /** @type {(name: string, label: string, href: string) => import("./preact.js").ComponentChild} */
+  const tab = (name, label, href) => h("a", { href, "aria-current": view() === name }, label);
   return h(
     "header",
     null,
     h("h1", null, h("img", { src: "icon.svg", alt: "" }), "LeaseFS"),
-    h(
-      "nav",
-      { "aria-label": "Pages" },
-      h("a", { href: "#", "aria-current": !browsing }, "Overview"),
-      h("a", { href: link({ files: "/" }), "aria-current": browsing }, "Files"),
-      h("a", { href: "metrics" }, "Metrics"),
-    ),
-    status && span("tools", `cluster ${status.clusterId.slice(0, 8)} · version ${status.version}`),
+    state.session &&
+      h(
+        "nav",
+        { "aria-label": "Pages" },
+        admin && tab("overview", "Overview", "#"),
+        tab("files", "Files", link({ files: "/" })),
+        tab("trash", "Trash", link({ trash: "1" })),
+        admin && tab("history", "Charts", link({ history: "1" })),
+      ),
+    span("tools", status && `cluster ${status.clusterId.slice(0, 8)} · version ${status.version}`),
     user && h("button", { onClick: logOut }, `Log out ${user}`),
   );
 }
@@ -65,8 +77,56 @@ function overviewPage(overview) {
 
 function loginPage() {
   const command = h("code", null, "leasefs console");
-  const help = h("p", null, "Run ", command, " as an admin and open the link that it prints.");
+  const help = h("p", { class: "note" }, "Run ", command, " and open the link that it prints.");
   return h("main", null, card("Log in", null, alert(state.loginError), help));
+}
+
+/** @param {Master[]} masters */
+function outdatedNotice(masters) {
+  const others = masters.filter(
+    ({ id, state: role }) => id !== state.session?.master && role !== "UNREACHABLE",
+  );
+  const links = others.flatMap((master, i) => [i ? " or " : " Continue on ", consoleLink(master)]);
+  return alert([
+    `This page is out of date: ${printable(state.overviewError)}. Retrying.`,
+    links,
+    others.length > 0 && ".",
+  ]);
+}
+
+const PAGES = {
+  overview: () => (state.overview ? overviewPage(state.overview) : mastersCard(state.masters)),
+  files: filesPage,
+  trash: trashCard,
+  problems: problemsCard,
+  history: historyPage,
+};
+
+function draw() {
+  const main = () =>
+    h(
+      "main",
+      { class: state.overviewError && "outdated" },
+      state.overviewError && outdatedNotice(state.masters),
+      uploadsCard(),
+      h("div", { class: "view", key: view() }, state.session && PAGES[view()]()),
+    );
+  const content = state.loginNeeded ? loginPage() : main();
+  render(
+    [header(), content, dialog()],
+    /** @type {HTMLElement} */ (document.getElementById("app")),
+  );
+}
+
+/** Listings are not polled, because they can be expensive for the master. */
+async function poll() {
+  if (isLive()) {
+    const recovering = Boolean(state.overviewError);
+    await refresh();
+    const live = view() === "history" || state.page.files?.chunks.length;
+    if (!state.overviewError && (live || recovering)) await loadPage();
+  }
+  setTimeout(poll, view() === "overview" ? POLL_MILLIS : SLOW_POLL_MILLIS);
 }
 
 /** Uses the code of a login link, and keeps it out of the browser's history. */
@@ -77,38 +137,19 @@ async function followLoginLink() {
   await authenticate("login", login);
 }
 
-function draw() {
-  const { overview, overviewError } = state;
-  const path = route().files;
-  const problem =
-    overviewError && alert(`This page is out of date: ${printable(overviewError)}. Retrying.`);
-  const page = path ? filesCard(path) : overview && overviewPage(overview);
-  const main = h(
-    "main",
-    { class: overviewError && "outdated" },
-    problem,
-    page ?? mastersCard(state.masters),
-  );
-  const content = state.loginNeeded ? loginPage() : main;
-  render([header(), content], /** @type {HTMLElement} */ (document.getElementById("app")));
-}
-
-async function poll() {
-  if (isLive()) await refresh();
-  setTimeout(poll, POLL_MILLIS);
+async function navigate() {
+  await followLoginLink();
+  const typing = document.activeElement?.id === "name-filter";
+  update({ pageError: "", actionError: "", notice: "", paused: false, preview: undefined });
+  if (!typing) update({ page: {}, nameFilter: route().filter ?? "" });
+  if (!state.session || view() === "overview") await refresh();
+  if (!state.session) return;
+  await (view() === "overview" ? loadCacheHolders() : loadPage().then(loadPreview));
 }
 
 changes.addEventListener("change", draw);
-addEventListener("hashchange", async () => {
-  if (route().login) await followLoginLink().then(loadCacheHolders);
-  update({ files: undefined, filesError: "", paused: false });
-  refresh();
-});
+addEventListener("hashchange", navigate);
 if (!matchMedia("(prefers-reduced-motion)").matches) {
-  setInterval(() => isLive() && !route().files && draw(), FRAME_MILLIS);
+  setInterval(() => isLive() && view() === "overview" && draw(), FRAME_MILLIS);
 }
-draw();
-followLoginLink().then(() => {
-  poll();
-  loadCacheHolders();
-});
+navigate().then(poll);

@@ -3,7 +3,7 @@
 /** @import { Overview, Server } from "./types.js" */
 import { h } from "./preact.js";
 import { bytes, count, duration, number, printable, time } from "./format.js";
-import { state, update } from "./store.js";
+import { link, state, update } from "./store.js";
 import { badge, card, div, meter, serverName, span, table } from "./widgets.js";
 
 const MAX_SERVERS = 100;
@@ -19,10 +19,11 @@ const EVENT_TONES = {
   SERVER_SILENT: "warn",
   SESSION_ENDED: "bad",
   LEASE_EXPIRED: "bad",
-  CHUNK_UNAVAILABLE: "bad",
+  CHUNK_UNAVAILABLE: "warn",
   REPLICA_DAMAGED: "bad",
   LEASE_GRANTED: "good",
   SERVER_REGISTERED: "good",
+  MASTER_READY: "info",
 };
 
 /**
@@ -45,15 +46,33 @@ function health({ status }) {
 const tile = (label, value, ...detail) =>
   div("card tile", div("muted", label), div("value", value), div("muted detail", ...detail));
 
+/** @param {Overview["space"]} space */
+function spaceTiles(space) {
+  if (!space) return [tile("Stored data", "–"), tile("Free disk space", "–")];
+  const { lengthBytes, replicaBytes, freeBytes, totalBytes } = space;
+  const least = space.lengthIncomplete ? "≥ " : "";
+  return [
+    tile("Stored data", least + bytes(lengthBytes), `${least}${bytes(replicaBytes)} with replicas`),
+    tile("Free disk space", bytes(freeBytes), `of ${bytes(totalBytes)}`),
+  ];
+}
+
 /** @param {Overview} overview */
 export function tiles(overview) {
   const { status, ttlMillis, heartbeatMillis } = overview;
   const [tone, word, cause] = health(overview);
   const waiting = status.underReplicated;
+  const affected =
+    waiting + status.unavailable + status.damaged + status.nodesDead + status.nodesSilent > 0;
   const repaired = state.repairPeak - waiting;
   return div(
     "tiles",
-    tile("Health", span(`dot ${tone}`, word), cause),
+    tile(
+      "Health",
+      span(`dot ${tone}`, word),
+      cause,
+      affected && h("a", { href: link({ problems: "1" }) }, "Show files"),
+    ),
     tile(
       "Chunk leases",
       number(status.leasesHeld),
@@ -64,12 +83,7 @@ export function tiles(overview) {
       number(status.files),
       `${count(status.chunks, "chunk")}, ${count(status.replicas, "replica")}`,
     ),
-    tile(
-      "Disk space used",
-      bytes(status.usedBytes),
-      meter("Used space", status.usedBytes, status.totalBytes),
-      `of ${bytes(status.totalBytes)}`,
-    ),
+    spaceTiles(overview.space),
     waiting
       ? tile(
           "Repair",
@@ -85,19 +99,23 @@ export function tiles(overview) {
 function serverCells(server) {
   const [tone, word] = SERVER_STATES[server.state];
   const { freeBytes, totalBytes } = server;
+  // A leader that has never heard from a server has no disk report, and counts from its election.
+  const heard = totalBytes > 0 || server.state === "LIVE";
   return [
     serverName(server.server),
     badge(tone, word),
     span("muted", server.address),
     printable(server.rack),
-    `${duration(server.silentNanos / 1e6)} ago`,
+    `${heard ? "" : "over "}${duration(server.silentNanos / 1e6)} ago`,
     number(server.leases),
     number(server.replicas),
-    div(
-      "detail",
-      meter("Used space", totalBytes - freeBytes, totalBytes),
-      `${bytes(freeBytes)} free`,
-    ),
+    !heard
+      ? span("muted", "unknown")
+      : div(
+          "detail",
+          meter("Used space", totalBytes - freeBytes, totalBytes),
+          `${bytes(freeBytes)} free`,
+        ),
   ];
 }
 

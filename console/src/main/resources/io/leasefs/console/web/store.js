@@ -1,17 +1,27 @@
-/** The page's state, and all requests to the master. */
-/** @import { CacheHolder, FilePage, Master, Overview } from "./types.js" */
+/** The page's state, and how it is loaded. */
+/** @import { CacheHolder, Dialog, Master, Overview, Pages, Preview, Session, Upload } from "./types.js" */
+import { get, messageOf, post, send } from "./api.js";
 
-const TIMEOUT_MILLIS = 15_000;
+/** A master that is paused or cut off must not look current for longer than this. */
+const POLL_TIMEOUT_MILLIS = 15_000;
 
 export const state = {
+  /** @type {Session | undefined} */
+  session: undefined,
   /** @type {Overview | undefined} */
   overview: undefined,
-  /** @type {FilePage | undefined} */
-  files: undefined,
-  /** @type {Master[]} */
+  /** What the current view shows, under that view's name. @type {Partial<Pages>} */
+  page: {},
+  /** @type {Preview | undefined} */
+  preview: undefined,
+  /** The last list that was received. @type {Master[]} */
   masters: [],
   /** @type {CacheHolder[]} */
   cacheHolders: [],
+  /** @type {Upload[]} */
+  uploads: [],
+  /** @type {Dialog | undefined} */
+  dialog: undefined,
   /** The value of performance.now() when the overview arrived. */
   receivedAt: 0,
   /** The most under-replicated chunks since there were none. */
@@ -19,16 +29,21 @@ export const state = {
   loginNeeded: false,
   loginError: "",
   overviewError: "",
-  filesError: "",
+  pageError: "",
   actionError: "",
   cacheError: "",
+  /** The result of the last change to a file. */
+  notice: "",
   /** The server that this page killed last. */
   killed: "",
   acting: false,
   paused: false,
   newChunk: false,
   seconds: 30,
+  chartSeconds: 300,
   eventFilter: "",
+  /** The text in the name filter, which reaches the address after a delay. */
+  nameFilter: "",
 };
 
 export const changes = new EventTarget();
@@ -39,82 +54,120 @@ export function update(values) {
   changes.dispatchEvent(new Event("change"));
 }
 
-/** The parameters after the # of the address: files and cursor, or leases. */
+/** The parameters after the # of the address. */
 export const route = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
 
-/** @param {Record<string, string>} parameters */
-export const link = (parameters) => `#${new URLSearchParams(parameters)}`;
+/** Leaves out empty parameters. @param {Record<string, string | undefined>} parameters */
+export const link = (parameters) =>
+  `#${new URLSearchParams(Object.entries(parameters).flatMap(([name, value]) => (value ? [[name, value]] : [])))}`;
 
-/** @type {(page: string, parameters: Record<string, unknown>, method?: string) => Promise<any>} */
-async function request(page, parameters, method = "GET") {
-  const query = new URLSearchParams();
-  for (const [name, value] of Object.entries(parameters)) {
-    if (value !== undefined) query.set(name, String(value));
-  }
-  const signal = AbortSignal.timeout(TIMEOUT_MILLIS);
-  const response = await fetch(`console/${page}?${query}`, { method, signal }).catch(() => {
-    throw new Error("the master is not answering");
-  });
-  if (response.status === 401) update({ loginNeeded: true, overview: undefined });
-  if (!response.ok) throw new Error((await response.text()).trim());
-  return response.json();
+/** The request of each view other than the overview. @type {Record<keyof Pages, (route: Record<string, string>) => Record<string, unknown>>} */
+const REQUESTS = {
+  files: ({ files, cursor, filter, sort }) => ({ path: files ?? "/", cursor, filter, sort }),
+  trash: ({ cursor, filter }) => ({ cursor, filter }),
+  problems: ({ cursor }) => ({ cursor }),
+  history: () => ({ seconds: state.chartSeconds }),
+};
+
+/** The view that the address names. Users have no overview and start with the files. */
+export function view() {
+  const names = /** @type {(keyof Pages)[]} */ (Object.keys(REQUESTS));
+  return (
+    names.find((name) => route()[name]) ?? (state.session?.admin === false ? "files" : "overview")
+  );
 }
+
+export const mayChange = () => state.session?.access === "WRITE";
+export const mayRead = () => mayChange() || state.session?.access === "READ";
 
 /** @type {(action: "login" | "logout", code?: string) => Promise<void>} */
 export async function authenticate(action, code) {
-  const signal = AbortSignal.timeout(TIMEOUT_MILLIS);
-  const loginError = await fetch(`auth/${action}`, { method: "POST", body: code, signal }).then(
-    (response) => response.text(),
-    () => "the master is not answering",
+  const loginError = await send(`auth/${action}`, { method: "POST", body: code }).then(
+    () => "",
+    messageOf,
   );
-  update({ loginError, loginNeeded: false });
+  update({ loginError, loginNeeded: false, session: undefined, overview: undefined, page: {} });
 }
 
 /** @param {Overview} overview */
 function received(overview) {
   const waiting = overview.status.underReplicated;
   const repairPeak = waiting && Math.max(waiting, state.repairPeak);
-  return { overview, overviewError: "", receivedAt: performance.now(), repairPeak };
+  return { overview, receivedAt: performance.now(), repairPeak };
 }
 
 let latestRefresh = 0;
+let latestLoad = 0;
 
-/** Loads what the current view shows. Answers to an earlier call are dropped. */
+/** Loads the state of the cluster. Answers to an earlier call are dropped. */
 export async function refresh() {
   const id = ++latestRefresh;
-  const { files: path, cursor, leases } = route();
-  const [masters, overview, listing] = await Promise.all([
-    request("masters", {}).catch(() => state.masters),
-    request("overview", { seconds: state.seconds, path: leases }).then(received, (error) => ({
-      overviewError: error.message,
-    })),
-    path
-      ? request("files", { path, cursor }).then(
-          (files) => ({ files, filesError: "" }),
-          (error) => ({ files: undefined, filesError: error.message }),
-        )
-      : {},
-  ]);
-  if (id === latestRefresh) update({ masters, ...overview, ...listing });
+  const options = { signal: AbortSignal.timeout(POLL_TIMEOUT_MILLIS) };
+  /** @type {Partial<typeof state>} */
+  const values = { overviewError: "" };
+  try {
+    // After an error, the master may have been restarted with other settings.
+    if (!state.session || state.overviewError) values.session = await get("session", {}, options);
+    values.masters = await get("masters", {}, options);
+    if ((values.session ?? state.session)?.admin) {
+      const parameters = { seconds: state.seconds, path: route().leases };
+      Object.assign(values, received(await get("overview", parameters, options)));
+    }
+  } catch (error) {
+    values.overviewError = messageOf(error);
+    if (Object(error).status === 401) {
+      Object.assign(values, {
+        loginNeeded: true,
+        session: undefined,
+        overview: undefined,
+        page: {},
+      });
+    }
+  }
+  if (id === latestRefresh) update(values);
+}
+
+/** Loads what the current view shows. Answers to an earlier call are dropped. */
+export async function loadPage() {
+  const id = ++latestLoad;
+  const name = view();
+  if (name === "overview") return;
+  const values = await get(name, REQUESTS[name](route())).then(
+    (page) => ({ page: { [name]: page }, pageError: "" }),
+    (error) => ({ page: {}, pageError: messageOf(error) }),
+  );
+  if (id === latestLoad) update(values);
 }
 
 /** @param {"start" | "stop" | "kill" | "freeze"} name */
 export async function act(name) {
   update({ acting: true, actionError: "", paused: false });
   try {
-    const target = await request("action", { name, newChunk: Number(state.newChunk) }, "POST");
+    const target = await post("action", { name, newChunk: Number(state.newChunk) });
     if (name === "start") location.hash = link({ leases: target });
     if (name === "kill") update({ killed: target });
     await refresh();
   } catch (error) {
-    update({ actionError: /** @type {Error} */ (error).message });
+    update({ actionError: messageOf(error) });
   }
   update({ acting: false });
 }
 
+/**
+ * Changes a file or directory, and reloads the view. Returns whether it succeeded.
+ * @type {(parameters: Record<string, string>, notice: string) => Promise<boolean>}
+ */
+export async function change(parameters, notice) {
+  update({ acting: true, actionError: "", notice: "" });
+  const actionError = await post("change", parameters).then(() => "", messageOf);
+  await loadPage();
+  update({ acting: false, actionError, notice: actionError ? "" : notice });
+  return !actionError;
+}
+
 /** Not polled, because the master visits every cache lease to answer. */
 export async function loadCacheHolders() {
-  await request("cache", {}).then(
+  await get("cache").then(
     (cacheHolders) => update({ cacheHolders, cacheError: "" }),
     (error) => update({ cacheError: error.message }),
   );

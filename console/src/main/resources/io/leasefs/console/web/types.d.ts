@@ -1,12 +1,10 @@
-// The JSON of Overview.java and FileBrowser.java. Times are milliseconds on the master's clock.
+// The JSON of the routes in Console.java. Times are milliseconds on the master's clock.
 
 export interface Overview {
   now: number;
   ttlMillis: number;
   heartbeatMillis: number;
   allowFaults: boolean;
-  /** Who is logged in; absent without TLS. */
-  user?: string;
   status: Status;
   nodes: Server[];
   lanes: Lane[];
@@ -15,6 +13,67 @@ export interface Overview {
   writer?: Writer;
   locks: Lock[];
   rebalance: Rebalance;
+  space?: Space;
+}
+
+export interface Session {
+  /** The master that serves this page. */
+  master: string;
+  /** Who is logged in; absent without TLS. */
+  user?: string;
+  admin: boolean;
+  access: "LIST" | "READ" | "WRITE";
+}
+
+/** The views other than the overview. Each has a route of the same name. */
+export interface Pages {
+  files: FilePage;
+  trash: TrashPage;
+  problems: Problems;
+  history: History;
+}
+
+export interface Space {
+  lengthBytes: number;
+  replicaBytes: number;
+  lengthIncomplete: boolean;
+  freeBytes: number;
+  totalBytes: number;
+  unmeasured: number;
+}
+
+export interface Point {
+  millis: number;
+  space: Space;
+  rates?: { write: number; read: number; copy: number };
+}
+
+export interface History {
+  now: number;
+  stepMillis: number;
+  points: Point[];
+}
+
+export interface Problems {
+  findings: {
+    path: string;
+    chunk?: string;
+    severity: "PENDING" | "DAMAGED" | "UNAVAILABLE";
+    what: string;
+  }[];
+  next?: string;
+}
+
+export interface TrashPage {
+  entries: {
+    path: string;
+    id: string;
+    folder: boolean;
+    deletedMillis: number;
+    lengthBytes: number;
+  }[];
+  next?: string;
+  partial: boolean;
 }
 
 export interface Status {
@@ -26,8 +85,6 @@ export interface Status {
   nodesLive: number;
   nodesSilent: number;
   nodesDead: number;
-  usedBytes: number;
-  totalBytes: number;
   files: number;
   folders: number;
   chunks: number;
@@ -87,7 +144,15 @@ export interface Writer {
   failure: string;
 }
 
-export interface FileStatus {
+export interface Quota {
+  path: string;
+  maxBytes: number;
+  usedBytes: number;
+  maxFiles: number;
+  usedFiles: number;
+}
+
+export interface Entry {
   path: string;
   folder: boolean;
   lengthBytes: number;
@@ -97,11 +162,18 @@ export interface FileStatus {
   lengthIncomplete: boolean;
   openWriters: number;
   chunkCount: number;
+  mode: string;
+  owner: string;
+  group: string;
+  totals?: { files: number; lengthBytes: number; lengthIncomplete: boolean };
+  quota?: Quota;
 }
 
 export interface FilePage {
-  status: FileStatus;
-  entries: FileStatus[];
+  status: Entry;
+  entries: Entry[];
+  quotas: Quota[];
+  partial: boolean;
   chunks: {
     index: number;
     handle: string;
@@ -116,6 +188,7 @@ export interface Master {
   id: string;
   state: "LEADER" | "FOLLOWER" | "JOINING" | "UNREACHABLE";
   address?: string;
+  adminAddress?: string;
   term: number;
   appliedIndex: number;
   lagEntries: number;
@@ -145,4 +218,33 @@ export interface CacheHolder {
   leases: number;
   revoked: number;
   inherited: boolean;
+}
+
+// The rest exists only in the browser.
+
+/** A binary file has none of the optional fields. */
+export interface Preview {
+  path: string;
+  image?: boolean;
+  text?: string;
+  cut?: boolean;
+  error?: string;
+}
+
+export interface Upload {
+  path: string;
+  file: File;
+  sent: number;
+  state: "waiting" | "sending" | "stored" | "cancelled" | "failed";
+  error?: string;
+  cancel: AbortController;
+}
+
+export interface Dialog {
+  title: string;
+  text?: string;
+  /** The label of an input for a name. */
+  input?: string;
+  action: string;
+  answer: (text: string | undefined) => void;
 }

@@ -1,4 +1,5 @@
 /** @import { ComponentChild } from "./preact.js" */
+/** @import { Master } from "./types.js" */
 import { h } from "./preact.js";
 
 /** @type {(className: string, ...children: ComponentChild[]) => ComponentChild} */
@@ -19,7 +20,11 @@ export const card = (title, tools, ...body) =>
 /** @type {(tone: string, text: string) => ComponentChild} */
 export const badge = (tone, text) => span(`badge ${tone}`, text);
 
-/** @param {string} message */
+/** @type {(label: string, onClick: () => unknown, properties?: Record<string, unknown>) => ComponentChild} */
+export const button = (label, onClick, properties) =>
+  h("button", { onClick, ...properties }, label);
+
+/** @param {ComponentChild} message */
 export const alert = (message) => message && h("p", { class: "alert", role: "alert" }, message);
 
 /** @type {(label: string, value: number, max: number) => ComponentChild} */
@@ -44,3 +49,11 @@ export const color = (server) =>
 
 /** @param {string} server */
 export const serverName = (server) => span(`server ${color(server)}`, server);
+
+/** A master's name, with a link to the current view in its console. @param {Master} master */
+export function consoleLink({ id, address, adminAddress }) {
+  if (!address || !adminAddress) return id;
+  const wildcard = /^[[\]0.:]+(?=:\d+$)/;
+  const host = adminAddress.replace(wildcard, address.replace(/:\d+$/, ""));
+  return h("a", { href: `${location.protocol}//${host}/${location.hash}` }, id);
+}

@@ -129,9 +129,11 @@ final class LayoutService {
     if (caller == null || signer.isEmpty()) {
       return Requests.invalid("this master issues no access tokens");
     }
+    // A chunkserver compares the holder with the certificate of the connection.
+    String holder = Caller.via().orElse(caller).name();
     return requests
         .lookUp(view -> new TokenPolicy(view, caller).grant(request))
-        .thenApply(chunks -> signer.get().sign(caller.name(), request, chunks));
+        .thenApply(chunks -> signer.get().sign(holder, request, chunks));
   }
 
   private CompletableFuture<ChunkLayout> currentLayout(

@@ -1,5 +1,7 @@
 package io.leasefs.server.admin;
 
+import java.io.InputStream;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,8 +10,26 @@ import org.jspecify.annotations.Nullable;
  * @param status the HTTP status
  * @param contentType such as {@code application/json}
  * @param body text, sent as UTF-8
+ * @param download if present, it is streamed instead of {@code body}
  */
-public record AdminAnswer(int status, String contentType, String body) {
+public record AdminAnswer(
+    int status, String contentType, String body, Optional<Download> download) {
+  /**
+   * Untrusted content, which a browser saves and never opens as a page.
+   *
+   * @param content has at least {@code lengthBytes}; the server closes it
+   */
+  public record Download(String fileName, long lengthBytes, InputStream content) {}
+
+  public AdminAnswer(int status, String contentType, String body) {
+    this(status, contentType, body, Optional.empty());
+  }
+
+  /** A response with status 200 that streams a file. */
+  public static AdminAnswer download(String contentType, Download download) {
+    return new AdminAnswer(200, contentType, "", Optional.of(download));
+  }
+
   /** A response with status 200 and one line of JSON, printed by {@link JsonLine}. */
   public static AdminAnswer json(@Nullable Object value) {
     return json(200, value);

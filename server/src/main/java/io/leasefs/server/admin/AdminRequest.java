@@ -30,11 +30,26 @@ public record AdminRequest(
    * @throws IllegalArgumentException if it is given and is anything else
    */
   public int number(String name, int fallback, int max) {
-    String text = parameter(name).orElse(Integer.toString(fallback));
-    if (!text.matches("\\d{1,10}") || Long.parseLong(text) > max) {
+    return (int) number(name, (long) fallback, (long) max);
+  }
+
+  /** Like {@link #number(String, int, int)}, for up to 18 digits. */
+  public long number(String name, long fallback, long max) {
+    String text = parameter(name).orElse(Long.toString(fallback));
+    if (!text.matches("\\d{1,18}") || Long.parseLong(text) > max) {
       throw new IllegalArgumentException(name + " must be a whole number from 0 to " + max);
     }
-    return Integer.parseInt(text);
+    return Long.parseLong(text);
+  }
+
+  /**
+   * Returns a query parameter that must be given.
+   *
+   * @throws IllegalArgumentException if it is missing
+   */
+  public String required(String name) {
+    return parameter(name)
+        .orElseThrow(() -> new IllegalArgumentException("the parameter " + name + " is missing"));
   }
 
   /** Returns a query parameter. */

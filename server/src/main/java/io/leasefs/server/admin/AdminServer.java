@@ -2,7 +2,6 @@ package io.leasefs.server.admin;
 
 import com.google.common.base.Splitter;
 import com.google.common.collect.Maps;
-import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
@@ -14,6 +13,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
 import io.leasefs.server.security.AccessControl;
+import io.leasefs.server.threads.TimerThread;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -47,22 +47,25 @@ public final class AdminServer implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(AdminServer.class);
   private static final int MAX_BODY_BYTES = 1 << 20;
   private static final int MAX_CONNECTIONS = 256;
-  private static final String CONTENT_POLICY =
-      "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
   private static final Pattern OWN_HOST =
       Pattern.compile("([A-Za-z0-9_-]+|[0-9.]+|\\[[0-9a-fA-F:.]+])(:\\d+)?");
 
   static {
     // The JDK server's limits can only be set as system properties, before its first use.
     setUnlessSet("jdk.httpserver.maxConnections", MAX_CONNECTIONS);
-    setUnlessSet("sun.net.httpserver.maxReqTime", 10);
-    setUnlessSet("sun.net.httpserver.maxRspTime", 60);
     setUnlessSet("sun.net.httpserver.nodelay", true);
   }
 
   /** What the port needs in secure mode. */
   public record Security(Tls tls, AccessControl access) {}
 
+  /** Reads the body of an admitted request and answers it. */
+  private interface Handler {
+    AdminAnswer answer(HttpExchange exchange, Optional<Identity> caller) throws Exception;
+  }
+
+  private final TimerThread timers = new TimerThread("admin-deadlines");
+  private final IoDeadlines deadlines = new IoDeadlines(timers);
   private final HttpServer server;
   private final ExecutorService requests;
   private final ServerAddress address;
@@ -123,7 +126,6 @@ public final class AdminServer implements AutoCloseable {
     ExecutorService requests =
         Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().daemon().name("admin-", 0).factory());
-    server.setExecutor(requests);
     AdminServer admin =
         new AdminServer(
             server,
@@ -139,6 +141,7 @@ public final class AdminServer implements AutoCloseable {
     admin.add("/metrics", Audience.AUTHENTICATED, request -> admin.scrape(metrics));
     admin.add("/", Audience.ANYONE, request -> admin.home.answer(request));
     admin.allowHosts(List.of(listen.host()));
+    server.setExecutor(exchange -> requests.execute(() -> admin.deadlines.serve(exchange)));
     server.start();
     return admin;
   }
@@ -161,6 +164,11 @@ public final class AdminServer implements AutoCloseable {
   /** Present if this port serves HTTPS. */
   public Optional<Tls> tls() {
     return tls;
+  }
+
+  /** Whether only this host can connect. */
+  boolean isLoopback() {
+    return server.getAddress().getAddress().isLoopbackAddress();
   }
 
   /** Also answers requests for these DNS names; a leading {@code *} matches any prefix. */
@@ -201,11 +209,23 @@ public final class AdminServer implements AutoCloseable {
     add(path, Audience.NOBODY, page);
   }
 
-  /** In secure mode, adds the routes by which an admin logs a browser in and out. */
+  /** Like {@link #add(String, Audience, AdminPage)}, for a page that streams its request. */
+  public void addUpload(String path, Audience audience, UploadPage page) {
+    handle(
+        path,
+        audience,
+        (exchange, caller) -> {
+          deadlines.clear();
+          return page.answer(
+              request(exchange, "", caller), deadlines.guard(exchange.getRequestBody()));
+        });
+  }
+
+  /** In secure mode, adds the routes by which a user or admin logs a browser in and out. */
   public void enableLogin() {
     guard.ifPresent(
         secure -> {
-          route("/auth/code", Audience.ADMIN, exchange -> post(_ -> secure.newCode(exchange)));
+          route("/auth/code", Audience.CLIENT, exchange -> post(_ -> secure.newCode(exchange)));
           route(
               "/auth/login",
               Audience.ANYONE,
@@ -222,8 +242,33 @@ public final class AdminServer implements AutoCloseable {
   }
 
   private void route(String path, Audience audience, Function<HttpExchange, AdminPage> page) {
-    server.createContext(path, exchange -> serve(exchange, audience, page.apply(exchange)));
+    handle(
+        path,
+        audience,
+        (exchange, caller) -> {
+          byte[] body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
+          if (body.length > MAX_BODY_BYTES) {
+            return AdminAnswer.text(413, "the body is over 1 MiB\n");
+          }
+          deadlines.clear();
+          return page.apply(exchange)
+              .answer(request(exchange, new String(body, StandardCharsets.UTF_8), caller));
+        });
+  }
+
+  private void handle(String path, Audience audience, Handler handler) {
+    server.createContext(path, exchange -> serve(exchange, audience, handler));
     routes.put(path, audience);
+  }
+
+  private static AdminRequest request(
+      HttpExchange exchange, String body, Optional<Identity> caller) {
+    return new AdminRequest(
+        exchange.getRequestMethod(),
+        exchange.getRequestURI().getPath(),
+        query(exchange.getRequestURI().getRawQuery()),
+        body,
+        caller);
   }
 
   private Health visibleTo(AdminRequest request, Health health) {
@@ -252,6 +297,7 @@ public final class AdminServer implements AutoCloseable {
   public void close() {
     server.stop(1);
     requests.shutdownNow();
+    timers.close();
   }
 
   private static AdminAnswer answer(Health health) {
@@ -259,27 +305,18 @@ public final class AdminServer implements AutoCloseable {
         health.serving() ? 200 : 503, "application/json", health.toJson() + "\n");
   }
 
-  private void serve(HttpExchange exchange, Audience audience, AdminPage page) throws IOException {
+  private void serve(HttpExchange exchange, Audience audience, Handler handler) throws IOException {
     try (exchange) {
       AdminAnswer answer =
           guard.isPresent()
-              ? guard.get().serve(exchange, audience, caller -> answer(exchange, page, caller))
-              : answer(exchange, page, Optional.empty());
-      byte[] body = answer.body().getBytes(StandardCharsets.UTF_8);
-      Headers headers = exchange.getResponseHeaders();
-      headers.set("Content-Type", answer.contentType());
-      headers.set("Cache-Control", "no-store");
-      headers.set("X-Content-Type-Options", "nosniff");
-      headers.set("Content-Security-Policy", CONTENT_POLICY);
-      boolean empty = body.length == 0 || exchange.getRequestMethod().equals("HEAD");
-      exchange.sendResponseHeaders(answer.status(), empty ? -1 : body.length);
-      if (!empty) {
-        exchange.getResponseBody().write(body);
-      }
+              ? guard.get().serve(exchange, audience, caller -> answer(exchange, handler, caller))
+              : answer(exchange, handler, Optional.empty());
+      deadlines.set(IoDeadlines.BLOCK_NANOS);
+      Responses.send(exchange, answer, deadlines);
     }
   }
 
-  private AdminAnswer answer(HttpExchange exchange, AdminPage page, Optional<Identity> caller) {
+  private AdminAnswer answer(HttpExchange exchange, Handler handler, Optional<Identity> caller) {
     String path = exchange.getRequestURI().getPath();
     try {
       String host = exchange.getRequestHeaders().getFirst("Host");
@@ -289,17 +326,7 @@ public final class AdminServer implements AutoCloseable {
       if (isCrossSite(exchange, host)) {
         return AdminAnswer.text(403, "requests from other web sites are refused\n");
       }
-      byte[] body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
-      if (body.length > MAX_BODY_BYTES) {
-        return AdminAnswer.text(413, "the body is over 1 MiB\n");
-      }
-      return page.answer(
-          new AdminRequest(
-              exchange.getRequestMethod(),
-              path,
-              query(exchange.getRequestURI().getRawQuery()),
-              new String(body, StandardCharsets.UTF_8),
-              caller));
+      return handler.answer(exchange, caller);
     } catch (IllegalArgumentException | LeaseFsException e) {
       return AdminAnswer.text(400, e.getMessage() + "\n");
     } catch (Exception e) {
@@ -317,9 +344,10 @@ public final class AdminServer implements AutoCloseable {
       return true;
     }
     String site = exchange.getRequestHeaders().getFirst("Sec-Fetch-Site");
-    return site != null
-        && !site.equals("same-origin")
-        && !exchange.getRequestMethod().equals("GET");
+    String mode = exchange.getRequestHeaders().getFirst("Sec-Fetch-Mode");
+    boolean link =
+        exchange.getRequestMethod().equals("GET") && (mode == null || mode.equals("navigate"));
+    return site != null && !site.equals("same-origin") && !link;
   }
 
   private boolean isAllowed(String host) {

@@ -10,6 +10,8 @@ public enum Audience {
   ANYONE,
   /** Any role. */
   AUTHENTICATED,
+  /** The roles user and admin. */
+  CLIENT,
   ADMIN,
   /** The audience of a route that declares none. */
   NOBODY;
@@ -18,6 +20,11 @@ public enum Audience {
     return switch (this) {
       case ANYONE -> true;
       case AUTHENTICATED -> caller.isPresent();
+      case CLIENT ->
+          caller
+              .map(Identity::role)
+              .filter(role -> role == Role.USER || role == Role.ADMIN)
+              .isPresent();
       case ADMIN -> caller.isPresent() && caller.get().role() == Role.ADMIN;
       case NOBODY -> false;
     };

@@ -4,6 +4,7 @@ import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ServerId;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
@@ -18,13 +19,15 @@ public interface MasterPlugin {
    * @param wallMillis the clock that its events are stamped with
    */
   record Host(
+      ServerId self,
       MastersApi masters,
       AdminApi admin,
       MasterApi files,
       BooleanSupplier leading,
       LongSupplier wallMillis,
       LeaseTerms terms,
-      boolean allowFaults) {}
+      boolean allowFaults,
+      ConsoleAccess access) {}
 
   /** Adds the pages. The result is closed when the master stops. */
   AutoCloseable install(AdminServer server, Host host);

@@ -19,6 +19,9 @@ public final class CallHeaders {
   /** The caller accepts lookups that are out of date. */
   public static final Metadata.Key<String> STALE_OK = key("leasefs-stale-ok");
 
+  /** The certificate subject of the user for whom a master's console makes the call. */
+  public static final Metadata.Key<String> ON_BEHALF_OF = key("leasefs-on-behalf-of");
+
   /** A trailer that marks a call as having reached the wrong server. */
   public static final Metadata.Key<String> MISDIRECTED = key("leasefs-misdirected");
 

@@ -14,6 +14,7 @@ import io.leasefs.common.rpc.table.IdentityRpcs;
 import io.leasefs.common.rpc.table.LockRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.table.MastersRpcs;
+import io.leasefs.common.rpc.table.StatisticsRpcs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.proto.v1.BatchServiceGrpc;
@@ -37,6 +38,7 @@ public final class AccessPolicy {
             MastersRpcs.TABLE,
             IdentityRpcs.TABLE,
             ClusterRpcs.TABLE,
+            StatisticsRpcs.TABLE,
             ChunkRpcs.TABLE)
         .forEach(table -> RULES.putAll(table.access()));
 

@@ -25,6 +25,7 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R>
 
   private final AccessInterceptor.Peer peer;
   private final Optional<Identity> caller;
+  private final Optional<Identity> via;
   private final AccessControl access;
   private final CallAudit audit;
   private boolean ended; // guarded by this, because a revocation comes from another thread
@@ -34,13 +35,15 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R>
     super(call);
     this.peer = peer;
     this.caller = Optional.of(peer.identity());
+    this.via = peer.via();
     this.access = access;
-    this.audit = new CallAudit(access, caller, call);
+    this.audit = new CallAudit(access, caller, via, call);
   }
 
   Listener<Q> start(ServerCallHandler<Q, R> handler, Metadata headers) {
     try {
       AccessPolicy.check(peer.identity(), getMethodDescriptor());
+      via.ifPresent(access::check);
       access.admit(peer.identity(), this);
     } catch (LeaseFsException refusal) {
       abort(refusal);
@@ -49,7 +52,7 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R>
       return new Listener<>() {};
     }
     try {
-      return new CallerListener(Caller.callAs(caller, () -> handler.startCall(this, headers)));
+      return new CallerListener(Caller.callAs(caller, via, () -> handler.startCall(this, headers)));
     } catch (RuntimeException e) {
       end(Status.INTERNAL, new Metadata());
       throw e;
@@ -120,7 +123,7 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R>
     public void onMessage(Q message) {
       if (mayContinue()) {
         audit.received(message);
-        Caller.runAs(caller, () -> handler.onMessage(message));
+        Caller.runAs(caller, via, () -> handler.onMessage(message));
       } else if (message instanceof Envelope<?> envelope) {
         PayloadPool.release(envelope.payload());
       }
@@ -129,14 +132,14 @@ final class AuthorizedCall<Q, R> extends SimpleForwardingServerCall<Q, R>
     @Override
     public void onHalfClose() {
       if (mayContinue()) {
-        Caller.runAs(caller, handler::onHalfClose);
+        Caller.runAs(caller, via, handler::onHalfClose);
       }
     }
 
     @Override
     public void onReady() {
       if (mayContinue()) {
-        Caller.runAs(caller, handler::onReady);
+        Caller.runAs(caller, via, handler::onReady);
       }
     }
 

@@ -42,11 +42,17 @@ final class CallAudit {
 
   private final AccessControl access;
   private final Optional<Identity> caller;
+  private final Optional<Identity> via;
   private final ServerCall<?, ?> call;
   private volatile @Nullable Message request;
   private volatile @Nullable Object response;
 
-  CallAudit(AccessControl access, Optional<Identity> caller, ServerCall<?, ?> call) {
+  CallAudit(
+      AccessControl access,
+      Optional<Identity> caller,
+      Optional<Identity> via,
+      ServerCall<?, ?> call) {
+    this.via = via;
     this.access = access;
     this.caller = caller;
     this.call = call;
@@ -114,6 +120,7 @@ final class CallAudit {
       arguments.putIfAbsent("path", file.getPath());
       arguments.putIfAbsent("file", file.getId());
     }
+    via.ifPresent(master -> arguments.put("viaMaster", master.name()));
     String address =
         call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress from
             ? from.getHostString()

@@ -1,0 +1,64 @@
+package io.leasefs.console;
+
+import static io.leasefs.console.DirectoryScan.MAX_SCANNED;
+import static io.leasefs.console.DirectoryScan.PAGE;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.MasterApi.Trashed;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.server.admin.AdminRequest;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+
+/** Lists and restores the newest entries of a user's trash. */
+final class TrashBrowser {
+  /** {@code partial} is set if older entries were not searched. */
+  record Page(List<Trashed> entries, Optional<String> next, boolean partial) {}
+
+  private TrashBrowser() {}
+
+  /** Parameters: a {@code filter} on the path, and the {@code cursor} of a later page. */
+  static Page list(LeaseFs client, AdminRequest request) {
+    String filter = request.parameter("filter").orElse("");
+    int offset = request.number("cursor", 0, MAX_SCANNED);
+    List<Trashed> found = new ArrayList<>();
+    int scanned = 0;
+    int matched = 0;
+    for (Iterator<Trashed> all = client.trashEntries().iterator(); all.hasNext(); ) {
+      Trashed entry = all.next();
+      if (scanned++ == MAX_SCANNED) {
+        return new Page(found, Optional.empty(), true);
+      }
+      if (DirectoryScan.matches(entry.path().text(), filter) && matched++ >= offset) {
+        if (found.size() == PAGE) {
+          return new Page(found, Optional.of(Integer.toString(offset + PAGE)), false);
+        }
+        found.add(entry);
+      }
+    }
+    return new Page(found, Optional.empty(), false);
+  }
+
+  /** The master restores the latest deletion of a path, so any other entry is refused. */
+  static void restore(LeaseFs client, FilePath path, String id) {
+    Trashed latest =
+        client
+            .trashEntries()
+            .limit(MAX_SCANNED)
+            .filter(entry -> entry.path().equals(path))
+            .findFirst()
+            .orElseThrow(
+                () -> new LeaseFsException(ErrorCode.NOT_FOUND, path + ": not in the trash"));
+    if (!latest.id().toString().equals(id)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          path + ": only the latest deletion of a path can be restored",
+          "restore that one first, and rename it");
+    }
+    client.restore(path.text());
+  }
+}

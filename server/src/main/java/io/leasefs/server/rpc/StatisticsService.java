@@ -1,0 +1,65 @@
+package io.leasefs.server.rpc;
+
+import io.grpc.ServerBuilder;
+import io.grpc.ServerServiceDefinition;
+import io.leasefs.common.api.StatisticsApi;
+import io.leasefs.common.rpc.table.StatisticsRpcs;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Serves a chunkserver's counters from its metrics, so that the console agrees with Prometheus. */
+public final class StatisticsService implements StatisticsApi, ListenerExtension {
+  /** The same in all containers of a machine. */
+  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+
+  private final MeterRegistry metrics;
+  private final Set<String> fileSystems;
+
+  public StatisticsService(MeterRegistry metrics, List<Path> dataDirectories) {
+    this.metrics = metrics;
+    this.fileSystems = identify(dataDirectories);
+  }
+
+  @Override
+  public void configure(ServerBuilder<?> builder, List<ServerServiceDefinition> services) {
+    builder.addService(StatisticsRpcs.TABLE.bind(this).build());
+  }
+
+  @Override
+  public CompletableFuture<Statistics> statistics() {
+    FunctionCounter direct = metrics.find("leasefs.direct.read.bytes").functionCounter();
+    return CompletableFuture.completedFuture(
+        new Statistics(
+            rpcBytes("received", "Mutate") + rpcBytes("received", "StoreChunks"),
+            rpcBytes("sent", "Read") + (direct == null ? 0 : (long) direct.count()),
+            rpcBytes("sent", "Copy"),
+            fileSystems));
+  }
+
+  private long rpcBytes(String direction, String method) {
+    Counter counter =
+        metrics.find("leasefs.rpc." + direction + ".bytes").tag("method", method).counter();
+    return counter == null ? 0 : (long) counter.count();
+  }
+
+  private static Set<String> identify(List<Path> directories) {
+    try {
+      String machine = Files.readString(BOOT_ID).strip();
+      Set<String> ids = new HashSet<>();
+      for (Path directory : directories) {
+        ids.add(machine + "/" + Files.getAttribute(directory, "unix:dev"));
+      }
+      return ids;
+    } catch (IOException | UnsupportedOperationException notLinux) {
+      return Set.of();
+    }
+  }
+}
