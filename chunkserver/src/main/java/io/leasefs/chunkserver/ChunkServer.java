@@ -188,6 +188,7 @@ public final class ChunkServer implements ChunkApi {
     ChunkCopier copier =
         new ChunkCopier(
             toPeers,
+            this::copy,
             new CopyReceiver(table, volumes, this::tellMaster),
             table::stripe,
             edges.scheduler,

@@ -35,6 +35,7 @@ import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
@@ -308,6 +309,28 @@ public final class LeaseFs implements AutoCloseable {
     List<FilePath> parts = sources.stream().map(FilePath::parse).toList();
     return Waits.change(
         router.change("concat to " + target, (master, id) -> master.concat(id, parsed, parts)));
+  }
+
+  /** Like {@link #clone(String, String, CloneMode)}, to a target that must not exist. */
+  public FileStatus clone(String source, String target) {
+    return clone(source, target, CloneMode.CREATE);
+  }
+
+  /**
+   * Makes a writable copy of a file or tree as of one instant, without copying data. The copy
+   * belongs to the caller. A chunk is copied when either side first overwrites it.
+   */
+  public FileStatus clone(String source, String target, CloneMode mode) {
+    beforeRequest();
+    FilePath from = FilePath.parse(source);
+    FilePath to = FilePath.parse(target);
+    return Waits.change(
+        router.change("clone " + source, (master, id) -> master.cloneTree(id, from, to, mode)));
+  }
+
+  /** Returns the interface for snapshots. */
+  public Snapshots snapshots() {
+    return new Snapshots(router, this::beforeRequest);
   }
 
   /** Returns a writer for many small files. Closing this client closes it too. */

@@ -2,6 +2,7 @@ package io.leasefs.chunkserver.copy;
 
 import io.leasefs.chunkserver.pipeline.PeerConnector;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
+import io.leasefs.chunkserver.store.chunk.WholeChunk;
 import io.leasefs.chunkserver.store.journal.SnapshotCodec;
 import io.leasefs.common.api.ChunkApi.CopyEnd;
 import io.leasefs.common.api.ChunkApi.CopyPart;
@@ -18,6 +19,7 @@ import io.leasefs.common.model.ChunkSeal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -34,6 +36,9 @@ import org.slf4j.event.Level;
  * #NEAR_BYTES} bytes. The replica is then a learner, and receives the rest in the next version's
  * recovery (protocol, section 4).
  *
+ * <p>A copy on write goes the same way, from the local replica of a shared chunk to a new handle
+ * (protocol, section 13).
+ *
  * <p>Limits the number of concurrent copies and the rate of each. Thread-safe.
  */
 public final class ChunkCopier {
@@ -48,10 +53,14 @@ public final class ChunkCopier {
   /** Small chunks are copied many at a time, so that they share fsyncs. */
   private static final int MAX_RUNNING_PACKED = 64;
 
+  /** Writers wait for local copies, so these have their own queue and no rate limit. */
+  private static final int MAX_RUNNING_ON_WRITE = 8;
+
   private static final long RETRY_NANOS = 200_000_000;
   private static final long MAX_WAITING_BYTES = 4L << 20;
 
   private final PeerConnector peers;
+  private final LocalReplicas local;
   private final CopyTarget.Factory targets;
   private final Function<ChunkHandle, Executor> executors;
   private final Scheduler scheduler;
@@ -62,7 +71,13 @@ public final class ChunkCopier {
   // Guarded by this.
   private final CopyQueue packed = new CopyQueue(MAX_RUNNING_PACKED);
   private final CopyQueue large;
+  private final CopyQueue onWrite = new CopyQueue(MAX_RUNNING_ON_WRITE);
   private final CopyPauses pauses = new CopyPauses(CopyPauses.MAX_NANOS);
+
+  /** Reads this server's own replicas, as a peer would. */
+  public interface LocalReplicas {
+    CompletableFuture<CopyEnd> copy(CopyRequest request, Sink<CopyPart> parts);
+  }
 
   /**
    * Creates a copier.
@@ -72,6 +87,7 @@ public final class ChunkCopier {
    */
   public ChunkCopier(
       PeerConnector peers,
+      LocalReplicas local,
       CopyTarget.Factory targets,
       Function<ChunkHandle, Executor> executors,
       Scheduler scheduler,
@@ -79,6 +95,7 @@ public final class ChunkCopier {
       int maxRunning,
       long bytesPerSecond) {
     this.peers = peers;
+    this.local = local;
     this.targets = targets;
     this.executors = executors;
     this.scheduler = scheduler;
@@ -95,6 +112,7 @@ public final class ChunkCopier {
     synchronized (this) {
       if (packed.contains(command.chunk())
           || large.contains(command.chunk())
+          || onWrite.contains(command.chunk())
           || !pauses.mayBegin(command.chunk(), command.learner().replica(), clock.nanos())) {
         return;
       }
@@ -104,6 +122,9 @@ public final class ChunkCopier {
   }
 
   private CopyQueue queueOf(CopyCommand command) {
+    if (command.original().isPresent()) {
+      return onWrite;
+    }
     return CopyTarget.isPacked(command) ? packed : large;
   }
 
@@ -159,14 +180,20 @@ public final class ChunkCopier {
     private void pull() {
       pulls++;
       PartReceiver sink = new PartReceiver(this);
+      CopyRequest request =
+          new CopyRequest(
+              command.original().orElse(command.chunk()),
+              command.version(),
+              command.learner().replica(),
+              serial);
+      CompletableFuture<CopyEnd> pull =
+          command.original().isPresent()
+              ? local.copy(request, sink)
+              : peers
+                  .connect(command.source().server(), command.sourceAddress())
+                  .copy(request, sink);
       var _ =
-          peers
-              .connect(command.source().server(), command.sourceAddress())
-              .copy(
-                  new CopyRequest(
-                      command.chunk(), command.version(), command.learner().replica(), serial),
-                  sink)
-              .whenComplete((end, failure) -> executor.execute(() -> pulled(sink, end, failure)));
+          pull.whenComplete((end, failure) -> executor.execute(() -> pulled(sink, end, failure)));
     }
 
     private void pulled(PartReceiver sink, @Nullable CopyEnd end, @Nullable Throwable failure) {
@@ -212,7 +239,16 @@ public final class ChunkCopier {
             ErrorCode.CORRUPT,
             "the copy of chunk " + command.chunk() + " does not match its seal " + seal);
       }
-      finish(target, state);
+      if (command.original().isEmpty()) {
+        finish(target, state);
+      } else if (state.seal().get().serial() == seal.serial()) {
+        // The results of frames stay with the original, where their writers ask for them.
+        finish(target, WholeChunk.snapshot(seal.serial(), command.version(), seal));
+      } else {
+        throw new LeaseFsException(
+            ErrorCode.STALE_VERSION,
+            "the replica of chunk " + command.original().get() + " has another seal");
+      }
     }
 
     private void finish(CopyTarget target, Snapshot state) throws IOException {
@@ -362,7 +398,7 @@ public final class ChunkCopier {
       }
       long due = begun + bytes.get() * 1_000_000_000L / bytesPerSecond;
       long early = due - clock.nanos();
-      if (early > 0) {
+      if (early > 0 && copyTask.command.original().isEmpty()) {
         var _ = scheduler.after(early, listener);
         return false;
       }

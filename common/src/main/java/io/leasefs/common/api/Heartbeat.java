@@ -377,15 +377,32 @@ public final class Heartbeat {
   /** A replica that takes part in a recovery or repair, and its address. */
   public record Target(Member member, ServerAddress address) {}
 
-  /** Tells a server to create a learner by copying the source replica. */
+  /**
+   * Tells a server to create a learner by copying the source replica.
+   *
+   * @param original if present, the server instead copies its own replica of this sealed chunk, and
+   *     the result is the first version of a new chunk
+   */
   public record CopyCommand(
       ChunkSpec spec,
       Member learner,
       long version,
       Member source,
       ServerAddress sourceAddress,
-      Optional<ChunkSeal> seal)
+      Optional<ChunkSeal> seal,
+      Optional<ChunkHandle> original)
       implements Command {
+    /** A copy of another server's replica. */
+    public CopyCommand(
+        ChunkSpec spec,
+        Member learner,
+        long version,
+        Member source,
+        ServerAddress sourceAddress,
+        Optional<ChunkSeal> seal) {
+      this(spec, learner, version, source, sourceAddress, seal, Optional.empty());
+    }
+
     @Override
     public ChunkHandle chunk() {
       return spec.handle();

@@ -54,7 +54,10 @@ public enum ErrorReason {
       ErrorCode.INVALID_ARGUMENT, "the extended attributes are too large", String::startsWith),
 
   /** The operation needs the content of a regular file. */
-  IS_A_SYMLINK(ErrorCode.INVALID_ARGUMENT, ": is a symbolic link", String::endsWith);
+  IS_A_SYMLINK(ErrorCode.INVALID_ARGUMENT, ": is a symbolic link", String::endsWith),
+
+  /** The path is in a snapshot, which cannot be changed. */
+  READ_ONLY_SNAPSHOT(ErrorCode.PERMISSION, ": snapshots are read-only", String::endsWith);
 
   /** The text with which older masters report {@link #NO_SUCH_PATH}. */
   private static final String OLD_NO_SUCH_PATH = ": no such file or folder";

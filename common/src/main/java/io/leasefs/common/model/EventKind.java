@@ -32,5 +32,10 @@ public enum EventKind {
   DISK_FAILED,
   PAUSE_SEEN,
   SCRUB_FOUND_DAMAGE,
-  REPLICA_MENDED
+  REPLICA_MENDED,
+  // Recorded by the master. Only clients that ask for these receive them.
+  SNAPSHOT_BEGUN,
+  SNAPSHOT_SEALING,
+  SNAPSHOT_DONE,
+  CHUNK_COPIED
 }

@@ -66,6 +66,10 @@ final class WriteSet {
           o.publication().ifPresent(to -> publishes(view, o.file(), to.target()));
       case Operation.WriteFiles o -> o.batch().changes().forEach(change -> add(view, change));
       case Operation.Truncate o -> modifies(view, o.file());
+      case Operation.ReplaceChunk o -> modifies(view, o.file());
+      case Operation.CopyTree o -> replaces(view, o.target());
+      case Operation.DeleteSnapshot o -> replaces(view, o.snapshot().parent());
+      case Operation.RenameSnapshot o -> replaces(view, o.snapshot().parent());
       case Operation.AdoptReplicas o -> mayReopen(view, o.chunk());
       case Operation.DisownReplicas o -> mayReopen(view, o.chunk());
       case Operation.BeginChange o -> mayReopen(view, o.chunk());
@@ -93,6 +97,10 @@ final class WriteSet {
           Operation.MarkRestored _,
           Operation.ForgetClients _,
           Operation.ReserveChunks _,
+          Operation.StageCopy _,
+          Operation.DropStagedCopy _,
+          Operation.ReserveCopy _,
+          Operation.AbandonCopy _,
           Operation.EmptyTrash _,
           Operation.SetQuota _,
           Operation.PurgeFiles _,
@@ -194,7 +202,7 @@ final class WriteSet {
         .ifPresent(
             chunk -> {
               if (chunk.isSealed()) {
-                modifies(view, chunk.spec().file());
+                view.references().of(chunk).forEach(one -> modifies(view, one.file()));
               } else {
                 files.add(chunk.spec().file());
               }

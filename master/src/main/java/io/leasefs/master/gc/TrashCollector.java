@@ -40,6 +40,7 @@ public final class TrashCollector {
   private final ChunkCloser closer;
   private final OrphanCollector orphans;
   private final ReplicaDeleter deleter;
+  private final RetentionPolicy retention;
 
   public TrashCollector(
       LeaderContext context,
@@ -52,6 +53,11 @@ public final class TrashCollector {
     this.closer = closer;
     this.orphans = orphans;
     this.deleter = deleter;
+    this.retention = new RetentionPolicy(context);
+  }
+
+  public RetentionPolicy retention() {
+    return retention;
   }
 
   /** Called once a second. */
@@ -90,7 +96,10 @@ public final class TrashCollector {
   }
 
   private void purgeBatch() {
-    List<FileId> files = inFlight ? List.of() : context.read(view -> view.purgeable(BATCH));
+    List<FileId> files =
+        inFlight
+            ? List.of()
+            : context.read(view -> view.purgeable(BATCH, file -> retention.keeps(view, file)));
     if (files.isEmpty()) {
       return;
     }
@@ -108,6 +117,7 @@ public final class TrashCollector {
         new PurgeFiles(batch),
         (committed, _) -> {
           inFlight = false;
+          batch.forEach(retention::forget);
           for (ChunkHandle chunk : chunks) {
             if (context.chunk(chunk) == null && !quarantined.contains(chunk)) {
               orphans.purged(chunk);

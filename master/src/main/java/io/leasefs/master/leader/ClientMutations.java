@@ -23,6 +23,7 @@ import io.leasefs.master.state.IdentityTable;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.namespace.SnapshotGuard;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.LeaderContext;
@@ -99,6 +100,18 @@ final class ClientMutations {
       return;
     }
     pending.add(request);
+    if (context.writePauses.covers(made)) {
+      context.writePauses.await(
+          resumed -> {
+            pending.remove(request);
+            if (resumed) {
+              mutate(id, caller, operation, result);
+            } else {
+              result.completeExceptionally(SnapshotGuard.paused());
+            }
+          });
+      return;
+    }
     context.propose(
         made,
         result,

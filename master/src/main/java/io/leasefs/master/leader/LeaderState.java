@@ -6,6 +6,7 @@ import io.leasefs.master.gc.ClientCollector;
 import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.gc.ReplicaDeleter;
 import io.leasefs.master.gc.ReplicaFacts;
+import io.leasefs.master.gc.RetentionPolicy;
 import io.leasefs.master.gc.TrashCollector;
 import io.leasefs.master.heartbeat.HeartbeatService;
 import io.leasefs.master.heartbeat.HeartbeatStreams;
@@ -50,6 +51,7 @@ public final class LeaderState {
   private final ServerRegistrar registrar;
   private final RollbackGuard rollbackGuard;
   private final LockManager locks;
+  private final TreeCopies copies;
   private long nextExpiryNanos = Long.MAX_VALUE;
   private long nextRepeatNanos = Long.MIN_VALUE;
 
@@ -78,6 +80,7 @@ public final class LeaderState {
     endedClients = new ClientCollector(context);
     decommissioner = new Decommissioner(context, changes);
     replication = new ReplicationMonitor(context, changes, placer, orphans, deleter);
+    copies = new TreeCopies(context, changes, closer, mutations, replication);
   }
 
   /** Begins to serve; the first entry of the term has been applied. */
@@ -90,6 +93,7 @@ public final class LeaderState {
     heartbeats.start();
     changes.start();
     locks.start();
+    copies.tick();
     context.event(
         EventKind.MASTER_READY,
         Optional.of(context.settings.self()),
@@ -105,6 +109,7 @@ public final class LeaderState {
     caches.close();
     changes.close();
     locks.close();
+    copies.close();
   }
 
   /** Rereads the log's state after a proposal of an earlier term has committed late. */
@@ -144,6 +149,7 @@ public final class LeaderState {
     }
     closer.closeChunks();
     edits.tick();
+    copies.tick();
     trash.tick();
     decommissioner.handOverLeases();
     endedClients.tick(context.clock.nanos());
@@ -172,6 +178,14 @@ public final class LeaderState {
 
   public FileEdits edits() {
     return edits;
+  }
+
+  public TreeCopies copies() {
+    return copies;
+  }
+
+  public RetentionPolicy retention() {
+    return trash.retention();
   }
 
   public ChunkCloser closer() {

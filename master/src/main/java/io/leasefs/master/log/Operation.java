@@ -32,9 +32,13 @@ import java.util.Optional;
  */
 public sealed interface Operation {
 
-  /** A client's request to change the namespace; {@code FileChanges} applies it at most once. */
-  sealed interface FileOperation extends Operation {
+  /** A client's request to change the namespace, which is applied at most once. */
+  sealed interface NamespaceOperation extends Operation {
     ClientCall call();
+  }
+
+  /** A change to files and directories; {@code FileChanges} applies it. */
+  sealed interface FileOperation extends NamespaceOperation {
 
     /** The existing file whose content the operation changes, or allows its client to change. */
     default Optional<FilePath> writtenFile() {
@@ -539,6 +543,77 @@ public sealed interface Operation {
    */
   record RemoveReplica(long term, ChunkHandle chunk, ServerId server, ReplicaId replica)
       implements ChunkOperation {}
+
+  // ---------------------------------------------------------------- snapshots and clones
+
+  /** A change to snapshots, clones or shared chunks (protocol, section 13). */
+  sealed interface SnapshotOperation extends Operation {}
+
+  /**
+   * Copies a file or tree so that the copy shares its chunks, continuing what {@link StageCopy} has
+   * copied for the same request. BUSY if a chunk of the source can still change.
+   *
+   * @param slice the most inodes and chunks to copy; BUSY if more are left
+   */
+  record CopyTree(
+      ClientCall call, Kind kind, FilePath source, FilePath target, int slice, long wallMillis)
+      implements SnapshotOperation, NamespaceOperation {
+    /** What the copy becomes. Logs and checkpoints store the name. */
+    public enum Kind {
+      /** The target is {@code SOURCE/.snapshot/NAME}. */
+      SNAPSHOT,
+      /** The source is {@code TARGET/.snapshot/NAME}. */
+      RESTORE,
+      CLONE,
+      CLONE_REPLACING,
+      CLONE_INTO_EMPTY
+    }
+  }
+
+  /**
+   * Copies one slice of a large tree, and keeps the source from changing until the copy is
+   * committed or dropped. The result counts the inodes copied, which is 0 at the end.
+   */
+  record StageCopy(CopyTree copy) implements SnapshotOperation {}
+
+  /** Deletes the staged copy, if there is one. */
+  record DropStagedCopy() implements SnapshotOperation {}
+
+  /** Marks a snapshot for purging. */
+  record DeleteSnapshot(ClientCall call, FilePath snapshot, long wallMillis)
+      implements SnapshotOperation, NamespaceOperation {}
+
+  record RenameSnapshot(ClientCall call, FilePath snapshot, String name, long wallMillis)
+      implements SnapshotOperation, NamespaceOperation {}
+
+  /** Reserves the ordinal, for a writer's session, as the handle of a copy of a shared chunk. */
+  record ReserveCopy(SessionId session, List<Placement> placements) implements SnapshotOperation {
+    public ReserveCopy {
+      placements = List.copyOf(placements);
+    }
+  }
+
+  /** Ends the reservation of a copy, so that its replicas are deleted. */
+  record AbandonCopy(ChunkHandle copy) implements SnapshotOperation {}
+
+  /**
+   * Gives a file its own copy of a chunk that it must not change.
+   *
+   * @param seal the source's seal when it was copied
+   * @param servers those of the reservation that have stored the copy
+   */
+  record ReplaceChunk(
+      FileId file,
+      int index,
+      ChunkHandle source,
+      ChunkSeal seal,
+      ChunkHandle copy,
+      List<ServerId> servers)
+      implements SnapshotOperation {
+    public ReplaceChunk {
+      servers = List.copyOf(servers);
+    }
+  }
 
   // ---------------------------------------------------------------- cache sessions
 

@@ -117,6 +117,7 @@ public final class OperationCodec {
           createdBy(to, o.creator()).setOpenLockSession(LockOperationCodec.toProto(o)).build();
       case Operation.ChangeLocks o -> to.setChangeLocks(LockOperationCodec.toProto(o)).build();
       case Operation.SetRevoked o -> to.setSetRevoked(toProto(o)).build();
+      case Operation.SnapshotOperation o -> SnapshotOperationCodec.toProto(o);
       case Operation.Barrier o ->
           to.setBarrier(OperationProto.Barrier.getDefaultInstance()).build();
     };
@@ -130,6 +131,15 @@ public final class OperationCodec {
       case MARK_RESTORED -> new Operation.MarkRestored();
       case ADOPT_REPLICAS -> RestoreOperationCodec.toModel(from.getAdoptReplicas());
       case DISOWN_REPLICAS -> RestoreOperationCodec.toModel(from.getDisownReplicas());
+      case COPY_TREE -> SnapshotOperationCodec.toModel(from.getCopyTree());
+      case STAGE_COPY ->
+          new Operation.StageCopy(SnapshotOperationCodec.toModel(from.getStageCopy()));
+      case DROP_STAGED_COPY -> new Operation.DropStagedCopy();
+      case DELETE_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getDeleteSnapshot());
+      case RENAME_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getRenameSnapshot());
+      case RESERVE_COPY -> SnapshotOperationCodec.toModel(from.getReserveCopy());
+      case ABANDON_COPY -> SnapshotOperationCodec.toModel(from.getAbandonCopy());
+      case REPLACE_CHUNK -> SnapshotOperationCodec.toModel(from.getReplaceChunk());
       case REGISTER_SERVER -> toModel(from.getRegisterServer());
       case DRAIN_SERVER -> toModel(from.getDrainServer());
       case REMOVE_SERVER -> toModel(from.getRemoveServer());
@@ -887,7 +897,7 @@ public final class OperationCodec {
 
   // ---------------------------------------------------------------- parts
 
-  private static OperationProto.ClientCall toProto(ClientCall call) {
+  static OperationProto.ClientCall toProto(ClientCall call) {
     OperationProto.ClientCall.Builder to = OperationProto.ClientCall.newBuilder();
     call.caller().ifPresent(caller -> to.setCaller(IdentityCodec.toProto(caller)));
     return to.setId(ProtoCodec.toProto(call.id()))
@@ -896,7 +906,7 @@ public final class OperationCodec {
         .build();
   }
 
-  private static ClientCall toModel(OperationProto.ClientCall from) {
+  static ClientCall toModel(OperationProto.ClientCall from) {
     RequestId id = ProtoCodec.toModel(from.getId());
     // Older entries store this value outside the request id.
     long newestForgetting = Math.max(id.newestForgetting(), from.getGreetedAt());
@@ -907,7 +917,7 @@ public final class OperationCodec {
         IdentityCodec.toModel(from.getCaller()));
   }
 
-  private static OperationProto.Placement toProto(Placement place) {
+  static OperationProto.Placement toProto(Placement place) {
     return OperationProto.Placement.newBuilder()
         .setServer(place.server().name())
         .setDisk(place.disk().text())
@@ -916,7 +926,7 @@ public final class OperationCodec {
         .build();
   }
 
-  private static Placement toModel(OperationProto.Placement from) {
+  static Placement toModel(OperationProto.Placement from) {
     return new Placement(
         new ServerId(from.getServer()),
         new DiskId(from.getDisk()),

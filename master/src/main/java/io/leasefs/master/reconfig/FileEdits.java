@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -36,11 +37,13 @@ public final class FileEdits {
   private final LeaderContext context;
   private final Reconfigurator changes;
   private final ChunkCloser closer;
+  private final CopyOnWrite copies;
 
   public FileEdits(LeaderContext context, Reconfigurator changes, ChunkCloser closer) {
     this.context = context;
     this.changes = changes;
     this.closer = closer;
+    this.copies = new CopyOnWrite(context, changes);
   }
 
   /** Calls back when the chunk at the offset is writable or cannot be, or at the deadline. */
@@ -49,11 +52,20 @@ public final class FileEdits {
     if (chunk == null
         || !context.serving()
         || isTruncating(file)
-        || !requestWritable(
-            chunk, offset - context.read(view -> view.fileOffset(file, chunk.index())))) {
+        || context.writePauses.covers(file)) {
       then.run();
+      return;
+    }
+    long within = offset - context.read(view -> view.fileOffset(file, chunk.index()));
+    Runnable again = () -> prepareWrite(file, offset, deadline, then);
+    boolean immutable = context.isImmutable(chunk);
+    if (immutable && within < chunk.loggedLength().orElse(0)) {
+      copies.copy(chunk, deadline, copied -> (copied ? again : then).run());
+    } else if (!immutable && requestWritable(chunk, within)) {
+      afterChange(chunk, deadline, again, then);
     } else {
-      afterChange(chunk, deadline, () -> prepareWrite(file, offset, deadline, then), then);
+      // After the end of a shared chunk, the client adds a new one.
+      then.run();
     }
   }
 
@@ -135,27 +147,35 @@ public final class FileEdits {
         busy = chunk;
       }
     }
-    if (busy == null) {
-      then.run();
+    Runnable again = () -> prepareTruncate(file, length, deadline, then);
+    Optional<ChunkEntry> shared = shortenedChunk(file, length).filter(context::isImmutable);
+    if (busy != null) {
+      afterChange(busy, deadline, again, then);
+    } else if (shared.isPresent()) {
+      copies.copy(shared.get(), deadline, copied -> (copied ? again : then).run());
     } else {
-      afterChange(busy, deadline, () -> prepareTruncate(file, length, deadline, then), then);
+      then.run();
     }
   }
 
   /** Whether enough replicas are available to trim the chunk that holds the new end. */
   public boolean canTrim(FileId file, long length) {
-    return context
-        .read(
-            view ->
-                view.chunkAt(file, length)
-                    .filter(
-                        chunk -> {
-                          long kept = length - view.fileOffset(file, chunk.index());
-                          return kept > 0 && kept < chunk.loggedLength().orElse(0);
-                        }))
+    return shortenedChunk(file, length)
         // A restored chunk without replicas has nothing to trim.
         .map(chunk -> changes.driver().canBeReopened(chunk) || changes.restored().isMissing(chunk))
         .orElse(true);
+  }
+
+  /** The chunk of which a truncation keeps only a part. */
+  private Optional<ChunkEntry> shortenedChunk(FileId file, long length) {
+    return context.read(
+        view ->
+            view.chunkAt(file, length)
+                .filter(
+                    chunk -> {
+                      long kept = length - view.fileOffset(file, chunk.index());
+                      return kept > 0 && kept < chunk.loggedLength().orElse(0);
+                    }));
   }
 
   /**
@@ -188,6 +208,7 @@ public final class FileEdits {
     long now = context.clock.nanos();
     lastWrite.values().removeIf(time -> now - time >= IDLE_NANOS);
     context.read(StateView::fixedChunks).forEach(this::settle);
+    copies.tick();
   }
 
   private List<ChunkHandle> fixedChunks(FileId file) {

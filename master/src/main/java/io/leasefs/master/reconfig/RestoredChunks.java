@@ -52,6 +52,11 @@ public final class RestoredChunks {
     return reports.tick(now);
   }
 
+  /** Whether the chunkservers have reported since the restore, so that chunks are reconciled. */
+  public boolean hasReports() {
+    return reports.areComplete();
+  }
+
   /** Whether the chunk's record is from before the latest restore. */
   public boolean isRestored(ChunkEntry entry) {
     return context.read(view -> view.restores().isRestored(entry));
@@ -77,7 +82,7 @@ public final class RestoredChunks {
     } else if (reports.areComplete()) {
       step = RestorePlanner.plan(facts(entry, file));
     } else {
-      return !isUnwritten(file) || isConfirmed(entry);
+      return !isReplaceable(entry) || isConfirmed(entry);
     }
     step.ifPresent(operation -> propose(entry, file, operation));
     return step.isEmpty();
@@ -159,6 +164,12 @@ public final class RestoredChunks {
     return true;
   }
 
+  /** Only the file that wrote a chunk can have changed it after the backup. */
+  private boolean isReplaceable(ChunkEntry entry) {
+    return !entry.sealedForEver()
+        && context.read(view -> view.restores().isUnwritten(entry.spec().file()));
+  }
+
   private RestorePlanner.Facts facts(ChunkEntry entry, FileEntry file) {
     Set<ServerId> absent = new TreeSet<>();
     for (Member member : entry.active().members()) {
@@ -174,7 +185,7 @@ public final class RestoredChunks {
         entry,
         live,
         absent,
-        isUnwritten(file) && !emptyInner,
+        isReplaceable(entry) && !emptyInner,
         ControlSettings.minReplicas(file.replication()),
         context.clock.wallMillis());
   }

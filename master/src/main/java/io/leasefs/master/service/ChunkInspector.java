@@ -40,9 +40,9 @@ final class ChunkInspector {
       Layouts layouts,
       Set<ServerId> unreachable) {
     ChunkEntry entry = find(view, chunk);
-    FileId file = entry.spec().file();
+    FileId file = view.references().keeper(entry);
     return new ChunkStatus(
-        layouts.chunk(view, entry, unreachable).withoutPlaceholder(),
+        layouts.inFile(view, entry, file, unreachable).withoutPlaceholder(),
         file,
         view.path(file),
         entry.lastVersion(),
@@ -75,7 +75,7 @@ final class ChunkInspector {
   }
 
   static boolean isInTrash(StateView view, ChunkEntry entry) {
-    return view.file(entry.spec().file())
+    return view.file(view.references().keeper(entry))
         .filter(file -> file.place() == FileEntry.Place.TRASH)
         .isPresent();
   }

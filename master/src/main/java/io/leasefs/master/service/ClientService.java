@@ -56,6 +56,7 @@ public final class ClientService implements MasterApi {
   private final LayoutService chunks;
   private final NamespaceService names;
   private final Requests requests;
+  private final SnapshotService snapshots;
 
   /**
    * Creates the service of one listener.
@@ -82,6 +83,7 @@ public final class ClientService implements MasterApi {
     this.edits = new EditService(loop, layouts);
     this.smallFiles = new SmallFileService(loop, settings, layouts);
     this.requests = new Requests(loop, state, staleOk);
+    this.snapshots = new SnapshotService(loop, requests);
     this.openFiles =
         new OpenFileService(loop, settings, state, wallMillis, layouts, edits, ownership, requests);
     this.chunks = new LayoutService(loop, state, layouts, signer, requests);
@@ -403,6 +405,47 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<QuotaUsage> quota(FilePath path) {
     return names.quota(path);
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> createSnapshot(
+      RequestId id, FilePath directory, String name) {
+    return snapshots.createSnapshot(id, directory, name);
+  }
+
+  @Override
+  public CompletableFuture<Void> deleteSnapshot(RequestId id, FilePath directory, String name) {
+    return snapshots.deleteSnapshot(id, directory, name);
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> renameSnapshot(
+      RequestId id, FilePath directory, String from, String to) {
+    return snapshots.renameSnapshot(id, directory, from, to);
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> restoreSnapshot(
+      RequestId id, FilePath directory, String name) {
+    return snapshots.restoreSnapshot(id, directory, name);
+  }
+
+  @Override
+  public CompletableFuture<List<SnapshotStatus>> listSnapshots(
+      FilePath directory, boolean recursive, String after, int limit) {
+    return snapshots.listSnapshots(directory, recursive, after, limit);
+  }
+
+  @Override
+  public CompletableFuture<DiffPage> diffSnapshots(
+      FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
+    return snapshots.diffSnapshots(directory, from, to, cursor);
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> cloneTree(
+      RequestId id, FilePath source, FilePath target, CloneMode mode) {
+    return snapshots.cloneTree(id, source, target, mode);
   }
 
   @Override

@@ -76,7 +76,7 @@ final class ExclusiveWriterService {
         view.stat(id).orElseThrow(),
         opening.session(),
         openNumber,
-        lastChunk(view, id).map(chunk -> layouts.chunk(view, chunk, loop.unreachable())),
+        lastChunk(view, id).map(chunk -> layouts.inFile(view, chunk, id, loop.unreachable())),
         Optional.empty());
   }
 

@@ -30,11 +30,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Produces one page of {@code fsck} findings in tree order, in short slices on the control loop. It
- * walks the tree, unless it is much cheaper to start from the chunks not known to be healthy. Files
- * in the trash are included, because the cluster's status counts their chunks.
+ * walks the tree, unless it is much cheaper to start from the chunks not known to be healthy.
+ * Snapshots and files in the trash are included, because the cluster's status counts their chunks.
  */
 final class FileSystemCheck {
   private static final int SLICE = 500;
@@ -151,8 +152,14 @@ final class FileSystemCheck {
   /** None if the directory was removed or replaced by a file between two slices. */
   private static List<FileStatus> nextEntry(StateView view, Position position) {
     try {
-      return view.list(position.directory(), position.afterName(), 1).stream()
+      Stream<FileStatus> snapshots =
+          view.snapshots().holder(position.directory()).stream()
+              .filter(holder -> TREE_ORDER.compare(holder.path().name(), position.afterName()) > 0);
+      return Stream.concat(
+              snapshots, view.list(position.directory(), position.afterName(), 1).stream())
           .filter(entry -> !entry.path().equals(position.directory()))
+          .min(Comparator.comparing(entry -> entry.path().name(), TREE_ORDER))
+          .stream()
           .toList();
     } catch (LeaseFsException e) {
       if (e.code() != ErrorCode.NOT_FOUND && e.code() != ErrorCode.NOT_A_DIRECTORY) {
@@ -167,9 +174,10 @@ final class FileSystemCheck {
       view.chunk(suspects.removeFirst())
           .ifPresent(
               entry ->
-                  view.path(entry.spec().file())
+                  view.references().of(entry).stream()
+                      .flatMap(one -> view.path(one.file()).stream())
                       .filter(path -> path.isWithin(root))
-                      .ifPresent(path -> checkChunk(path, entry)));
+                      .forEach(path -> checkChunk(path, entry)));
     }
     return !suspects.isEmpty();
   }
@@ -182,7 +190,7 @@ final class FileSystemCheck {
       if (entry != null && ChunkInspector.isInTrash(view, entry)) {
         FilePath path =
             paths.computeIfAbsent(
-                entry.spec().file(), file -> view.stat(file).orElseThrow().path());
+                view.references().keeper(entry), file -> view.stat(file).orElseThrow().path());
         if (path.isWithin(root)) {
           checkChunk(
               entry, (severity, what) -> add(path, entry.handle(), severity, IN_TRASH + what));

@@ -107,7 +107,7 @@ final class LayoutService {
               leader,
               answer,
               () -> {
-                find(leader, chunk, caller);
+                leader.retention().used(find(leader, chunk, caller));
                 leader.changes().requests().needPrimary(chunk);
                 leader
                     .changes()
@@ -139,7 +139,7 @@ final class LayoutService {
   private CompletableFuture<ChunkLayout> currentLayout(
       ChunkHandle chunk, Optional<Identity> caller) {
     return requests.lookUp(
-        view -> layouts.chunk(view, find(view, chunk, caller), loop.unreachable()));
+        view -> layouts.byHandle(view, find(view, chunk, caller), loop.unreachable()));
   }
 
   private static ChunkEntry find(LeaderState leader, ChunkHandle chunk, Optional<Identity> caller) {
@@ -151,7 +151,13 @@ final class LayoutService {
         view.chunk(chunk)
             .orElseThrow(
                 () -> new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk"));
-    view.access(caller).checkLocate(entry.spec().file());
+    FileAccess access = view.access(caller);
+    if (view.references()
+        .files(entry)
+        .noneMatch(file -> access.mayRead(file) || access.mayOpenForWrite(file))) {
+      TokenPolicy.checkNotLeft(entry);
+      access.checkLocate(entry.spec().file());
+    }
     return entry;
   }
 

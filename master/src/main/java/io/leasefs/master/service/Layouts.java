@@ -16,6 +16,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import java.util.ArrayList;
@@ -43,6 +44,23 @@ public final class Layouts {
     return chunk(view, entry, view.fileOffset(entry.spec().file(), entry.index()), unreachable);
   }
 
+  /** A chunk that a client names by its handle, at the position where it was written. */
+  ChunkLayout byHandle(StateView view, ChunkEntry entry, Set<ServerId> unreachable) {
+    return view.references()
+        .origin(entry)
+        .map(kept -> chunk(view, entry.at(kept.from()), kept.offset(), unreachable))
+        .orElseGet(() -> chunk(view, entry, unreachable));
+  }
+
+  /** A chunk at its position in this file, or where it was written if it has left the file. */
+  ChunkLayout inFile(StateView view, ChunkEntry entry, FileId file, Set<ServerId> unreachable) {
+    return view.references().of(entry).stream()
+        .filter(one -> one.file().equals(file))
+        .findFirst()
+        .map(one -> chunk(view, entry.at(one), unreachable))
+        .orElseGet(() -> byHandle(view, entry, unreachable));
+  }
+
   /** Part of a file. */
   public FileLayout file(
       StateView view, FileId file, int fromIndex, int limit, Set<ServerId> unreachable) {
@@ -59,7 +77,8 @@ public final class Layouts {
     List<ChunkLayout> chunks = new ArrayList<>();
     long offset = from < to ? view.fileOffset(file, from) : 0;
     for (ChunkHandle handle : handles.subList(from, to)) {
-      ChunkEntry chunk = view.chunk(handle).orElseThrow();
+      ChunkEntry chunk =
+          view.chunk(handle).orElseThrow().at(new ChunkReference(file, from + chunks.size()));
       chunks.add(chunk(view, chunk, offset, unreachable));
       offset += chunk.loggedLength().orElse(0);
     }

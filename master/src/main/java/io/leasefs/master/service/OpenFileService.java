@@ -30,6 +30,7 @@ import io.leasefs.master.log.OperationResult.Opened;
 import io.leasefs.master.log.OperationResult.Touched;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
@@ -205,7 +206,10 @@ final class OpenFileService {
 
   private static Optional<ChunkEntry> last(StateView view, FileId file) {
     List<ChunkHandle> chunks = view.file(file).map(FileEntry::chunks).orElse(List.of());
-    return chunks.isEmpty() ? Optional.empty() : view.chunk(chunks.get(chunks.size() - 1));
+    return chunks.isEmpty()
+        ? Optional.empty()
+        : view.chunk(chunks.getLast())
+            .map(last -> last.at(new ChunkReference(file, chunks.size() - 1)));
   }
 
   /** The grant that the client passes on with a new chunk's first write. */
@@ -257,7 +261,7 @@ final class OpenFileService {
                             ErrorCode.STALE_VERSION, "the file has been truncated")
                         : Requests.gone(file));
     return new AddedChunk(
-        layouts.chunk(view, chunk, loop.unreachable()),
+        layouts.inFile(view, chunk, file, loop.unreachable()),
         added.born() ? firstGrant(leader.context(), chunk) : Optional.empty());
   }
 

@@ -11,8 +11,10 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileAccess;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Decides who gets which access token. */
 record TokenPolicy(StateView view, Identity caller) {
@@ -29,15 +31,31 @@ record TokenPolicy(StateView view, Identity caller) {
       require(owns(reserved.session()), request);
       return new Range(new ChunkHandle(reserved.firstChunk()), reserved.count());
     }
-    FileId file =
-        view.chunk(request.chunk())
-            .orElseThrow(
-                () ->
-                    new LeaseFsException(ErrorCode.NOT_FOUND, request.chunk() + ": no such chunk"))
-            .spec()
-            .file();
-    require(allows(request, file), request);
+    ChunkEntry entry = view.chunk(request.chunk()).orElseThrow(() -> noSuchChunk(request.chunk()));
+    // The owner may yet reopen the chunk, which a token of another file's writer must not reach.
+    boolean ownerOnly = request.access() == ChunkTokens.Access.WRITE && !entry.sealedForEver();
+    Stream<FileId> files =
+        ownerOnly ? Stream.of(entry.spec().file()) : view.references().files(entry);
+    boolean allowed = files.anyMatch(file -> allows(request, file));
+    if (!allowed) {
+      checkNotLeft(entry);
+    }
+    require(allowed, request);
     return new Range(request.chunk(), 1);
+  }
+
+  /**
+   * A caller without access to a chunk that has left its first file may still have that file's
+   * layout. NOT_FOUND makes it ask again, as after a truncation.
+   */
+  static void checkNotLeft(ChunkEntry entry) {
+    if (entry.sealedForEver()) {
+      throw noSuchChunk(entry.handle());
+    }
+  }
+
+  private static LeaseFsException noSuchChunk(ChunkHandle chunk) {
+    return new LeaseFsException(ErrorCode.NOT_FOUND, chunk + ": no such chunk");
   }
 
   private boolean allows(Request request, FileId file) {

@@ -180,8 +180,8 @@ final class ChunkChanges {
             ? chunk.loggedLength().orElseThrow()
             : chunk.fixedLength();
     if ((!last && fixedLength == 0)
-        || chunk.sealedForEver()
-        || chunk.references() != 1
+        || chunks.isImmutable(chunk)
+        || namespace.snapshots().isFrozen(file)
         || operation.seal()
         || namespace.placeOf(file) == Place.DOOMED) {
       throw stale(chunk, "cannot be reopened");
@@ -195,9 +195,8 @@ final class ChunkChanges {
    * exempt.
    */
   void checkQuotaToReopen(ChunkEntry chunk) {
-    if (chunk.isSealed()
-        && chunk.pending().isEmpty()
-        && chunk.fixedLength() == 0
+    if (chunk.isShareable()
+        && !chunks.isImmutable(chunk)
         && namespace.find(chunk.spec().file()) instanceof Inode.File file
         && chunk.index() == file.chunks.length - 1
         && !namespace.writers().openings(chunk.spec().file()).isEmpty()) {

@@ -7,6 +7,7 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.MoveCount;
 import io.leasefs.master.state.namespace.Inode;
@@ -52,8 +53,16 @@ public final class Concatenation {
         Arrays.copyOf(
             target.chunks, index + sources.stream().mapToInt(file -> file.chunks.length).sum());
     for (Inode.File source : sources) {
-      for (long handle : source.chunks) {
+      for (int i = 0; i < source.chunks.length; i++) {
+        long handle = source.chunks[i];
         ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
+        ChunkReference from = new ChunkReference(new FileId(source.id), i);
+        if (!from.equals(chunk.owner())) {
+          chunks.release(chunk.handle(), from);
+          chunks.share(chunk.handle(), new ChunkReference(id, index));
+          joined[index++] = handle;
+          continue;
+        }
         // Removing it first takes its bytes out of the totals of the source's directories.
         chunks.remove(chunk.handle());
         long lastVersion =

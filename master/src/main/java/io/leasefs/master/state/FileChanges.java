@@ -88,7 +88,7 @@ final class FileChanges {
       case Operation.SetOwner o -> setOwner(o);
       case Operation.ChangePath o -> touched(pathChanges.apply(o, session, ordinal));
       case Operation.SetQuota o -> setQuota(o);
-      case Operation.Truncate o -> truncate(o, session);
+      case Operation.Truncate o -> truncate(o, session, ordinal);
       case Operation.OpenExclusive o -> openExclusive(o, session, ordinal);
       case Operation.RecoverLease o -> recoverLease(o);
       case Operation.Concat o -> {
@@ -254,13 +254,13 @@ final class FileChanges {
     }
   }
 
-  private Value truncate(Operation.Truncate operation, SessionId session) {
+  private Value truncate(Operation.Truncate operation, SessionId session, long ordinal) {
     Inode.File file = requireOpen(operation.file(), session);
     if (namespace.placeOf(file) == Place.DOOMED) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, "file " + operation.file() + ": has been deleted");
     }
-    Truncation.apply(namespace, chunks, file, operation);
+    Truncation.apply(namespace, chunks, file, operation, ordinal);
     return Done.DONE;
   }
 
@@ -467,9 +467,7 @@ final class FileChanges {
           };
       if (free) {
         if (inode instanceof Inode.File file) {
-          for (long chunk : file.chunks) {
-            chunks.remove(new ChunkHandle(chunk));
-          }
+          namespace.references().removeFrom(file, 0);
         }
         namespace.purge(inode);
         purged++;

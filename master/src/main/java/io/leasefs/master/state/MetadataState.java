@@ -17,10 +17,14 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.AbandonCopy;
 import io.leasefs.master.log.Operation.Barrier;
 import io.leasefs.master.log.Operation.ChunkOperation;
 import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.log.Operation.DeleteSnapshot;
 import io.leasefs.master.log.Operation.DrainServer;
+import io.leasefs.master.log.Operation.DropStagedCopy;
 import io.leasefs.master.log.Operation.EmptyTrash;
 import io.leasefs.master.log.Operation.EndSessions;
 import io.leasefs.master.log.Operation.FileOperation;
@@ -30,7 +34,12 @@ import io.leasefs.master.log.Operation.PurgeFiles;
 import io.leasefs.master.log.Operation.RaiseGeneration;
 import io.leasefs.master.log.Operation.RegisterServer;
 import io.leasefs.master.log.Operation.RemoveServer;
+import io.leasefs.master.log.Operation.RenameSnapshot;
+import io.leasefs.master.log.Operation.ReplaceChunk;
 import io.leasefs.master.log.Operation.ReserveChunks;
+import io.leasefs.master.log.Operation.ReserveCopy;
+import io.leasefs.master.log.Operation.SnapshotOperation;
+import io.leasefs.master.log.Operation.StageCopy;
 import io.leasefs.master.log.Operation.WriteFiles;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Applied;
@@ -38,11 +47,13 @@ import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Rejected;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
+import io.leasefs.master.state.namespace.ChunkReferences;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.namespace.FileEntry.Place;
@@ -50,6 +61,9 @@ import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.OperationPermissions;
+import io.leasefs.master.state.namespace.SnapshotChanges;
+import io.leasefs.master.state.namespace.SnapshotGuard;
+import io.leasefs.master.state.namespace.SnapshotReads;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.session.RequestHistory;
 import io.leasefs.master.state.session.Reservations;
@@ -63,6 +77,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * All replicated state of the master. It changes only through {@link #apply}, which is
@@ -82,6 +97,9 @@ public final class MetadataState implements StateView {
   private final SmallFileChanges smallFiles;
   private final RestoreChanges restoreChanges;
   private final FileReads files;
+  private final SnapshotChanges snapshotChanges;
+  private final CopyOnWriteChanges copyOnWrite;
+  private final SnapshotGuard guard;
   private final IdentityTable identities = new IdentityTable();
   private final LockTable locks = new LockTable(identities);
   private final CacheSessionTable cacheSessions = new CacheSessionTable(identities);
@@ -112,6 +130,9 @@ public final class MetadataState implements StateView {
         new SessionChanges(sessions, history, identities, namespace, chunks, chunkChanges);
     fileChanges = new FileChanges(namespace, chunks, chunkChanges, sessionChanges);
     restoreChanges = new RestoreChanges(namespace, chunks, sessions);
+    snapshotChanges = new SnapshotChanges(namespace, chunks);
+    copyOnWrite = new CopyOnWriteChanges(namespace, chunks, sessions, chunkChanges);
+    guard = new SnapshotGuard(namespace, chunks);
     smallFiles =
         new SmallFileChanges(
             namespace,
@@ -180,7 +201,10 @@ public final class MetadataState implements StateView {
           once(
               o.call(),
               at,
-              session -> smallFiles.write(o, permissions(o.call()), session, at, term));
+              session -> {
+                guard.checkNotFrozen(o);
+                return smallFiles.write(o, permissions(o.call()), session, at, term);
+              });
       case EmptyTrash o -> emptyTrash(o, at);
       case PurgeFiles o -> applied(fileChanges.purge(o));
       case FileOperation o ->
@@ -189,6 +213,8 @@ public final class MetadataState implements StateView {
               at,
               session -> {
                 permissions(o.call()).check(o);
+                guard.checkWritable(o);
+                guard.checkNotFrozen(o);
                 Value value = fileChanges.apply(o, session, at, term);
                 restoreChanges.noteWrite(o);
                 return value;
@@ -199,7 +225,35 @@ public final class MetadataState implements StateView {
       case Operation.OpenLockSession o -> applied(locks.open(o, at));
       case Operation.ChangeLocks o -> applied(locks.apply(o, at, term));
       case Operation.SetRevoked o -> applied(identities.apply(o, at));
+      case SnapshotOperation o -> route(at, o);
       case Barrier o -> applied(Done.DONE);
+    };
+  }
+
+  private OperationResult route(long at, SnapshotOperation operation) {
+    return switch (operation) {
+      case CopyTree o ->
+          once(
+              o.call(),
+              at,
+              _ -> {
+                guard.checkNotFrozen(o);
+                return fileChanges.touched(snapshotChanges.copy(o, access(o.call().caller()), at));
+              });
+      case StageCopy(CopyTree o) ->
+          applied(
+              new OperationResult.Counted(snapshotChanges.stage(o, access(o.call().caller()), at)));
+      case DropStagedCopy _ -> applied(snapshotChanges.dropStaged());
+      case DeleteSnapshot o ->
+          once(o.call(), at, _ -> snapshotChanges.delete(o, access(o.call().caller())));
+      case RenameSnapshot o ->
+          once(
+              o.call(),
+              at,
+              _ -> fileChanges.touched(snapshotChanges.rename(o, access(o.call().caller()))));
+      case ReserveCopy o -> applied(copyOnWrite.reserve(o, at));
+      case AbandonCopy o -> applied(copyOnWrite.abandon(o));
+      case ReplaceChunk o -> applied(copyOnWrite.replace(o, at));
     };
   }
 
@@ -342,15 +396,24 @@ public final class MetadataState implements StateView {
           for (int i = 0; i < file.chunks.length; i++) {
             ChunkEntry chunk = chunks.get(new ChunkHandle(file.chunks[i]));
             held[0]++;
-            check(chunk.spec().file().value() == file.id && chunk.index() == i, "owner", chunk);
+            ChunkReference reference = new ChunkReference(new FileId(file.id), i);
+            check(
+                chunk.owner().equals(reference) == chunks.isOwner(chunk.handle(), reference),
+                "owner",
+                chunk);
+            check(
+                chunk.isShareable() || !chunks.isShared(chunk.handle()),
+                "shared, but not final",
+                chunk);
             check(
                 chunk.loggedLength().isPresent() || i == file.chunks.length - 1,
                 "unsealed, not last",
                 chunk);
           }
         });
-    if (held[0] != chunks.size()) {
-      throw new IllegalStateException("chunks " + chunks.size() + ", in files " + held[0]);
+    if (held[0] != chunks.referenceCount()) {
+      throw new IllegalStateException(
+          "references " + chunks.referenceCount() + ", in files " + held[0]);
     }
     for (ChunkHandle handle : chunks.leased()) {
       ChunkEntry chunk = chunks.get(handle);
@@ -690,8 +753,19 @@ public final class MetadataState implements StateView {
   }
 
   @Override
-  public List<FileId> purgeable(int limit) {
-    return namespace.purgeable(limit, fileChanges::isFree);
+  public SnapshotReads snapshots() {
+    return new SnapshotReads(namespace, chunks);
+  }
+
+  @Override
+  public ChunkReferences references() {
+    return namespace.references();
+  }
+
+  @Override
+  public List<FileId> purgeable(int limit, Predicate<FileId> kept) {
+    return namespace.purgeable(
+        limit, file -> !kept.test(new FileId(file.id)) && fileChanges.isFree(file));
   }
 
   @Override

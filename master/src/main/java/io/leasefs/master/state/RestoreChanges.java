@@ -4,6 +4,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
@@ -15,6 +16,7 @@ import io.leasefs.master.log.Operation.RestoreOperation;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.namespace.Inode;
@@ -74,7 +76,7 @@ final class RestoreChanges {
     if (chunk.isSealed() && chunk.seal().equals(operation.seal())) {
       chunks.put(adopted);
     } else {
-      adoptContent(chunk, adopted.withSeal(operation.seal(), false), operation);
+      adoptContent(chunk, adopted.withSeal(operation.seal(), false), operation, ordinal);
       namespace.newContentVersion(namespace.requireFile(chunk.spec().file()), ordinal);
     }
   }
@@ -83,7 +85,8 @@ final class RestoreChanges {
    * An inner chunk changes its length only if a truncate made it the last one. The chunks after it
    * were removed then, and keeping them would move their bytes to other offsets.
    */
-  private void adoptContent(ChunkEntry chunk, ChunkEntry adopted, AdoptReplicas operation) {
+  private void adoptContent(
+      ChunkEntry chunk, ChunkEntry adopted, AdoptReplicas operation, long ordinal) {
     long length = operation.seal().map(ChunkSeal::lengthBytes).orElse(operation.lengthBytes());
     if (!restores.isUnwritten(chunk.spec().file()) || chunk.sealedForEver()) {
       throw stale(chunk, "its file has been changed since the restore");
@@ -103,6 +106,7 @@ final class RestoreChanges {
     } else if (inner) {
       fixedLength = length;
     }
+    detachSharers(chunk, ordinal);
     chunks.put(adopted.withFixedLength(fixedLength));
     namespace.edit(file).setModified(operation.wallMillis());
   }
@@ -114,18 +118,41 @@ final class RestoreChanges {
       throw new LeaseFsException(
           ErrorCode.BUSY, "chunk " + last.handle() + ": a later chunk has a lease");
     }
-    removed.forEach(chunks::remove);
-    namespace.edit(file).chunks = Arrays.copyOf(file.chunks, last.index() + 1);
+    namespace.references().removeFrom(file, last.index() + 1);
     namespace.writers().markTruncated(last.spec().file());
+  }
+
+  /**
+   * The owner has overwritten the chunk, so the other files were deleted after the backup. They get
+   * a chunk without replicas, and never show the owner's newer bytes.
+   */
+  private void detachSharers(ChunkEntry chunk, long ordinal) {
+    List<ChunkReference> sharers = chunks.sharers(chunk.handle());
+    if (!sharers.isEmpty()) {
+      ChunkReference first = sharers.getFirst();
+      ChunkSpec spec =
+          new ChunkSpec(
+              new ChunkHandle(ordinal),
+              first.file(),
+              chunk.spec().capacityBytes(),
+              chunk.spec().durability());
+      ChunkEntry lost =
+          ChunkEntry.sealed(
+              spec, first.index(), missing(chunk, ordinal), chunk.seal().orElseThrow());
+      sharers.forEach(sharer -> namespace.references().replace(sharer, lost));
+    }
+  }
+
+  private static List<Member> missing(ChunkEntry chunk, long ordinal) {
+    return chunk.active().members().stream()
+        .map(member -> new Member(member.server(), member.disk(), new ReplicaId(ordinal)))
+        .toList();
   }
 
   /** A chunk keeps its members, but under a replica id that no replica has. */
   private void disown(DisownReplicas operation, long ordinal) {
     ChunkEntry chunk = requireRestored(operation.chunk());
-    List<Member> missing =
-        chunk.active().members().stream()
-            .map(member -> new Member(member.server(), member.disk(), new ReplicaId(ordinal)))
-            .toList();
+    List<Member> missing = missing(chunk, ordinal);
     ChunkEntry lost =
         withMembers(chunk, chunk.active().version(), missing, chunk.active().firstSerial());
     chunks.put(chunk.isSealed() ? lost : lost.withLostSeal());

@@ -11,7 +11,6 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
-import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
@@ -33,6 +32,7 @@ import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.OperationPermissions;
+import io.leasefs.master.state.namespace.SnapshotGuard;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionTable;
 import java.util.ArrayList;
@@ -109,6 +109,7 @@ final class SmallFileChanges {
     for (Change change : operation.batch().changes()) {
       try {
         permissions.check(change);
+        new SnapshotGuard(namespace, chunks).checkWritable(change);
         Inode.File file =
             switch (change) {
               case Create create -> create(create, operation, session, ordinal);
@@ -236,19 +237,12 @@ final class SmallFileChanges {
       members.add(new Member(place.server(), place.disk(), replica));
     }
     chunks.put(
-        new ChunkEntry(
+        ChunkEntry.sealed(
             new ChunkSpec(
                 content.chunk(), new FileId(file.id), file.chunkBytes(), file.durability()),
             0,
-            1,
-            new Configuration(1, Optional.empty(), members, 0),
-            List.of(),
-            Optional.empty(),
-            Optional.empty(),
-            Optional.of(content.seal()),
-            false,
-            List.of(),
-            1));
+            members,
+            content.seal()));
     namespace.edit(file).addChunk(content.chunk().value());
   }
 

@@ -17,8 +17,10 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.RestoreTable;
+import io.leasefs.master.state.namespace.ChunkReferences;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.namespace.SnapshotReads;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.session.Reservations;
 import io.leasefs.master.state.session.ServerEntry;
@@ -26,6 +28,7 @@ import io.leasefs.master.state.session.SessionEntry;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /**
  * A read-only view of the replicated state. It is valid only inside {@code ReplicatedState.read},
@@ -112,7 +115,9 @@ public interface StateView {
   /** Chunks with a {@link ChunkEntry#fixedLength}. */
   List<ChunkHandle> fixedChunks();
 
-  /** The chunk that holds the byte at this offset, or else the file's last chunk. */
+  /**
+   * The chunk that holds the byte at this offset, or else the last one, as it appears in the file.
+   */
   Optional<ChunkEntry> chunkAt(FileId file, long offset);
 
   /** Whether a truncation has ever removed a chunk of the file. */
@@ -199,7 +204,18 @@ public interface StateView {
   int trashCount();
 
   /** Permanently deleted files and directories that are ready to purge, children before parents. */
-  List<FileId> purgeable(int limit);
+  default List<FileId> purgeable(int limit) {
+    return purgeable(limit, _ -> false);
+  }
+
+  /** As above, without the files that the leader still needs. */
+  List<FileId> purgeable(int limit, Predicate<FileId> kept);
+
+  /** Snapshots and copies. The result must not be kept beyond the read. */
+  SnapshotReads snapshots();
+
+  /** The files that contain each chunk. The result must not be kept beyond the read. */
+  ChunkReferences references();
 
   /** The chunks that keep deleted files from being purged: unsealed, leased or changing ones. */
   List<ChunkHandle> doomedChunksInUse(int limit);

@@ -9,7 +9,6 @@ import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -25,7 +24,11 @@ public final class Truncation {
   }
 
   static void apply(
-      Namespace namespace, ChunkTable chunks, Inode.File file, Operation.Truncate operation) {
+      Namespace namespace,
+      ChunkTable chunks,
+      Inode.File file,
+      Operation.Truncate operation,
+      long ordinal) {
     long length = operation.lengthBytes();
     List<ChunkEntry> removed = new ArrayList<>();
     ChunkEntry shortened = null;
@@ -41,7 +44,10 @@ public final class Truncation {
         throw new LeaseFsException(
             ErrorCode.BUSY, "chunk " + chunk.handle() + " is still being written");
       }
-      if (start < length) {
+      if (start < length && chunks.isImmutable(chunk)) {
+        throw new LeaseFsException(
+            ErrorCode.BUSY, "chunk " + chunk.handle() + " is shared and has not been copied yet");
+      } else if (start < length) {
         shortened = chunk.withFixedLength(length - start);
       } else {
         removed.add(chunk);
@@ -60,8 +66,7 @@ public final class Truncation {
       chunks.put(shortened);
     }
     if (!removed.isEmpty()) {
-      removed.forEach(chunk -> chunks.remove(chunk.handle()));
-      namespace.edit(file).chunks = Arrays.copyOf(file.chunks, removed.getFirst().index());
+      namespace.references().truncate(file, file.chunks.length - removed.size(), ordinal);
       namespace.writers().markTruncated(operation.file());
     }
     if (length < end) {

@@ -16,6 +16,7 @@ import io.leasefs.common.model.ServerId;
  * @param trashExpiryMillis how long entries stay in the trash
  * @param quarantineNanos how long replicas of chunks that are not in the log are kept
  * @param maxPending the maximum number of client requests in progress; further ones get BUSY
+ * @param copySlice the most inodes and chunks that one log entry of a snapshot or clone copies
  */
 public record ControlSettings(
     ServerId self,
@@ -27,7 +28,52 @@ public record ControlSettings(
     int replication,
     long trashExpiryMillis,
     long quarantineNanos,
-    int maxPending) {
+    int maxPending,
+    int copySlice) {
+  /** Takes some tens of milliseconds to apply. */
+  private static final int COPY_SLICE = 8192;
+
+  /** Settings with the default slice. */
+  public ControlSettings(
+      ServerId self,
+      String clusterId,
+      String version,
+      LeaseTerms terms,
+      long clientTtlNanos,
+      long chunkBytes,
+      int replication,
+      long trashExpiryMillis,
+      long quarantineNanos,
+      int maxPending) {
+    this(
+        self,
+        clusterId,
+        version,
+        terms,
+        clientTtlNanos,
+        chunkBytes,
+        replication,
+        trashExpiryMillis,
+        quarantineNanos,
+        maxPending,
+        COPY_SLICE);
+  }
+
+  public ControlSettings withCopySlice(int slice) {
+    return new ControlSettings(
+        self,
+        clusterId,
+        version,
+        terms,
+        clientTtlNanos,
+        chunkBytes,
+        replication,
+        trashExpiryMillis,
+        quarantineNanos,
+        maxPending,
+        slice);
+  }
+
   /** Time to live of a client's session. */
   public static final long CLIENT_TTL_NANOS = 60_000_000_000L;
 

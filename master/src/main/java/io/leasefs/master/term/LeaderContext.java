@@ -47,6 +47,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
   public final Outbox outbox;
   public final EndedSessions endedSessions;
   public final PauseDetector pauses;
+  public final WritePauses writePauses = new WritePauses(this);
   public final CorruptionReports corruptionReports = new CorruptionReports();
 
   /** The last ordinal applied before this term began. */
@@ -92,6 +93,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
 
   public void close() {
     serving = false;
+    writePauses.close();
   }
 
   public Role role() {
@@ -121,12 +123,18 @@ public final class LeaderContext implements Reconfiguration.Servers {
     return read(view -> view.chunk(chunk)).orElse(null);
   }
 
-  /** The file of a chunk, also if a concat has moved the chunk since the entry was read. */
+  /**
+   * The file that decides how a chunk is kept, also if the chunk has changed its owner since the
+   * entry was read.
+   */
   public Optional<FileEntry> file(ChunkEntry entry) {
     return read(
-        view ->
-            view.file(entry.spec().file())
-                .or(() -> view.chunk(entry.handle()).flatMap(now -> view.file(now.spec().file()))));
+        view -> view.file(view.references().keeper(view.chunk(entry.handle()).orElse(entry))));
+  }
+
+  /** Whether a file needs its own copy of the chunk in order to change it. */
+  public boolean isImmutable(ChunkEntry entry) {
+    return read(view -> view.references().isImmutable(entry));
   }
 
   /** A server that has seen entries which this log lacks. Conclusive only after a barrier. */
@@ -140,7 +148,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
                 .or(() -> leadership.witness.find(view.restores()::isOfAnotherRestore)));
   }
 
-  /** Whether the chunk's file is permanently deleted. */
+  /** Whether all files with the chunk are permanently deleted. */
   public boolean isDeleted(ChunkEntry entry) {
     Optional<FileEntry> file = file(entry);
     return file.isEmpty() || file.get().place() == FileEntry.Place.DOOMED;

@@ -6,6 +6,7 @@ import io.leasefs.common.api.LockApi.RangeRequest;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
@@ -29,12 +30,20 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
+import io.leasefs.master.log.Operation.AbandonCopy;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.log.Operation.DeleteSnapshot;
+import io.leasefs.master.log.Operation.DropStagedCopy;
 import io.leasefs.master.log.Operation.LeaseId;
 import io.leasefs.master.log.Operation.Participant;
 import io.leasefs.master.log.Operation.Placement;
+import io.leasefs.master.log.Operation.RenameSnapshot;
+import io.leasefs.master.log.Operation.ReplaceChunk;
+import io.leasefs.master.log.Operation.ReserveCopy;
 import io.leasefs.master.log.Operation.Seed;
+import io.leasefs.master.log.Operation.StageCopy;
 import io.leasefs.master.state.CacheSessionEntry;
 import io.leasefs.master.state.LockTable;
 import io.leasefs.master.state.StateView;
@@ -68,6 +77,8 @@ public final class RandomOperations {
   private long firstReserved = 1;
   private ClientId reserver = new ClientId(-5, 0);
   private long wall = 1_000_000;
+  private CopyTree staged;
+  private ChunkHandle reservedCopy = new ChunkHandle(1);
 
   public RandomOperations(Random random, StateView state) {
     this.random = random;
@@ -85,6 +96,9 @@ public final class RandomOperations {
     }
     if (random.nextInt(14) == 0) {
       return changePath();
+    }
+    if (random.nextInt(8) == 0) {
+      return snapshotOperation();
     }
     return switch (random.nextInt(37)) {
       case 0, 1 -> register();
@@ -171,6 +185,91 @@ public final class RandomOperations {
         random.nextBoolean() ? Optional.of(new ChunkSeal(serial, length, 7)) : Optional.empty(),
         chunk.active().members(),
         wall);
+  }
+
+  private Operation snapshotOperation() {
+    if (state.snapshots().hasStagedCopy()) {
+      return switch (random.nextInt(4)) {
+        case 0 -> new DropStagedCopy();
+        case 1 -> staged;
+        default -> new StageCopy(staged);
+      };
+    }
+    if (state.activeReservation(reservedCopy).isPresent()) {
+      return random.nextInt(4) == 0 ? new AbandonCopy(reservedCopy) : replaceChunk();
+    }
+    return switch (random.nextInt(10)) {
+      case 0 -> new DeleteSnapshot(call(), someSnapshot(), wall);
+      case 1 -> new RenameSnapshot(call(), someSnapshot(), NAMES[random.nextInt(4)], wall);
+      case 2 -> {
+        staged = copyTree(2);
+        yield new StageCopy(staged);
+      }
+      case 3, 4 -> reserveCopy();
+      default -> copyTree(100);
+    };
+  }
+
+  private CopyTree copyTree(int slice) {
+    List<CopyTree.Kind> kinds = List.of(CopyTree.Kind.values());
+    CopyTree.Kind kind = kinds.get(random.nextInt(kinds.size()));
+    FilePath source =
+        switch (kind) {
+          case SNAPSHOT -> writtenPath().parent();
+          case RESTORE -> someSnapshot();
+          default -> random.nextBoolean() ? writtenPath() : path();
+        };
+    FilePath target =
+        switch (kind) {
+          case SNAPSHOT -> SnapshotApi.path(source, NAMES[random.nextInt(4)]);
+          case RESTORE -> source.parent().parent();
+          default -> path();
+        };
+    return new CopyTree(call(), kind, source, target, slice, wall);
+  }
+
+  private FilePath someSnapshot() {
+    var all = state.snapshots().list(state.access(Optional.empty()), FilePath.ROOT, true, "", 10);
+    return all.isEmpty() ? path() : all.get(random.nextInt(all.size())).path();
+  }
+
+  /** The shared chunks of open files, as those files see them. */
+  private List<ChunkEntry> sharedAndOpen() {
+    return state.chunksAfter(new ChunkHandle(0), 1000).stream()
+        .filter(state.references()::isImmutable)
+        .flatMap(chunk -> state.references().of(chunk).stream().map(chunk::at))
+        .filter(chunk -> !state.file(chunk.spec().file()).orElseThrow().openings().isEmpty())
+        .toList();
+  }
+
+  private Operation reserveCopy() {
+    List<ChunkEntry> shared = sharedAndOpen();
+    if (shared.isEmpty()) {
+      return new Operation.OpenForWrite(call(), writtenPath(), 0, wall);
+    }
+    reservedCopy = new ChunkHandle(state.lastApplied() + 1);
+    FileEntry file = state.file(shared.getFirst().spec().file()).orElseThrow();
+    return new ReserveCopy(
+        file.openings().getFirst().session(),
+        state.servers().stream()
+            .filter(server -> server.session().isPresent())
+            .map(this::placement)
+            .toList());
+  }
+
+  private Operation replaceChunk() {
+    return sharedAndOpen().stream()
+        .findFirst()
+        .<Operation>map(
+            chunk ->
+                new ReplaceChunk(
+                    chunk.spec().file(),
+                    chunk.index(),
+                    chunk.handle(),
+                    chunk.seal().orElseThrow(),
+                    reservedCopy,
+                    chunk.active().members().stream().map(Member::server).toList()))
+        .orElse(new AbandonCopy(reservedCopy));
   }
 
   private long term() {
@@ -699,7 +798,10 @@ public final class RandomOperations {
   public static List<Class<?>> kinds(Class<?> type) {
     return type.isRecord()
         ? List.of(type)
-        : Arrays.stream(type.getPermittedSubclasses()).flatMap(sub -> kinds(sub).stream()).toList();
+        : Arrays.stream(type.getPermittedSubclasses())
+            .flatMap(sub -> kinds(sub).stream())
+            .distinct()
+            .toList();
   }
 
   private LockRange lockRange() {

@@ -7,6 +7,7 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ClusterApi;
 import io.leasefs.common.api.LockApi;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.fixture.RandomValues;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.RemoteChunkServer;
@@ -84,7 +85,12 @@ class EveryMethodTest {
 
   static Stream<Method> unaryMethods() {
     return Stream.of(
-            MasterApi.class, LockApi.class, AdminApi.class, ClusterApi.class, ChunkApi.class)
+            MasterApi.class,
+            LockApi.class,
+            SnapshotApi.class,
+            AdminApi.class,
+            ClusterApi.class,
+            ChunkApi.class)
         .flatMap(api -> Arrays.stream(api.getDeclaredMethods()))
         .filter(method -> Modifier.isPublic(method.getModifiers()))
         .filter(method -> method.getReturnType() == CompletableFuture.class)

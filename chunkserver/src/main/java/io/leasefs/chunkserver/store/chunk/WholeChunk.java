@@ -31,7 +31,7 @@ public record WholeChunk(
   }
 
   /** A sealed state with a single version and an empty dedup table. */
-  static Snapshot snapshot(long serial, long version, ChunkSeal seal) {
+  public static Snapshot snapshot(long serial, long version, ChunkSeal seal) {
     SealPoint point =
         new SealPoint(seal.serial(), seal.lengthBytes(), Optional.of(seal.checksum()));
     return new Snapshot(

@@ -462,6 +462,7 @@ public final class ClusterCodec {
             .setVersion(value.version())
             .setSource(ProtoCodec.toProto(value.source()))
             .setSourceAddress(ProtoCodec.toProto(value.sourceAddress()));
+    value.original().ifPresent(chunk -> builder.setOriginal(chunk.value()));
     value.seal().ifPresent(seal -> builder.setSeal(ProtoCodec.toProto(seal)));
     return builder.build();
   }
@@ -523,7 +524,8 @@ public final class ClusterCodec {
         value.getVersion(),
         ProtoCodec.toModel(value.getSource()),
         ProtoCodec.toModel(value.getSourceAddress()),
-        value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty());
+        value.hasSeal() ? Optional.of(ProtoCodec.toModel(value.getSeal())) : Optional.empty(),
+        value.hasOriginal() ? Optional.of(new ChunkHandle(value.getOriginal())) : Optional.empty());
   }
 
   /** Returns the error for a malformed message, or one from a newer version. */

@@ -11,11 +11,11 @@ import java.util.Map;
  * Maps the constants of a Java enum to those of a protobuf enum by name, ignoring the protobuf
  * prefix. Construction fails if the two differ. Immutable.
  */
-final class EnumTable<J extends Enum<J>, P extends Enum<P> & ProtocolMessageEnum> {
+public final class EnumTable<J extends Enum<J>, P extends Enum<P> & ProtocolMessageEnum> {
   private final Map<J, P> toProto;
   private final Map<P, J> toModel;
 
-  EnumTable(Class<J> model, Class<P> proto, String prefix) {
+  public EnumTable(Class<J> model, Class<P> proto, String prefix) {
     EnumMap<J, P> forward = new EnumMap<>(model);
     EnumMap<P, J> back = new EnumMap<>(proto);
     for (J value : model.getEnumConstants()) {
@@ -31,7 +31,7 @@ final class EnumTable<J extends Enum<J>, P extends Enum<P> & ProtocolMessageEnum
     this.toModel = Collections.unmodifiableMap(back);
   }
 
-  P toProto(J value) {
+  public P toProto(J value) {
     P twin = toProto.get(value);
     if (twin == null) {
       throw new IllegalStateException("no twin of " + value);
@@ -40,7 +40,7 @@ final class EnumTable<J extends Enum<J>, P extends Enum<P> & ProtocolMessageEnum
   }
 
   /** Fails with INVALID_ARGUMENT for a constant that this version does not know. */
-  J toModel(P value) {
+  public J toModel(P value) {
     J twin = toModel.get(value);
     if (twin == null) {
       throw new LeaseFsException(

@@ -9,6 +9,7 @@ import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.Rebalance;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
+import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
@@ -204,7 +205,9 @@ public interface AdminRpcs extends AdminApi {
           AdminServiceGrpc.getEventsMethod(),
           Access.ADMINS,
           (admin, request) ->
-              admin.events(request.getAfter(), request.getLimit(), request.getWaitNanos()),
+              admin
+                  .events(request.getAfter(), request.getLimit(), request.getWaitNanos())
+                  .thenApply(events -> knownTo(request, events)),
           events ->
               EventsResponse.newBuilder().addAllEvents(each(events, ProtoCodec::toProto)).build(),
           response -> each(response.getEventsList(), ProtoCodec::toModel));
@@ -213,8 +216,21 @@ public interface AdminRpcs extends AdminApi {
   default CompletableFuture<List<ClusterEvent>> events(long after, int limit, long waitNanos) {
     return EVENTS.call(
         calls(),
-        EventsRequest.newBuilder().setAfter(after).setLimit(limit).setWaitNanos(waitNanos).build(),
+        EventsRequest.newBuilder()
+            .setAfter(after)
+            .setLimit(limit)
+            .setWaitNanos(waitNanos)
+            .setSnapshotEvents(true)
+            .build(),
         waitNanos);
+  }
+
+  private static List<ClusterEvent> knownTo(EventsRequest request, List<ClusterEvent> events) {
+    return request.getSnapshotEvents()
+        ? events
+        : events.stream()
+            .filter(event -> event.kind().compareTo(EventKind.SNAPSHOT_BEGUN) < 0)
+            .toList();
   }
 
   Rpc<CheckRequest, List<Finding>> CHECK =

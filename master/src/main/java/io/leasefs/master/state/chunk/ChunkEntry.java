@@ -30,7 +30,8 @@ import java.util.OptionalLong;
  * @param pending the change in progress
  * @param lease the last primary's lease, until it is known to have ended
  * @param seal the logged committed seal
- * @param sealedForEver it cannot be reopened, because its file is being deleted
+ * @param sealedForEver it cannot be reopened, because the file that wrote it is being deleted or
+ *     has left it to other files
  * @param learners new replicas that are not yet members
  * @param references the number of files that contain it; currently always 1
  * @param fixedLength the length while an inner chunk is reopened or a truncated one is not trimmed
@@ -129,6 +130,39 @@ public record ChunkEntry(
    * @param version the chunk's active version at that time
    */
   public record Learner(Member member, long incarnation, long version) {}
+
+  /** A chunk that starts its life sealed, with the same content on all these members. */
+  public static ChunkEntry sealed(ChunkSpec spec, int index, List<Member> members, ChunkSeal seal) {
+    return new ChunkEntry(
+        spec,
+        index,
+        1,
+        new Configuration(1, Optional.empty(), members, 0),
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        Optional.of(seal),
+        false,
+        List.of(),
+        1);
+  }
+
+  /** The position of the chunk in its owner. */
+  public ChunkReference owner() {
+    return new ChunkReference(spec.file(), index);
+  }
+
+  /** The entry as it appears in one of the files that contain the chunk. */
+  public ChunkEntry at(ChunkReference reference) {
+    return reference.equals(owner())
+        ? this
+        : movedTo(reference.file(), reference.index(), lastVersion);
+  }
+
+  /** Whether the content is final, so that other files may refer to the chunk. */
+  public boolean isShareable() {
+    return isSealed() && pending.isEmpty() && fixedLength == 0;
+  }
 
   public ChunkHandle handle() {
     return spec.handle();

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -35,6 +36,7 @@ public final class ChunkTable {
 
   private final NavigableMap<ChunkHandle, ChunkEntry> active = new TreeMap<>();
   private final PackedChunks packed = new PackedChunks();
+  private final SharedReferences shared = new SharedReferences();
   private final SortedMap<ServerId, Integer> countByServer = new TreeMap<>();
   private final SortedMap<ServerId, Long> bytesByServer = new TreeMap<>();
   private final SortedMap<SessionId, NavigableSet<ChunkHandle>> bySession = new TreeMap<>();
@@ -176,6 +178,73 @@ public final class ChunkTable {
     }
   }
 
+  // ---------------------------------------------------------------- sharing
+
+  /** Adds a reference besides that of the chunk's owner, the file that its entry names. */
+  public void share(ChunkHandle handle, ChunkReference reference) {
+    shared.add(handle, reference);
+    usageListener.accept(reference.file(), sharedUsage(handle));
+  }
+
+  /**
+   * Removes a reference, and the chunk with its last one. If the reference is the owner's, the
+   * newest of the other files becomes the owner.
+   */
+  public void release(ChunkHandle handle, ChunkReference reference) {
+    if (shared.contains(handle, reference)) {
+      shared.remove(handle, reference);
+      usageListener.accept(reference.file(), sum(NO_USAGE, sharedUsage(handle), -1));
+      return;
+    }
+    Optional<ChunkReference> next = shared.newest(handle);
+    if (next.isEmpty()) {
+      remove(handle);
+      return;
+    }
+    ChunkEntry entry = get(handle);
+    release(handle, next.get());
+    remove(handle);
+    // The former owner's writers may still name this handle, so it is never written again.
+    put(entry.at(next.get()).withSeal(entry.seal(), true));
+  }
+
+  public boolean isShared(ChunkHandle handle) {
+    return shared.size() > 0 && shared.newest(handle).isPresent();
+  }
+
+  /** Whether a file that contains the chunk at this position is its owner. */
+  public boolean isOwner(ChunkHandle handle, ChunkReference reference) {
+    return shared.size() == 0 || !shared.contains(handle, reference);
+  }
+
+  /** Whether a file needs its own copy of the chunk in order to change it. */
+  public boolean isImmutable(ChunkEntry entry) {
+    return entry.sealedForEver() || isShared(entry.handle());
+  }
+
+  /** The references other than the owner's. */
+  public List<ChunkReference> sharers(ChunkHandle handle) {
+    return shared.of(handle);
+  }
+
+  public int sharerCount(ChunkHandle handle) {
+    return shared.count(handle);
+  }
+
+  /** The number of references to all chunks, including those of their owners. */
+  public long referenceCount() {
+    return size + shared.size();
+  }
+
+  /** What the chunk adds to the usage of a file. Its replicas count only towards its owner. */
+  public Usage usage(ChunkHandle handle, ChunkReference reference) {
+    return isOwner(handle, reference) ? usage(handle) : sharedUsage(handle);
+  }
+
+  private Usage sharedUsage(ChunkHandle handle) {
+    return usage(usage(handle).lengthBytes(), 0);
+  }
+
   // ---------------------------------------------------------------- reads
 
   public long size() {
@@ -292,6 +361,7 @@ public final class ChunkTable {
         });
     snapshot.addList(new ArrayList<>(active.values()), ChunkEntryCodec::write);
     packed.capture(snapshot);
+    shared.capture(snapshot);
     snapshot.add(
         sink -> {
           sink.number(size);
@@ -322,6 +392,9 @@ public final class ChunkTable {
       index(entry, true);
     }
     packed.read(source);
+    if (source.format() >= 6) {
+      shared.read(source);
+    }
     size = source.number();
     members = source.number();
     for (long left = source.number(); left > 0; left--) {

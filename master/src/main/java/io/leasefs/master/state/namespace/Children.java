@@ -45,6 +45,15 @@ public final class Children implements Iterable<Inode> {
     return at >= 0 ? block.items[at] : null;
   }
 
+  /** The first child whose name sorts after {@code after} and that listings include. */
+  @Nullable Inode nextListed(byte[] after) {
+    List<Inode> next = above(after, 1);
+    while (!next.isEmpty() && !next.getFirst().isListed()) {
+      next = above(next.getFirst().name, 1);
+    }
+    return next.isEmpty() ? null : next.getFirst();
+  }
+
   /** Adds a child, whose name must not be in use. */
   void add(Inode child) {
     if (blocks.isEmpty()) {

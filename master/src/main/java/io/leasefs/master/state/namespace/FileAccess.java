@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * that, and the lookup itself then reports it.
  */
 public final class FileAccess {
-  private static final int LIST = FileMode.READ | FileMode.EXECUTE;
+  static final int LIST = FileMode.READ | FileMode.EXECUTE;
 
   private final Namespace namespace;
   private final Function<SessionId, Optional<String>> sessionOwners;
@@ -185,13 +185,17 @@ public final class FileAccess {
     return deletion != null && deletion.user().equals(user);
   }
 
-  /** Visits a directory before its subdirectories, and no files. */
+  /** Visits a directory before its subdirectories, and no files or snapshots. */
   static void forEachDirectory(Inode.Directory top, Consumer<Inode.Directory> visitor) {
     Deque<Inode.Directory> todo = new ArrayDeque<>(List.of(top));
     while (!todo.isEmpty()) {
       Inode.Directory directory = todo.removeLast();
       visitor.accept(directory);
-      directory.subdirectories().forEach(child -> todo.add((Inode.Directory) child));
+      for (Inode child : directory.subdirectories()) {
+        if (!child.holdsSnapshots()) {
+          todo.add((Inode.Directory) child);
+        }
+      }
     }
   }
 

@@ -14,6 +14,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -161,7 +162,8 @@ public final class FileReads {
         break;
       }
     }
-    return Optional.of(chunks.get(new ChunkHandle(file.chunks[index])));
+    return Optional.of(
+        chunks.get(new ChunkHandle(file.chunks[index])).at(new ChunkReference(id, index)));
   }
 
   public Optional<FileEntry> file(FileId id) {
@@ -206,7 +208,7 @@ public final class FileReads {
       }
       ChunkEntry chunk = chunks.get(handle);
       Inode.File file = namespace.requireFile(chunk.spec().file());
-      if (!isWithin(file, top) || Namespace.startsHidden(file.name)) {
+      if (!file.isWithin(top) || Namespace.startsHidden(file.name)) {
         continue;
       }
       FilePath filePath = namespace.pathOf(file);
@@ -241,14 +243,6 @@ public final class FileReads {
               ? List.of()
               : List.of(new ChunkHandle(file.chunks[file.chunks.length - 1]));
     };
-  }
-
-  private static boolean isWithin(Inode inode, Inode top) {
-    Inode at = inode;
-    while (at != null && at != top) {
-      at = at.parent;
-    }
-    return at != null;
   }
 
   public List<Trashed> trash(Optional<String> user) {

@@ -59,6 +59,10 @@ public abstract sealed class Inode {
 
   /** A copy of the fields that a checkpoint stores. */
   Inode copy() {
+    return copy(id, createdMillis);
+  }
+
+  private Inode copy(long id, long createdMillis) {
     Inode copy =
         switch (this) {
           case Directory directory -> {
@@ -81,11 +85,41 @@ public abstract sealed class Inode {
     return copy;
   }
 
+  /** A new inode with the same attributes and chunks, but no parent and no children. */
+  Inode duplicate(long newId, long newCreatedMillis) {
+    Inode copy = copy(newId, newCreatedMillis);
+    copy.parent = null;
+    if (copy instanceof Directory directory) {
+      directory.usage = Directory.EMPTY;
+      directory.pathBytesBelow = 0;
+    }
+    return copy;
+  }
+
+  /** Whether this is the other inode or a descendant of it. */
+  public boolean isWithin(Inode top) {
+    Inode at = this;
+    while (at != null && at != top) {
+      at = at.parent;
+    }
+    return at != null;
+  }
+
+  /** Whether this is the entry that holds the snapshots of its parent. */
+  boolean holdsSnapshots() {
+    return this instanceof Directory directory && directory.holdsSnapshots;
+  }
+
+  /** Whether listings and copies include this entry. */
+  boolean isListed() {
+    return !holdsSnapshots() && !Namespace.startsHidden(name);
+  }
+
   /** Holds children, ordered by name as unsigned bytes. */
   public static final class Directory extends Inode {
     static final Usage EMPTY = new Usage(0, 1, 0, 0, 0);
 
-    public final Children children = new Children();
+    public Children children = new Children();
 
     /** Totals of the subtree, including this directory. */
     Usage usage = EMPTY;
@@ -97,6 +131,9 @@ public abstract sealed class Inode {
 
     /** How much the subtree's open chunks may still add to its length. Not in checkpoints. */
     long reservedBytes;
+
+    /** Set by {@link SnapshotTable}. Such a directory is not part of its ancestors' totals. */
+    boolean holdsSnapshots;
 
     /** Lets a recursive permission check skip the files. */
     private @Nullable Children subdirectories;
@@ -120,6 +157,22 @@ public abstract sealed class Inode {
       if (child instanceof Directory && subdirectories != null) {
         subdirectories.remove(child);
       }
+    }
+
+    /** Exchanges the entries and totals of two directories, but not the entries' parent links. */
+    void exchangeEntries(Directory other) {
+      Directory held = new Directory(id, name, attributes, createdMillis);
+      held.takeEntries(this);
+      takeEntries(other);
+      other.takeEntries(held);
+    }
+
+    private void takeEntries(Directory from) {
+      children = from.children;
+      subdirectories = from.subdirectories;
+      usage = from.usage;
+      reservedBytes = from.reservedBytes;
+      pathBytesBelow = from.pathBytesBelow;
     }
 
     Iterable<Inode> subdirectories() {

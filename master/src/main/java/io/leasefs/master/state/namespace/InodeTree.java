@@ -4,6 +4,7 @@ import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -51,13 +52,26 @@ final class InodeTree {
     return parent;
   }
 
+  /** Exchanges the entries of a directory with those of one that has no parent. */
+  void exchangeEntries(Inode.Directory directory, Inode.Directory detached) {
+    Inode.Directory parent = directory.parent == null ? null : unlink(directory);
+    inodes.edit(directory).exchangeEntries(inodes.edit(detached));
+    directory.children.forEach(child -> inodes.edit(child).parent = directory);
+    detached.children.forEach(child -> inodes.edit(child).parent = detached);
+    if (parent != null) {
+      link(parent, directory);
+    }
+  }
+
   Usage usage(Inode inode) {
     return switch (inode) {
       case Inode.Directory directory -> directory.usage;
       case Inode.File file -> {
         Usage total = EMPTY_FILE;
-        for (long handle : file.chunks) {
-          total = ChunkTable.sum(total, chunks.usage(new ChunkHandle(handle)), 1);
+        for (int i = 0; i < file.chunks.length; i++) {
+          ChunkReference reference = new ChunkReference(new FileId(file.id), i);
+          total =
+              ChunkTable.sum(total, chunks.usage(new ChunkHandle(file.chunks[i]), reference), 1);
         }
         yield total;
       }
@@ -116,8 +130,8 @@ final class InodeTree {
   }
 
   private void addToAncestors(Inode inode, Usage change, int sign) {
-    for (Inode.Directory at = inode.parent; at != null; at = at.parent) {
-      inodes.edit(at).usage = ChunkTable.sum(at.usage, change, sign);
+    for (Inode at = inode; at.parent != null && !at.holdsSnapshots(); at = at.parent) {
+      inodes.edit(at.parent).usage = ChunkTable.sum(at.parent.usage, change, sign);
     }
   }
 
@@ -135,7 +149,7 @@ final class InodeTree {
         check(Arrays.compareUnsigned(previous, child.name) < 0, "order of names", directory);
         previous = child.name;
         invariant(child, visitor);
-        total = ChunkTable.sum(total, usage(child), 1);
+        total = child.holdsSnapshots() ? total : ChunkTable.sum(total, usage(child), 1);
         reserved += reservedBytes(child);
       }
       check(total.equals(directory.usage), "totals", directory);

@@ -45,14 +45,16 @@ public final class Namespace {
   private static final InodeAttributes LINK_ATTRIBUTES =
       InodeAttributes.ofFile(0777, 1, Durability.REPLICATED, ChunkSpec.MIN_CAPACITY);
 
-  private final InodeTable inodes = new InodeTable();
+  final InodeTable inodes = new InodeTable();
   private final Trash trash = new Trash();
   private final WriterTable writers = new WriterTable();
   private final HoldTable holds = new HoldTable();
   private final RestoreTable restores = new RestoreTable();
   private final NavigableSet<Inode> pendingDeletion =
       new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
-  private final InodeTree tree;
+  final InodeTree tree;
+  private final SnapshotTable snapshots = new SnapshotTable();
+  private final ChunkReferences references;
   private final Quotas quotas;
   private final Inode.Directory root;
   private long lastIndex;
@@ -61,6 +63,7 @@ public final class Namespace {
   public Namespace(ChunkTable chunks) {
     tree = new InodeTree(inodes, chunks);
     quotas = new Quotas(tree, this::pathOf);
+    references = new ChunkReferences(this, chunks);
     root =
         new Inode.Directory(
             ROOT.value(), new byte[0], InodeAttributes.ofDirectory(DIRECTORY_MODE), 0);
@@ -71,6 +74,7 @@ public final class Namespace {
   public Namespace(ChunkTable chunks, StateSource source) {
     tree = new InodeTree(inodes, chunks);
     quotas = new Quotas(tree, this::pathOf);
+    references = new ChunkReferences(this, chunks);
     lastIndex = source.number();
     new InodeCodec().readAll(source, inodes, tree);
     root = InodeCodec.directory(inodes, ROOT.value());
@@ -81,6 +85,8 @@ public final class Namespace {
     writers.read(source);
     if (source.format() >= 6) {
       holds.read(source);
+      snapshots.read(source, inodes);
+      references.read(source);
     }
   }
 
@@ -231,6 +237,14 @@ public final class Namespace {
     return root;
   }
 
+  public SnapshotTable snapshots() {
+    return snapshots;
+  }
+
+  public ChunkReferences references() {
+    return references;
+  }
+
   public Quotas quotas() {
     return quotas;
   }
@@ -241,7 +255,7 @@ public final class Namespace {
 
   /** Children that a listing shows. */
   int visibleChildren(Inode.Directory directory) {
-    int count = directory.children.size();
+    int count = directory.children.size() - (SnapshotTable.of(directory) == null ? 0 : 1);
     for (long id : writers.unfinishedPuts()) {
       Inode inode = inodes.get(id);
       if (inode != null && inode.parent == directory) {
@@ -251,7 +265,7 @@ public final class Namespace {
     return count;
   }
 
-  /** The children whose names sort after {@code after}, without unfinished puts. */
+  /** The children whose names sort after {@code after}, without unfinished puts and snapshots. */
   List<Inode> list(Inode.Directory directory, String after, int limit) {
     List<Inode> found = new ArrayList<>();
     byte[] from = bytes(after);
@@ -261,7 +275,7 @@ public final class Namespace {
         break;
       }
       for (Inode inode : page) {
-        if (!startsHidden(inode.name)) {
+        if (inode.isListed()) {
           found.add(inode);
         }
       }
@@ -576,6 +590,7 @@ public final class Namespace {
     if (inode == root) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "/: the root cannot be deleted");
     }
+    snapshots.checkNoneWithin(inode, path, this::pathOf);
     if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {
       throw new LeaseFsException(ErrorCode.NOT_EMPTY, path + ": directory is not empty");
     }
@@ -597,14 +612,19 @@ public final class Namespace {
     }
   }
 
-  private void moveToTrash(Inode inode, FilePath path, String user, long ordinal, long wallMillis) {
+  void moveToTrash(Inode inode, FilePath path, String user, long ordinal, long wallMillis) {
     detach(inode, wallMillis);
     trash.add(new Trash.Entry(ordinal, inode.id, path, wallMillis, user));
   }
 
-  private void deletePermanently(Inode inode, long wallMillis) {
+  void deletePermanently(Inode inode, long wallMillis) {
     detach(inode, wallMillis);
     deleteUnlessHeld(inode);
+  }
+
+  /** Marks an inode without a parent for purging. */
+  void discard(Inode inode) {
+    pendingDeletion.add(inode);
   }
 
   private void deleteUnlessHeld(Inode inode) {
@@ -662,6 +682,7 @@ public final class Namespace {
     writers.remove(inode);
     holds.remove(inode.id);
     restores.forget(inode.id);
+    references.forget(inode.id);
   }
 
   /** Empty directories and free files that are pending deletion. Stops walking at the limit. */
@@ -701,7 +722,7 @@ public final class Namespace {
 
   // ---------------------------------------------------------------- links and names
 
-  private void attach(Inode.Directory parent, Inode child, long wallMillis) {
+  void attach(Inode.Directory parent, Inode child, long wallMillis) {
     tree.link(parent, child);
     edit(parent).setModified(wallMillis);
   }
@@ -711,7 +732,7 @@ public final class Namespace {
   }
 
   /** Only an unfinished put may have such a name, because it is deleted with its session. */
-  private static void checkNotReserved(String name) {
+  static void checkNotReserved(String name) {
     if (name.startsWith(FilePath.HIDDEN_PREFIX)) {
       throw new LeaseFsException(
           ErrorCode.INVALID_PATH,
@@ -741,6 +762,8 @@ public final class Namespace {
     snapshot.addList(new ArrayList<>(pendingDeletion), (sink, inode) -> sink.number(inode.id));
     snapshot.add(writers::write);
     snapshot.add(holds::write);
+    snapshots.capture(snapshot);
+    references.capture(snapshot);
   }
 
   /** Walks everything and throws if a table disagrees with the tree. */
@@ -754,6 +777,10 @@ public final class Namespace {
     }
     for (long id : holds.unlinked()) {
       found += check(known(id), Place.TRASH, eachFile);
+    }
+    found += snapshots.inodeCount();
+    if (snapshots.staged != null) {
+      found += check(snapshots.staged.root, Place.TRASH, eachFile);
     }
     if (found != inodes.size()) {
       throw new IllegalStateException(inodes.size() + " inodes, of which " + found + " are linked");

@@ -114,7 +114,7 @@ public final class OperationPermissions {
     return found;
   }
 
-  private void checkCreate(FilePath path, boolean replace) {
+  void checkCreate(FilePath path, boolean replace) {
     FileAccess.Resolved found = resolveEntry(path);
     if (found.inode() == null) {
       access.require(path, found.directory(), FileMode.WRITE);
@@ -181,7 +181,7 @@ public final class OperationPermissions {
     }
   }
 
-  private void checkDeleteEntries(FilePath requested, Inode.Directory directory) {
+  void checkDeleteEntries(FilePath requested, Inode.Directory directory) {
     if (directory.children.size() > 0) {
       access.require(requested, directory, FileMode.ALL);
     }

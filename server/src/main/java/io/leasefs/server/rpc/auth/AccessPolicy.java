@@ -14,6 +14,7 @@ import io.leasefs.common.rpc.table.IdentityRpcs;
 import io.leasefs.common.rpc.table.LockRpcs;
 import io.leasefs.common.rpc.table.MasterRpcs;
 import io.leasefs.common.rpc.table.MastersRpcs;
+import io.leasefs.common.rpc.table.SnapshotRpcs;
 import io.leasefs.common.rpc.table.StatisticsRpcs;
 import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
@@ -34,6 +35,7 @@ public final class AccessPolicy {
     Stream.of(
             MasterRpcs.TABLE,
             LockRpcs.TABLE,
+            SnapshotRpcs.TABLE,
             AdminRpcs.TABLE,
             MastersRpcs.TABLE,
             IdentityRpcs.TABLE,

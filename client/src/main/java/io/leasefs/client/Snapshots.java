@@ -1,0 +1,138 @@
+package io.leasefs.client;
+
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.DiffPage;
+import io.leasefs.common.api.SnapshotApi.Difference;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/**
+ * Manages read-only snapshots of directories. A snapshot is read like any other tree, at {@code
+ * DIRECTORY/.snapshot/NAME}. Changes need the directory's owner or an administrator. Thread-safe.
+ */
+public final class Snapshots {
+  private static final int LIST_PAGE = 1000;
+
+  private final MasterRouter router;
+  private final Runnable beforeRequest;
+
+  Snapshots(MasterRouter router, Runnable beforeRequest) {
+    this.router = router;
+    this.beforeRequest = beforeRequest;
+  }
+
+  /**
+   * Takes a snapshot: one instant across all files, with every write that was acknowledged before
+   * the call. It copies no data, and writers in the directory pause briefly. Fails with
+   * QUOTA_EXCEEDED at {@link SnapshotApi#MAX_PER_DIRECTORY} or {@link SnapshotApi#MAX_SNAPSHOTS}.
+   *
+   * @return the status of the snapshot's root, whose creation time is the time of the snapshot
+   */
+  public FileStatus create(String directory, String name) {
+    FilePath path = parse(directory, name);
+    return change("snapshot " + path, (master, id) -> master.createSnapshot(id, path, name));
+  }
+
+  /** Deletes a snapshot permanently. Chunks that nothing else refers to are freed. */
+  public void delete(String directory, String name) {
+    FilePath path = parse(directory, name);
+    change("delete a snapshot of " + path, (master, id) -> master.deleteSnapshot(id, path, name));
+  }
+
+  /** Renames a snapshot and returns the status of its root. */
+  public FileStatus rename(String directory, String from, String to) {
+    FilePath path = parse(directory, to);
+    return change(
+        "rename a snapshot of " + path, (master, id) -> master.renameSnapshot(id, path, from, to));
+  }
+
+  /**
+   * Replaces the directory's entries with those of the snapshot, in one step. The former entries go
+   * to the trash as {@code DIRECTORY/.before-restore}. The directory keeps its own attributes and
+   * its snapshots.
+   */
+  public FileStatus restore(String directory, String name) {
+    FilePath path = parse(directory, name);
+    return change("restore " + path, (master, id) -> master.restoreSnapshot(id, path, name));
+  }
+
+  /** Returns the snapshots of a directory, ordered by name. */
+  public List<SnapshotStatus> list(String directory) {
+    return list(FilePath.parse(directory), false);
+  }
+
+  /** Returns the snapshots of a directory and of those below it that the caller may list. */
+  public List<SnapshotStatus> listBelow(String directory) {
+    return list(FilePath.parse(directory), true);
+  }
+
+  /**
+   * Returns what has changed in the directory since a snapshot. Pages are fetched as the stream is
+   * consumed, so changes made meanwhile may or may not appear.
+   */
+  public Stream<Difference> diff(String directory, String from) {
+    return diff(parse(directory, from), from, Optional.empty());
+  }
+
+  /** Returns the differences between two snapshots of a directory. */
+  public Stream<Difference> diff(String directory, String from, String to) {
+    return diff(parse(directory, from), from, Optional.of(to));
+  }
+
+  private List<SnapshotStatus> list(FilePath directory, boolean recursive) {
+    beforeRequest.run();
+    List<SnapshotStatus> all = new ArrayList<>();
+    while (true) {
+      String after = all.isEmpty() ? "" : all.get(all.size() - 1).path().text();
+      List<SnapshotStatus> page =
+          Waits.join(
+              router.ask(
+                  "snapshots of " + directory,
+                  master -> master.listSnapshots(directory, recursive, after, LIST_PAGE)));
+      all.addAll(page);
+      if (page.size() < LIST_PAGE) {
+        return List.copyOf(all);
+      }
+    }
+  }
+
+  private Stream<Difference> diff(FilePath directory, String from, Optional<String> to) {
+    return Stream.iterate(
+            Optional.of(diffPage(directory, from, to, Optional.empty())),
+            Optional::isPresent,
+            page ->
+                page.flatMap(DiffPage::next)
+                    .map(cursor -> diffPage(directory, from, to, Optional.of(cursor))))
+        .flatMap(page -> page.orElseThrow().entries().stream());
+  }
+
+  private DiffPage diffPage(
+      FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
+    beforeRequest.run();
+    return Waits.join(
+        router.ask(
+            "differences in " + directory,
+            master -> master.diffSnapshots(directory, from, to, cursor)));
+  }
+
+  private <T> T change(String what, BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {
+    beforeRequest.run();
+    return Waits.change(router.change(what, change));
+  }
+
+  /** Returns the directory, after checking the name as typed input too. */
+  private static FilePath parse(String directory, String name) {
+    FilePath snapshot = FilePath.parse(SnapshotApi.path(FilePath.parse(directory), name).text());
+    return snapshot.parent().parent();
+  }
+}

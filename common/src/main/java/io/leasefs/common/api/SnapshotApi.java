@@ -1,0 +1,147 @@
+package io.leasefs.common.api;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The master's interface for snapshots and clones (protocol, section 13). Both share chunks with
+ * their source instead of copying data. A request with a {@link RequestId} takes effect once.
+ */
+public interface SnapshotApi {
+  /** The entry of a directory that holds its snapshots. It exists only while there are some. */
+  String DIRECTORY_NAME = ".snapshot";
+
+  /** The maximum number of snapshots of one directory. */
+  int MAX_PER_DIRECTORY = 256;
+
+  /** The maximum number of snapshots in a cluster. */
+  int MAX_SNAPSHOTS = 16_384;
+
+  /** What a clone does with an existing target. */
+  enum CloneMode {
+    /** The target must not exist. */
+    CREATE,
+    /** A file at the target goes to the trash. The source must then be a file. */
+    REPLACE,
+    /**
+     * The target is a file without chunks. It gets the source's content and keeps its id and
+     * attributes. It needs the same durability as the source, and at least its chunk size.
+     */
+    INTO_EMPTY
+  }
+
+  /**
+   * One snapshot and its totals.
+   *
+   * @param directories includes the snapshot's root
+   * @param storedBytes the size of all replicas of the chunks that count towards this snapshot. A
+   *     chunk counts towards the file that wrote it, and after that towards its newest copy.
+   */
+  record SnapshotStatus(
+      FilePath directory,
+      String name,
+      long createdMillis,
+      long files,
+      long directories,
+      long lengthBytes,
+      long storedBytes) {
+    /** Where the snapshot can be read. */
+    public FilePath path() {
+      return SnapshotApi.path(directory, name);
+    }
+  }
+
+  /**
+   * One difference between two states of a directory. A created or deleted directory is a single
+   * difference, and a rename is a deletion and a creation.
+   *
+   * @param path relative to the directory; empty for the directory itself
+   */
+  record Difference(Kind kind, String path, boolean directory) {
+    /** How the entry differs. */
+    public enum Kind {
+      CREATED,
+      DELETED,
+      /** A file's content or modification time, or the attributes of a file or directory. */
+      MODIFIED
+    }
+  }
+
+  /**
+   * Differences in the order of a depth-first walk.
+   *
+   * @param next the cursor of the next page, which may follow even an empty one
+   */
+  record DiffPage(List<Difference> entries, Optional<String> next) {
+    public DiffPage {
+      entries = List.copyOf(entries);
+    }
+  }
+
+  /** The path of a snapshot. Throws INVALID_PATH unless the name is a valid file name. */
+  static FilePath path(FilePath directory, String name) {
+    if (name.isEmpty() || name.contains("/") || name.startsWith(FilePath.HIDDEN_PREFIX)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_PATH,
+          "'" + name + "': not a valid snapshot name",
+          "use a file name, without '/'");
+    }
+    return directory.child(DIRECTORY_NAME).child(name);
+  }
+
+  /** Takes a snapshot of a directory and returns the status of the snapshot's root. */
+  default CompletableFuture<FileStatus> createSnapshot(
+      RequestId id, FilePath directory, String name) {
+    return unsupported();
+  }
+
+  /** Deletes a snapshot permanently. */
+  default CompletableFuture<Void> deleteSnapshot(RequestId id, FilePath directory, String name) {
+    return unsupported();
+  }
+
+  default CompletableFuture<FileStatus> renameSnapshot(
+      RequestId id, FilePath directory, String from, String to) {
+    return unsupported();
+  }
+
+  /** Replaces the entries of a directory with those of its snapshot. */
+  default CompletableFuture<FileStatus> restoreSnapshot(
+      RequestId id, FilePath directory, String name) {
+    return unsupported();
+  }
+
+  /**
+   * Lists snapshots in the order of their paths. An empty page is the last.
+   *
+   * @param recursive includes those of the directories below that the caller may list
+   * @param after the path of the last snapshot of the previous page; empty for the first page
+   */
+  default CompletableFuture<List<SnapshotStatus>> listSnapshots(
+      FilePath directory, boolean recursive, String after, int limit) {
+    return unsupported();
+  }
+
+  /** Compares a snapshot with another, or with the directory if {@code to} is empty. */
+  default CompletableFuture<DiffPage> diffSnapshots(
+      FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
+    return unsupported();
+  }
+
+  /** Makes a writable copy of a file or directory tree and returns the copy's status. */
+  default CompletableFuture<FileStatus> cloneTree(
+      RequestId id, FilePath source, FilePath target, CloneMode mode) {
+    return unsupported();
+  }
+
+  private static <T> CompletableFuture<T> unsupported() {
+    return CompletableFuture.failedFuture(
+        new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "this master does not support snapshots"));
+  }
+}

@@ -1,0 +1,96 @@
+package io.leasefs.common.rpc.codec;
+
+import io.leasefs.common.api.SnapshotApi.CloneMode;
+import io.leasefs.common.api.SnapshotApi.DiffPage;
+import io.leasefs.common.api.SnapshotApi.Difference;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.proto.v1.CloneModeProto;
+import io.leasefs.proto.v1.DiffSnapshotsResponse;
+import io.leasefs.proto.v1.DifferenceKindProto;
+import io.leasefs.proto.v1.DifferenceProto;
+import io.leasefs.proto.v1.ListSnapshotsResponse;
+import io.leasefs.proto.v1.SnapshotRequest;
+import io.leasefs.proto.v1.SnapshotStatusProto;
+import java.util.List;
+import java.util.Optional;
+
+/** Converts the values of {@link SnapshotApi} to and from their messages. */
+public final class SnapshotsCodec {
+  private static final EnumTable<CloneMode, CloneModeProto> CLONE_MODE =
+      new EnumTable<>(CloneMode.class, CloneModeProto.class, "CLONE_MODE_");
+  private static final EnumTable<Difference.Kind, DifferenceKindProto> DIFFERENCE_KIND =
+      new EnumTable<>(Difference.Kind.class, DifferenceKindProto.class, "DIFFERENCE_KIND_");
+
+  private SnapshotsCodec() {}
+
+  public static SnapshotRequest request(RequestId id, FilePath directory, String name) {
+    return SnapshotRequest.newBuilder()
+        .setId(ProtoCodec.toProto(id))
+        .setDirectory(directory.text())
+        .setName(name)
+        .build();
+  }
+
+  public static CloneModeProto toProto(CloneMode mode) {
+    return CLONE_MODE.toProto(mode);
+  }
+
+  public static CloneMode toModel(CloneModeProto mode) {
+    return CLONE_MODE.toModel(mode);
+  }
+
+  public static ListSnapshotsResponse toProto(List<SnapshotStatus> snapshots) {
+    ListSnapshotsResponse.Builder to = ListSnapshotsResponse.newBuilder();
+    for (SnapshotStatus one : snapshots) {
+      to.addSnapshots(
+          SnapshotStatusProto.newBuilder()
+              .setDirectory(one.directory().text())
+              .setName(one.name())
+              .setCreatedMillis(one.createdMillis())
+              .setFiles(one.files())
+              .setDirectories(one.directories())
+              .setLengthBytes(one.lengthBytes())
+              .setStoredBytes(one.storedBytes()));
+    }
+    return to.build();
+  }
+
+  public static List<SnapshotStatus> toModel(ListSnapshotsResponse from) {
+    return ProtoCodec.each(
+        from.getSnapshotsList(),
+        one ->
+            new SnapshotStatus(
+                new FilePath(one.getDirectory()),
+                one.getName(),
+                one.getCreatedMillis(),
+                one.getFiles(),
+                one.getDirectories(),
+                one.getLengthBytes(),
+                one.getStoredBytes()));
+  }
+
+  public static DiffSnapshotsResponse toProto(DiffPage page) {
+    DiffSnapshotsResponse.Builder to = DiffSnapshotsResponse.newBuilder();
+    for (Difference one : page.entries()) {
+      to.addEntries(
+          DifferenceProto.newBuilder()
+              .setKind(DIFFERENCE_KIND.toProto(one.kind()))
+              .setPath(one.path())
+              .setDirectory(one.directory()));
+    }
+    page.next().ifPresent(to::setNext);
+    return to.build();
+  }
+
+  public static DiffPage toModel(DiffSnapshotsResponse from) {
+    return new DiffPage(
+        ProtoCodec.each(
+            from.getEntriesList(),
+            one ->
+                new Difference(
+                    DIFFERENCE_KIND.toModel(one.getKind()), one.getPath(), one.getDirectory())),
+        from.hasNext() ? Optional.of(from.getNext()) : Optional.empty());
+  }
+}

@@ -1,0 +1,182 @@
+package io.leasefs.common.rpc.table;
+
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.rpc.channel.RemoteCalls;
+import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.common.rpc.codec.SnapshotsCodec;
+import io.leasefs.common.rpc.table.MethodTable.Rpc;
+import io.leasefs.proto.v1.CloneRequest;
+import io.leasefs.proto.v1.DeleteSnapshotResponse;
+import io.leasefs.proto.v1.DiffSnapshotsRequest;
+import io.leasefs.proto.v1.ListSnapshotsRequest;
+import io.leasefs.proto.v1.RenameSnapshotRequest;
+import io.leasefs.proto.v1.SnapshotRequest;
+import io.leasefs.proto.v1.SnapshotServiceGrpc;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Both ends of each method of {@link SnapshotApi}; see {@link MethodTable}. */
+public interface SnapshotRpcs extends SnapshotApi {
+  MethodTable<SnapshotApi> TABLE =
+      new MethodTable<>(SnapshotServiceGrpc.SERVICE_NAME, /* cancelsAbandoned= */ false);
+
+  RemoteCalls calls();
+
+  Rpc<SnapshotRequest, FileStatus> CREATE_SNAPSHOT =
+      TABLE.add(
+          SnapshotServiceGrpc.getCreateSnapshotMethod(),
+          Access.CLIENTS.withAudit(),
+          (api, request) ->
+              api.createSnapshot(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getDirectory()),
+                  request.getName()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> createSnapshot(
+      RequestId id, FilePath directory, String name) {
+    return CREATE_SNAPSHOT.call(calls(), SnapshotsCodec.request(id, directory, name));
+  }
+
+  Rpc<SnapshotRequest, Void> DELETE_SNAPSHOT =
+      TABLE.add(
+          SnapshotServiceGrpc.getDeleteSnapshotMethod(),
+          Access.CLIENTS.withAudit(),
+          (api, request) ->
+              api.deleteSnapshot(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getDirectory()),
+                  request.getName()),
+          done -> DeleteSnapshotResponse.getDefaultInstance(),
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> deleteSnapshot(RequestId id, FilePath directory, String name) {
+    return DELETE_SNAPSHOT.call(calls(), SnapshotsCodec.request(id, directory, name));
+  }
+
+  Rpc<SnapshotRequest, FileStatus> RESTORE_SNAPSHOT =
+      TABLE.add(
+          SnapshotServiceGrpc.getRestoreSnapshotMethod(),
+          Access.CLIENTS.withAudit(),
+          (api, request) ->
+              api.restoreSnapshot(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getDirectory()),
+                  request.getName()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> restoreSnapshot(
+      RequestId id, FilePath directory, String name) {
+    return RESTORE_SNAPSHOT.call(calls(), SnapshotsCodec.request(id, directory, name));
+  }
+
+  Rpc<RenameSnapshotRequest, FileStatus> RENAME_SNAPSHOT =
+      TABLE.add(
+          SnapshotServiceGrpc.getRenameSnapshotMethod(),
+          Access.CLIENTS.withAudit(),
+          (api, request) ->
+              api.renameSnapshot(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getDirectory()),
+                  request.getFrom(),
+                  request.getTo()),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> renameSnapshot(
+      RequestId id, FilePath directory, String from, String to) {
+    return RENAME_SNAPSHOT.call(
+        calls(),
+        RenameSnapshotRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setDirectory(directory.text())
+            .setFrom(from)
+            .setTo(to)
+            .build());
+  }
+
+  Rpc<ListSnapshotsRequest, List<SnapshotStatus>> LIST_SNAPSHOTS =
+      TABLE.add(
+          SnapshotServiceGrpc.getListSnapshotsMethod(),
+          Access.CLIENTS,
+          (api, request) ->
+              api.listSnapshots(
+                  new FilePath(request.getDirectory()),
+                  request.getRecursive(),
+                  request.getAfter(),
+                  request.getLimit()),
+          SnapshotsCodec::toProto,
+          SnapshotsCodec::toModel);
+
+  @Override
+  default CompletableFuture<List<SnapshotStatus>> listSnapshots(
+      FilePath directory, boolean recursive, String after, int limit) {
+    return LIST_SNAPSHOTS.call(
+        calls(),
+        ListSnapshotsRequest.newBuilder()
+            .setDirectory(directory.text())
+            .setRecursive(recursive)
+            .setAfter(after)
+            .setLimit(limit)
+            .build());
+  }
+
+  Rpc<DiffSnapshotsRequest, DiffPage> DIFF_SNAPSHOTS =
+      TABLE.add(
+          SnapshotServiceGrpc.getDiffSnapshotsMethod(),
+          Access.CLIENTS,
+          (api, request) ->
+              api.diffSnapshots(
+                  new FilePath(request.getDirectory()),
+                  request.getFrom(),
+                  request.hasTo() ? Optional.of(request.getTo()) : Optional.empty(),
+                  request.hasCursor() ? Optional.of(request.getCursor()) : Optional.empty()),
+          SnapshotsCodec::toProto,
+          SnapshotsCodec::toModel);
+
+  @Override
+  default CompletableFuture<DiffPage> diffSnapshots(
+      FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
+    DiffSnapshotsRequest.Builder request =
+        DiffSnapshotsRequest.newBuilder().setDirectory(directory.text()).setFrom(from);
+    to.ifPresent(request::setTo);
+    cursor.ifPresent(request::setCursor);
+    return DIFF_SNAPSHOTS.call(calls(), request.build());
+  }
+
+  Rpc<CloneRequest, FileStatus> CLONE =
+      TABLE.add(
+          SnapshotServiceGrpc.getCloneMethod(),
+          Access.CLIENTS.withAudit(),
+          (api, request) ->
+              api.cloneTree(
+                  ProtoCodec.toModel(request.getId()),
+                  new FilePath(request.getSource()),
+                  new FilePath(request.getTarget()),
+                  SnapshotsCodec.toModel(request.getMode())),
+          ProtoCodec::toProto,
+          ProtoCodec::toModel);
+
+  @Override
+  default CompletableFuture<FileStatus> cloneTree(
+      RequestId id, FilePath source, FilePath target, CloneMode mode) {
+    return CLONE.call(
+        calls(),
+        CloneRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setSource(source.text())
+            .setTarget(target.text())
+            .setMode(SnapshotsCodec.toProto(mode))
+            .build());
+  }
+}

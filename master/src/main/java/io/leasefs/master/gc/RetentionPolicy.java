@@ -1,0 +1,50 @@
+package io.leasefs.master.gc;
+
+import io.leasefs.common.model.FileId;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.namespace.ChunkReferences;
+import io.leasefs.master.term.LeaderContext;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Decides how long a shared chunk is retained after it has left a file (protocol, section 13). A
+ * new leader starts all times again. Control loop only.
+ */
+public final class RetentionPolicy {
+  /** A writer with an unresolved frame asks for the chunk's layout about once a second. */
+  private static final long WRITER_NANOS = 600_000_000_000L;
+
+  /** When this leader first saw each retained chunk, or a client last asked for it. */
+  private final Map<FileId, Long> lastUse = new HashMap<>();
+
+  private final LeaderContext context;
+
+  RetentionPolicy(LeaderContext context) {
+    this.context = context;
+  }
+
+  /** A client has asked for the chunk by its handle. */
+  public void used(ChunkEntry entry) {
+    context
+        .read(view -> view.references().origin(entry))
+        .ifPresent(kept -> lastUse.put(kept.holder(), context.clock.nanos()));
+  }
+
+  /** Whether a deleted file retains a chunk that a writer or a cached layout may still need. */
+  boolean keeps(StateView view, FileId file) {
+    ChunkReferences.Retained kept = view.references().retention(file).orElse(null);
+    if (kept == null) {
+      return false;
+    }
+    long now = context.clock.nanos();
+    long idle = now - lastUse.computeIfAbsent(file, _ -> now);
+    return idle
+        < (view.references().hasWriter(kept) ? WRITER_NANOS : context.settings.terms().ttlNanos());
+  }
+
+  void forget(FileId file) {
+    lastUse.remove(file);
+  }
+}

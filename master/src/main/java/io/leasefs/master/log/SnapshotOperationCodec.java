@@ -1,0 +1,123 @@
+package io.leasefs.master.log;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.codec.EnumTable;
+import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.master.log.Operation.AbandonCopy;
+import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.log.Operation.DeleteSnapshot;
+import io.leasefs.master.log.Operation.DropStagedCopy;
+import io.leasefs.master.log.Operation.RenameSnapshot;
+import io.leasefs.master.log.Operation.ReplaceChunk;
+import io.leasefs.master.log.Operation.ReserveCopy;
+import io.leasefs.master.log.Operation.SnapshotOperation;
+import io.leasefs.master.log.Operation.StageCopy;
+import io.leasefs.proto.v1.OperationProto;
+
+/** Converts the operations on snapshots, clones and shared chunks to and from their messages. */
+final class SnapshotOperationCodec {
+  private static final EnumTable<CopyTree.Kind, OperationProto.CopyKind> KIND =
+      new EnumTable<>(CopyTree.Kind.class, OperationProto.CopyKind.class, "COPY_KIND_");
+
+  private SnapshotOperationCodec() {}
+
+  static OperationProto toProto(SnapshotOperation operation) {
+    OperationProto.Builder to = OperationProto.newBuilder();
+    switch (operation) {
+      case CopyTree o -> to.setCopyTree(message(o));
+      case StageCopy o -> to.setStageCopy(message(o.copy()));
+      case DropStagedCopy _ ->
+          to.setDropStagedCopy(OperationProto.DropStagedCopy.getDefaultInstance());
+      case DeleteSnapshot o ->
+          to.setDeleteSnapshot(
+              OperationProto.DeleteSnapshot.newBuilder()
+                  .setCall(OperationCodec.toProto(o.call()))
+                  .setSnapshot(o.snapshot().text())
+                  .setWallMillis(o.wallMillis()));
+      case RenameSnapshot o ->
+          to.setRenameSnapshot(
+              OperationProto.RenameSnapshot.newBuilder()
+                  .setCall(OperationCodec.toProto(o.call()))
+                  .setSnapshot(o.snapshot().text())
+                  .setName(o.name())
+                  .setWallMillis(o.wallMillis()));
+      case ReserveCopy o ->
+          to.setReserveCopy(
+              OperationProto.ReserveCopy.newBuilder()
+                  .setSession(o.session().value())
+                  .addAllPlacements(o.placements().stream().map(OperationCodec::toProto).toList()));
+      case AbandonCopy o ->
+          to.setAbandonCopy(OperationProto.AbandonCopy.newBuilder().setCopy(o.copy().value()));
+      case ReplaceChunk o ->
+          to.setReplaceChunk(
+              OperationProto.ReplaceChunk.newBuilder()
+                  .setFile(o.file().value())
+                  .setIndex(o.index())
+                  .setSource(o.source().value())
+                  .setSeal(ProtoCodec.toProto(o.seal()))
+                  .setCopy(o.copy().value())
+                  .addAllServers(o.servers().stream().map(ServerId::name).toList()));
+    }
+    return to.build();
+  }
+
+  private static OperationProto.CopyTree message(CopyTree o) {
+    return OperationProto.CopyTree.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setKind(KIND.toProto(o.kind()))
+        .setSource(o.source().text())
+        .setTarget(o.target().text())
+        .setSlice(o.slice())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static CopyTree toModel(OperationProto.CopyTree from) {
+    return new CopyTree(
+        OperationCodec.toModel(from.getCall()),
+        KIND.toModel(from.getKind()),
+        new FilePath(from.getSource()),
+        new FilePath(from.getTarget()),
+        from.getSlice(),
+        from.getWallMillis());
+  }
+
+  static Operation toModel(OperationProto.DeleteSnapshot from) {
+    return new DeleteSnapshot(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getSnapshot()),
+        from.getWallMillis());
+  }
+
+  static Operation toModel(OperationProto.RenameSnapshot from) {
+    return new RenameSnapshot(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getSnapshot()),
+        from.getName(),
+        from.getWallMillis());
+  }
+
+  static Operation toModel(OperationProto.ReserveCopy from) {
+    return new ReserveCopy(
+        new SessionId(from.getSession()),
+        from.getPlacementsList().stream().map(OperationCodec::toModel).toList());
+  }
+
+  static Operation toModel(OperationProto.AbandonCopy from) {
+    return new AbandonCopy(new ChunkHandle(from.getCopy()));
+  }
+
+  static Operation toModel(OperationProto.ReplaceChunk from) {
+    return new ReplaceChunk(
+        new FileId(from.getFile()),
+        from.getIndex(),
+        new ChunkHandle(from.getSource()),
+        ProtoCodec.toModel(from.getSeal()),
+        new ChunkHandle(from.getCopy()),
+        from.getServersList().stream().map(ServerId::new).toList());
+  }
+}

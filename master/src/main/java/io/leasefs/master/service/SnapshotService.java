@@ -1,0 +1,136 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.security.Caller;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.leader.TreeCopies;
+import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.log.Operation.DeleteSnapshot;
+import io.leasefs.master.log.Operation.RenameSnapshot;
+import io.leasefs.master.log.OperationResult;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Serves the requests of {@link SnapshotApi}. Thread-safe and non-blocking. */
+final class SnapshotService implements SnapshotApi {
+  private static final int MAX_PAGE = 1000;
+
+  private final ControlLoop loop;
+  private final Requests requests;
+
+  SnapshotService(ControlLoop loop, Requests requests) {
+    this.loop = loop;
+    this.requests = requests;
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> createSnapshot(
+      RequestId id, FilePath directory, String name) {
+    return copy(
+        id, CopyTree.Kind.SNAPSHOT, () -> directory, () -> SnapshotApi.path(directory, name));
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> restoreSnapshot(
+      RequestId id, FilePath directory, String name) {
+    return copy(
+        id, CopyTree.Kind.RESTORE, () -> SnapshotApi.path(directory, name), () -> directory);
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> cloneTree(
+      RequestId id, FilePath source, FilePath target, CloneMode mode) {
+    CopyTree.Kind kind =
+        switch (mode) {
+          case CREATE -> CopyTree.Kind.CLONE;
+          case REPLACE -> CopyTree.Kind.CLONE_REPLACING;
+          case INTO_EMPTY -> CopyTree.Kind.CLONE_INTO_EMPTY;
+        };
+    return copy(id, kind, () -> source, () -> target);
+  }
+
+  @Override
+  public CompletableFuture<Void> deleteSnapshot(RequestId id, FilePath directory, String name) {
+    return loop.mutate(
+            id,
+            (leader, call) ->
+                new DeleteSnapshot(
+                    call, SnapshotApi.path(directory, name), leader.context().clock.wallMillis()),
+            (_, value) -> value)
+        .thenAccept(_ -> {});
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> renameSnapshot(
+      RequestId id, FilePath directory, String from, String to) {
+    return requests.mutateFile(
+        id,
+        (leader, call) ->
+            new RenameSnapshot(
+                call,
+                SnapshotApi.path(directory, from),
+                SnapshotApi.path(directory, to).name(),
+                leader.context().clock.wallMillis()));
+  }
+
+  @Override
+  public CompletableFuture<List<SnapshotStatus>> listSnapshots(
+      FilePath directory, boolean recursive, String after, int limit) {
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(
+        view ->
+            view.snapshots()
+                .list(
+                    view.access(caller),
+                    directory,
+                    recursive,
+                    after,
+                    Math.clamp(limit, 1, MAX_PAGE)));
+  }
+
+  @Override
+  public CompletableFuture<DiffPage> diffSnapshots(
+      FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(
+        view -> view.snapshots().diff(view.access(caller), directory, from, to, cursor));
+  }
+
+  /** The paths are built on the control loop, so that an invalid name fails the reply. */
+  private CompletableFuture<FileStatus> copy(
+      RequestId id, CopyTree.Kind kind, Supplier<FilePath> source, Supplier<FilePath> target) {
+    Optional<Identity> caller = Caller.current();
+    return loop.later(
+        (leader, reply) -> {
+          var _ =
+              leader
+                  .copies()
+                  .copy(new TreeCopies.Request(id, caller, kind, source.get(), target.get()))
+                  .whenComplete(
+                      (result, failure) -> {
+                        switch (result) {
+                          case null -> reply.completeExceptionally(failure);
+                          case OperationResult.Rejected rejected ->
+                              reply.completeExceptionally(
+                                  new LeaseFsException(rejected.code(), rejected.message()));
+                          case OperationResult.Applied(OperationResult.Touched touched)
+                              when touched.status().isPresent() ->
+                              reply.complete(touched.status().get());
+                          case OperationResult.Applied _ ->
+                              reply.completeExceptionally(
+                                  new LeaseFsException(
+                                      ErrorCode.INVALID_ARGUMENT,
+                                      "request " + id + " was first used for another change"));
+                        }
+                      });
+        });
+  }
+}

@@ -1,0 +1,241 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.format.StateSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Finds the files that refer to a chunk, and removes such references (protocol, section 13).
+ *
+ * <p>Clients may still use the handle of a shared chunk after it has left their file. A writer in
+ * particular asks the chunk for the outcome of its frames, and takes a chunk that no longer exists
+ * for one that was truncated away. Such a chunk is therefore <em>retained</em>: a deleted file
+ * without a path refers to it, and the leader delays purging that file.
+ */
+public final class ChunkReferences {
+  /**
+   * Where a retained chunk used to be.
+   *
+   * @param holder the deleted file that refers to it
+   * @param written whether that file wrote the chunk, so that it may hold its writers' results
+   * @param since the ordinal at which the chunk left the file
+   */
+  public record Retained(
+      FileId holder,
+      ChunkHandle chunk,
+      ChunkReference from,
+      long offset,
+      boolean written,
+      long since) {}
+
+  /** By the id of the deleted file that refers to the chunk. */
+  private final NavigableMap<Long, Retained> retained = new TreeMap<>();
+
+  private final Namespace namespace;
+  private final ChunkTable chunks;
+
+  ChunkReferences(Namespace namespace, ChunkTable chunks) {
+    this.namespace = namespace;
+    this.chunks = chunks;
+  }
+
+  /** Every position of the chunk, its owner's first. */
+  public List<ChunkReference> of(ChunkEntry entry) {
+    List<ChunkReference> all = new ArrayList<>(List.of(entry.owner()));
+    all.addAll(chunks.sharers(entry.handle()));
+    return all;
+  }
+
+  /** The files whose permissions give access to the chunk. */
+  public Stream<FileId> files(ChunkEntry entry) {
+    return of(entry).stream()
+        .map(ChunkReference::file)
+        .map(file -> retention(file).map(kept -> kept.from.file()).orElse(file));
+  }
+
+  /** Where the chunk was written, if it has been retained since. */
+  public Optional<Retained> origin(ChunkEntry entry) {
+    return !entry.sealedForEver()
+        ? Optional.empty()
+        : of(entry).stream()
+            .flatMap(one -> retention(one.file()).stream())
+            .filter(Retained::written)
+            .findFirst();
+  }
+
+  /** Present if the file exists only to retain a chunk. */
+  public Optional<Retained> retention(FileId file) {
+    return Optional.ofNullable(retained.get(file.value()));
+  }
+
+  /** Whether a writer that may have sent frames to the chunk still has its file open. */
+  public boolean hasWriter(Retained kept) {
+    return kept.written
+        && namespace.writers().openings(kept.from.file()).stream()
+            .anyMatch(opening -> opening.openNumber() < kept.since);
+  }
+
+  /** Whether a file needs its own copy of the chunk in order to change it. */
+  public boolean isImmutable(ChunkEntry entry) {
+    return chunks.isImmutable(entry);
+  }
+
+  /**
+   * The file that decides how the chunk is kept: of those not permanently deleted, the one with the
+   * highest replication factor, and then a visible one.
+   */
+  public FileId keeper(ChunkEntry entry) {
+    FileId keeper = entry.spec().file();
+    if (chunks.isShared(entry.handle())) {
+      int highest = 0;
+      for (ChunkReference reference : of(entry)) {
+        int rank = rank(reference.file());
+        if (rank > highest) {
+          highest = rank;
+          keeper = reference.file();
+        }
+      }
+    }
+    return keeper;
+  }
+
+  private int rank(FileId id) {
+    if (!(namespace.find(id) instanceof Inode.File file)) {
+      return 0;
+    }
+    return switch (namespace.placeOf(file)) {
+      case VISIBLE -> 2 * file.replication() + 1;
+      case TRASH -> 2 * file.replication();
+      case DOOMED -> 0;
+    };
+  }
+
+  // ---------------------------------------------------------------- changes
+
+  /** Adds the references of a file that has just been given the chunks of another. */
+  void share(Inode.File file) {
+    for (int i = 0; i < file.chunks.length; i++) {
+      chunks.share(new ChunkHandle(file.chunks[i]), position(file, i));
+    }
+  }
+
+  /** Removes the chunks from this index on, from a file that has no writer to consider. */
+  public void removeFrom(Inode.File file, int index) {
+    for (int i = index; i < file.chunks.length; i++) {
+      chunks.release(new ChunkHandle(file.chunks[i]), position(file, i));
+    }
+    namespace.edit(file).chunks = Arrays.copyOf(file.chunks, index);
+  }
+
+  /** Like {@link #removeFrom}, but retains the shared chunks that the file wrote. */
+  public void truncate(Inode.File file, int index, long ordinal) {
+    long offset = 0;
+    for (int i = 0; i < file.chunks.length; i++) {
+      ChunkHandle chunk = new ChunkHandle(file.chunks[i]);
+      if (i >= index && chunks.isShared(chunk) && wrote(file, i)) {
+        retain(file, i, offset, ordinal);
+      }
+      offset += chunks.usage(chunk).lengthBytes();
+    }
+    removeFrom(file, index);
+  }
+
+  /** Puts a copy in the place of one chunk, which is retained. */
+  public void replaceRetaining(ChunkEntry copy, long ordinal) {
+    Inode.File file = namespace.requireFile(copy.spec().file());
+    retain(
+        file, copy.index(), new FileReads(namespace, chunks).offset(file, copy.index()), ordinal);
+    replace(copy.owner(), copy);
+    // A writer's seal of the old chunk must not be taken for a seal of the copy.
+    namespace.writers().markTruncated(copy.spec().file());
+  }
+
+  /** Puts another chunk at a position. It is added to the table if that is its owner's. */
+  public void replace(ChunkReference position, ChunkEntry other) {
+    Inode.File file = namespace.requireFile(position.file());
+    long[] handles = file.chunks.clone();
+    chunks.release(new ChunkHandle(handles[position.index()]), position);
+    handles[position.index()] = other.handle().value();
+    namespace.edit(file).chunks = handles;
+    if (position.equals(other.owner())) {
+      chunks.put(other);
+    } else {
+      chunks.share(other.handle(), position);
+    }
+  }
+
+  private boolean wrote(Inode.File file, int index) {
+    ChunkEntry entry = chunks.get(new ChunkHandle(file.chunks[index]));
+    return entry.owner().equals(position(file, index)) && !entry.sealedForEver();
+  }
+
+  private void retain(Inode.File file, int index, long offset, long ordinal) {
+    ChunkHandle chunk = new ChunkHandle(file.chunks[index]);
+    Inode.File holder =
+        new Inode.File(
+            namespace.reserveIds(1, ordinal), file.name, file.attributes, file.createdMillis);
+    holder.addChunk(chunk.value());
+    namespace.inodes.add(holder);
+    namespace.discard(holder);
+    retained.put(
+        holder.id,
+        new Retained(
+            new FileId(holder.id),
+            chunk,
+            position(file, index),
+            offset,
+            wrote(file, index),
+            ordinal));
+    share(holder);
+  }
+
+  private static ChunkReference position(Inode.File file, int index) {
+    return new ChunkReference(new FileId(file.id), index);
+  }
+
+  void forget(long file) {
+    retained.remove(file);
+  }
+
+  // ---------------------------------------------------------------- checkpoint
+
+  void capture(StateSnapshot snapshot) {
+    snapshot.addList(
+        new ArrayList<>(retained.values()),
+        (sink, kept) -> {
+          sink.number(kept.holder.value());
+          sink.number(kept.chunk.value());
+          sink.number(kept.from.file().value());
+          sink.number(kept.from.index());
+          sink.number(kept.offset);
+          sink.flag(kept.written);
+          sink.number(kept.since);
+        });
+  }
+
+  void read(StateSource source) {
+    for (long left = source.number(); left > 0; left--) {
+      long holder = source.number();
+      retained.put(
+          holder,
+          new Retained(
+              new FileId(holder),
+              new ChunkHandle(source.number()),
+              new ChunkReference(new FileId(source.number()), (int) source.number()),
+              source.number(),
+              source.flag(),
+              source.number()));
+    }
+  }
+}

@@ -1,0 +1,125 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.state.chunk.ChunkEntryCodec;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.format.StateSource;
+import java.util.ArrayList;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The directories that hold snapshots, and the one large copy that may be in progress.
+ *
+ * <p>A snapshot is an ordinary subtree of a {@code .snapshot} directory that is listed here. A
+ * directory of that name that is not listed here has no special meaning.
+ */
+public final class SnapshotTable {
+  static final byte[] NAME = Namespace.bytes(SnapshotApi.DIRECTORY_NAME);
+
+  private final NavigableMap<Long, Inode.Directory> holders = new TreeMap<>();
+
+  /** The copy that is being made in slices. Its source must not change. */
+  @Nullable TreeCopy staged;
+
+  SnapshotTable() {}
+
+  /** The directory that holds the snapshots of this one, if it has any. */
+  static Inode.@Nullable Directory of(Inode.Directory directory) {
+    return directory.children.get(NAME) instanceof Inode.Directory holder && holder.holdsSnapshots
+        ? holder
+        : null;
+  }
+
+  /** Whether no operation can concern a snapshot or a staged copy. */
+  boolean isEmpty() {
+    return holders.isEmpty() && staged == null;
+  }
+
+  /** Whether the inode is part of a snapshot or of the staged copy. */
+  boolean isReadOnly(Inode inode) {
+    for (Inode at = inode; at != null; at = at.parent) {
+      if (at.holdsSnapshots() || (staged != null && at == staged.root)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether the inode is part of the source of the staged copy. */
+  public boolean isFrozen(Inode inode) {
+    for (Inode at = inode; at != null && staged != null; at = at.parent) {
+      if (at.id == staged.source) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** The holders of the snapshots of a directory and of those below it. */
+  Stream<Inode.Directory> within(Inode.Directory top) {
+    return top.usage.folders() == 1
+        ? Stream.ofNullable(of(top))
+        : holders.values().stream().filter(holder -> holder.isWithin(top));
+  }
+
+  /** Snapshots are deleted only by name, never along with their directory. */
+  void checkNoneWithin(Inode inode, FilePath path, Function<Inode, FilePath> paths) {
+    if (inode instanceof Inode.Directory top) {
+      within(top)
+          .findFirst()
+          .ifPresent(
+              holder -> {
+                throw inTheWay(path, paths.apply(holder));
+              });
+    }
+  }
+
+  static LeaseFsException inTheWay(FilePath path, FilePath holder) {
+    return new LeaseFsException(
+        ErrorCode.NOT_EMPTY, path + ": delete the snapshots of " + holder.parent() + " first");
+  }
+
+  long count() {
+    return holders.values().stream().mapToLong(holder -> holder.children.size()).sum();
+  }
+
+  /** The inodes that the totals of the root leave out. */
+  long inodeCount() {
+    return holders.values().stream()
+        .mapToLong(holder -> holder.usage.files() + holder.usage.folders())
+        .sum();
+  }
+
+  void add(Inode.Directory holder) {
+    holder.holdsSnapshots = true;
+    holders.put(holder.id, holder);
+  }
+
+  void remove(Inode.Directory holder) {
+    holders.remove(holder.id);
+  }
+
+  void capture(StateSnapshot snapshot) {
+    snapshot.addList(new ArrayList<>(holders.keySet()), StateSink::number);
+    snapshot.add(
+        sink ->
+            ChunkEntryCodec.writeOptional(
+                sink, Optional.ofNullable(staged), copy -> copy.write(sink)));
+  }
+
+  void read(StateSource source, InodeTable inodes) {
+    for (long left = source.number(); left > 0; left--) {
+      add(InodeCodec.directory(inodes, source.number()));
+    }
+    staged = source.flag() ? TreeCopy.read(source, inodes) : null;
+  }
+}

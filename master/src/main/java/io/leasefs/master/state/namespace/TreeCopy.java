@@ -1,0 +1,102 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.state.format.StateSink;
+import io.leasefs.master.state.format.StateSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A copy of a file or tree that has no parent yet, and the position up to which its source has been
+ * copied. The source is visited depth first, in the order of names.
+ */
+final class TreeCopy {
+  final CopyTree.Kind kind;
+  final long source;
+  final Inode root;
+  private final ClientId client;
+  private final long sequence;
+
+  /** The last inode that was copied, and its copy. */
+  private long lastSource;
+
+  private long lastCopy;
+
+  TreeCopy(CopyTree.Kind kind, ClientId client, long sequence, long source, Inode root) {
+    this.kind = kind;
+    this.client = client;
+    this.sequence = sequence;
+    this.source = source;
+    this.root = root;
+    this.lastSource = source;
+    this.lastCopy = root.id;
+  }
+
+  /** Whether this copy was begun for the operation's request. */
+  boolean isFor(CopyTree operation) {
+    RequestId id = operation.call().id();
+    return kind == operation.kind() && client.equals(id.client()) && sequence == id.sequence();
+  }
+
+  long lastSource() {
+    return lastSource;
+  }
+
+  /** The inode that is copied after this one; null at the end of the tree. */
+  static @Nullable Inode next(Inode top, Inode inode) {
+    Inode next =
+        inode instanceof Inode.Directory directory
+            ? directory.children.nextListed(new byte[0])
+            : null;
+    for (Inode at = inode; next == null && at != top && at.parent != null; at = at.parent) {
+      next = at.parent.children.nextListed(at.name);
+    }
+    return next;
+  }
+
+  /** Adds the copies of the next inodes of the source. */
+  void extend(Namespace namespace, List<Inode> inodes, UnaryOperator<Inode> duplicate) {
+    Inode from = namespace.known(lastSource);
+    Inode to = namespace.known(lastCopy);
+    for (Inode inode : inodes) {
+      while (from != inode.parent) {
+        from = Objects.requireNonNull(from.parent);
+        to = Objects.requireNonNull(to.parent);
+      }
+      Inode copy = duplicate.apply(inode);
+      namespace.tree.link((Inode.Directory) to, copy);
+      from = inode;
+      to = copy;
+    }
+    lastSource = from.id;
+    lastCopy = to.id;
+  }
+
+  void write(StateSink sink) {
+    sink.text(kind.name());
+    sink.number(client.high());
+    sink.number(client.low());
+    sink.number(sequence);
+    sink.number(source);
+    sink.number(root.id);
+    sink.number(lastSource);
+    sink.number(lastCopy);
+  }
+
+  static TreeCopy read(StateSource source, InodeTable inodes) {
+    TreeCopy copy =
+        new TreeCopy(
+            CopyTree.Kind.valueOf(source.text()),
+            new ClientId(source.number(), source.number()),
+            source.number(),
+            source.number(),
+            InodeCodec.directory(inodes, source.number()));
+    copy.lastSource = source.number();
+    copy.lastCopy = source.number();
+    return copy;
+  }
+}
