@@ -15,6 +15,7 @@ x-master: &master
     LEASEFS_MASTER: &masters master:9800,master2:9800,master3:9800
     LEASEFS_PEERS: 1=master:9803,2=master2:9803,3=master3:9803
     LEASEFS_LISTEN_RAFT: 0.0.0.0:9803
+    LEASEFS_CONSOLE_ACCESS: ${LEASEFS_CONSOLE_ACCESS:-read}
     LEASEFS_LEASE_TTL: ${LEASEFS_LEASE_TTL:-10s}
     LEASEFS_ALLOW_FAULTS: ${LEASEFS_ALLOW_FAULTS:-false}
     # Netty unpacks its native transport; /tmp is mounted noexec.
@@ -35,7 +36,9 @@ x-master: &master
 
 services:
   master:
-    environment: *environment
+    environment:
+      <<: *environment
+      LEASEFS_ADVERTISE_ADMIN: 127.0.0.1:9801
 
   master2:
     <<: *master
@@ -48,6 +51,7 @@ services:
       - --listen-external=0.0.0.0:9802
       - --advertise-external=127.0.0.1:9804
       - --admin=0.0.0.0:9801
+      - --advertise-admin=127.0.0.1:9805
     ports: ["127.0.0.1:9804:9802", "127.0.0.1:9805:9801"]
     volumes: ["master2:/data"]
 
@@ -62,6 +66,7 @@ services:
       - --listen-external=0.0.0.0:9802
       - --advertise-external=127.0.0.1:9806
       - --admin=0.0.0.0:9801
+      - --advertise-admin=127.0.0.1:9807
     ports: ["127.0.0.1:9806:9802", "127.0.0.1:9807:9801"]
     volumes: ["master3:/data"]
 

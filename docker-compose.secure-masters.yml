@@ -10,6 +10,7 @@ x-secure: &secure
   healthcheck: {interval: 10s, timeout: 10s}
 
 x-tls: &tls
+  LEASEFS_CONSOLE_ACCESS: ${LEASEFS_CONSOLE_ACCESS:-write}
   LEASEFS_TLS_CERT: /tls/tls.crt
   LEASEFS_TLS_KEY: /tls/tls.key
   LEASEFS_TLS_CA: /tls/ca.crt

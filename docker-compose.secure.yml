@@ -59,7 +59,9 @@ services:
 
   master:
     <<: *secure
-    environment: *tls
+    environment:
+      <<: *tls
+      LEASEFS_CONSOLE_ACCESS: ${LEASEFS_CONSOLE_ACCESS:-write}
     volumes: ["tls-master1:/tls:ro"]
   cs1:
     <<: *secure

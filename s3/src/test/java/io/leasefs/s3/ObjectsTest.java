@@ -72,11 +72,14 @@ class ObjectsTest {
       assertThat(read.asByteArray()).isEqualTo(content);
       assertThat(read.response().eTag()).isNotEqualTo(before).endsWith("-1\"");
       assertThat(read.response().checksumCRC32()).isNull();
+      fs.clone("/" + bucket + "/edited", "/" + bucket + "/clone" + size);
+      assertThat(s3.headObject(request -> request.bucket(bucket).key("clone" + size)).eTag())
+          .isNotEqualTo(before);
     }
   }
 
   @Test
-  void copyKeepsOrReplacesMetadata() {
+  void copyKeepsOrReplacesMetadataAndSharesChunks() {
     byte[] content = bytes(1 << 20, 2);
     String etag =
         s3.putObject(
@@ -107,8 +110,37 @@ class ObjectsTest {
     assertThat(other.headObject(request -> request.bucket(bucket).key("replaced")).metadata())
         .isEqualTo(Map.of("size", "xl"));
 
+    assertThat(fs.layout("/" + bucket + "/x/kept").chunks().getFirst().handle())
+        .isEqualTo(fs.layout("/" + bucket + "/source").chunks().getFirst().handle());
     s3.deleteObject(request -> request.bucket(bucket).key("source"));
     assertThat(get(bucket, "x/kept")).isEqualTo(content);
+  }
+
+  @Test
+  void snapshotsAreReadableButNotListed() {
+    String etag = put(bucket, "key", bytes(10, 1));
+    fs.snapshots().create("/" + bucket, "old");
+    put(bucket, "key", bytes(10, 2));
+
+    assertThat(get(bucket, ".snapshot/old/key")).isEqualTo(bytes(10, 1));
+    assertThat(
+            s3.listObjectsV2(request -> request.bucket(bucket).prefix(".snapshot/old/")).contents())
+        .extracting(S3Object::eTag)
+        .containsExactly(etag);
+    assertThat(
+            s3.listObjectsV2(request -> request.bucket(bucket).startAfter(".snapshot-notes"))
+                .contents())
+        .extracting(S3Object::key)
+        .containsExactly("key");
+    assertFails("AccessDenied", () -> put(bucket, ".snapshot/old/key", new byte[1]));
+    s3.copyObject(
+        request ->
+            request
+                .sourceBucket(bucket)
+                .sourceKey(".snapshot/old/key")
+                .destinationBucket(bucket)
+                .destinationKey("key"));
+    assertThat(get(bucket, "key")).isEqualTo(bytes(10, 1));
   }
 
   @Test

@@ -93,7 +93,7 @@ class SecureGatewayTest {
                     RequestBody.fromString("part"))
                 .eTag();
         assertFails(
-            "AccessDenied",
+            "NoSuchUpload",
             () ->
                 bob.abortMultipartUpload(
                     request -> request.bucket("home").key("joined").uploadId(id)));

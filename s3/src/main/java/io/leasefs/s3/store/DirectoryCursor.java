@@ -1,6 +1,7 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayDeque;
@@ -46,7 +47,8 @@ final class DirectoryCursor {
   }
 
   private void holdIfDirectory(String name) {
-    if (ObjectKey.problem(name).isEmpty()) {
+    // The directory of snapshots can be looked up, but is not an entry.
+    if (ObjectKey.problem(name).isEmpty() && !name.equals(SnapshotApi.DIRECTORY_NAME)) {
       Lookups.find(fs, path + "/" + name).filter(FileStatus::isDirectory).ifPresent(held::push);
     }
   }

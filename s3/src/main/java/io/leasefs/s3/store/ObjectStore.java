@@ -75,7 +75,7 @@ public final class ObjectStore {
     return putDirectory(key, content.verify(), condition);
   }
 
-  /** Stores a copy of a non-empty object . */
+  /** Stores a copy of a non-empty object that shares its chunks. */
   public StoredObject copy(
       StoredObject source, ObjectKey key, ObjectMetadata metadata, WriteCondition condition) {
     if (key.isDirectory()) {

@@ -12,9 +12,6 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.s3.protocol.S3Error;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.function.Function;
@@ -79,12 +76,7 @@ final class Publisher {
         key.bucket(),
         path -> {
           String byId = FilePath.ofId(source.status().id()).text();
-          try (InputStream in = fs.newInputStream(byId);
-              OutputStream out = fs.newOutputStream(path)) {
-            in.transferTo(out);
-          } catch (IOException e) {
-            throw S3Error.SERVICE_UNAVAILABLE.exception(String.valueOf(e.getMessage()));
-          }
+          fs.clone(byId, path);
           if (fs.stat(byId).details().contentVersion()
               != source.status().details().contentVersion()) {
             throw S3Error.SERVICE_UNAVAILABLE.exception(
