@@ -1,6 +1,7 @@
 package io.leasefs.hadoop;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -37,6 +38,9 @@ final class Failures {
   }
 
   static IOException ofEntry(String path, LeaseFsException failure) {
+    if (failure.reason() == ErrorReason.NO_SUCH_XATTR) {
+      return withCause(new IOException(describe(failure)), failure);
+    }
     if (isMissing(failure)) {
       return withCause(new FileNotFoundException("File does not exist: " + path), failure);
     }

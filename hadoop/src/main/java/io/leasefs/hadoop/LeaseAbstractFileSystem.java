@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
 import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.CreateFlag;
 import org.apache.hadoop.fs.DelegateToFileSystem;
@@ -15,6 +17,7 @@ import org.apache.hadoop.fs.Options.ChecksumOpt;
 import org.apache.hadoop.fs.Options.Rename;
 import org.apache.hadoop.fs.Path;
 import org.apache.hadoop.fs.RemoteIterator;
+import org.apache.hadoop.fs.XAttrSetFlag;
 import org.apache.hadoop.fs.impl.FileSystemMultipartUploaderBuilder;
 import org.apache.hadoop.fs.permission.FsAction;
 import org.apache.hadoop.fs.permission.FsPermission;
@@ -23,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The binding for {@code FileContext}, named by {@code fs.AbstractFileSystem.leasefs.impl}. It
- * overrides the operations that Hadoop's adapter would compose from several calls, or to which it
- * would apply the umask a second time.
+ * overrides the operations that Hadoop's adapter would compose from several calls, does not
+ * forward, or to which it would apply the umask a second time.
  */
 public final class LeaseAbstractFileSystem extends DelegateToFileSystem {
   private final LeaseFileSystem files;
@@ -93,6 +96,43 @@ public final class LeaseAbstractFileSystem extends DelegateToFileSystem {
   @Override
   public FileSystemMultipartUploaderBuilder createMultipartUploader(Path base) {
     return files.createMultipartUploader(base);
+  }
+
+  @Override
+  public void setXAttr(Path path, String name, byte @Nullable [] value, EnumSet<XAttrSetFlag> flags)
+      throws IOException {
+    checkPath(path);
+    files.setXAttr(path, name, value, flags);
+  }
+
+  @Override
+  public byte[] getXAttr(Path path, String name) throws IOException {
+    checkPath(path);
+    return files.getXAttr(path, name);
+  }
+
+  @Override
+  public Map<String, byte[]> getXAttrs(Path path) throws IOException {
+    checkPath(path);
+    return files.getXAttrs(path);
+  }
+
+  @Override
+  public Map<String, byte[]> getXAttrs(Path path, List<String> names) throws IOException {
+    checkPath(path);
+    return files.getXAttrs(path, names);
+  }
+
+  @Override
+  public List<String> listXAttrs(Path path) throws IOException {
+    checkPath(path);
+    return files.listXAttrs(path);
+  }
+
+  @Override
+  public void removeXAttr(Path path, String name) throws IOException {
+    checkPath(path);
+    files.removeXAttr(path, name);
   }
 
   @Override

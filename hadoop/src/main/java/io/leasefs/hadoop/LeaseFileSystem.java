@@ -13,6 +13,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
+import io.leasefs.common.model.Xattrs;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.URI;
@@ -21,6 +22,7 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.hadoop.HadoopIllegalArgumentException;
@@ -47,6 +49,7 @@ import org.apache.hadoop.fs.PathHandle;
 import org.apache.hadoop.fs.PathIsNotEmptyDirectoryException;
 import org.apache.hadoop.fs.RemoteIterator;
 import org.apache.hadoop.fs.StorageStatistics;
+import org.apache.hadoop.fs.XAttrSetFlag;
 import org.apache.hadoop.fs.impl.FileSystemMultipartUploaderBuilder;
 import org.apache.hadoop.fs.permission.FsAction;
 import org.apache.hadoop.fs.permission.FsPermission;
@@ -74,6 +77,7 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
           CommonPathCapabilities.FS_PATHHANDLES,
           CommonPathCapabilities.FS_PERMISSIONS,
           CommonPathCapabilities.FS_TRUNCATE,
+          CommonPathCapabilities.FS_XATTRS,
           CommonPathCapabilities.LEASE_RECOVERABLE);
 
   private final boolean sharesClient;
@@ -586,6 +590,57 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
             ? new Quota(Quota.UNLIMITED, Quota.UNLIMITED)
             : onEntry(absolute(path), name -> read().quota(name)).quota();
     return Conversions.contentSummary(usage, quota, defaults.getReplication());
+  }
+
+  // Extended attributes
+
+  @Override
+  public void setXAttr(Path path, String name, byte @Nullable [] value, EnumSet<XAttrSetFlag> flags)
+      throws IOException {
+    String stored = ExtendedAttributes.storedName(name);
+    byte[] bytes = value == null ? new byte[0] : value;
+    boolean create = flags.contains(XAttrSetFlag.CREATE);
+    boolean replace = flags.contains(XAttrSetFlag.REPLACE);
+    if (!create && !replace) {
+      throw new HadoopIllegalArgumentException(path + ": give CREATE, REPLACE or both");
+    }
+    onEntry(absolute(path), entry -> write().setXattr(entry, stored, bytes, create, replace));
+  }
+
+  @Override
+  public byte[] getXAttr(Path path, String name) throws IOException {
+    return getXAttrs(path, List.of(name)).values().iterator().next();
+  }
+
+  @Override
+  public Map<String, byte[]> getXAttrs(Path path) throws IOException {
+    Xattrs all = xattrs(path);
+    return ExtendedAttributes.select(all, ExtendedAttributes.names(all));
+  }
+
+  @Override
+  public Map<String, byte[]> getXAttrs(Path path, List<String> names) throws IOException {
+    return ExtendedAttributes.select(xattrs(path), names);
+  }
+
+  @Override
+  public List<String> listXAttrs(Path path) throws IOException {
+    return ExtendedAttributes.names(xattrs(path));
+  }
+
+  @Override
+  public void removeXAttr(Path path, String name) throws IOException {
+    String stored = ExtendedAttributes.storedName(name);
+    onEntry(absolute(path), entry -> write().removeXattr(entry, stored));
+  }
+
+  /** The master leaves the attributes out for a caller who may not read them. */
+  private Xattrs xattrs(Path path) throws IOException {
+    Xattrs all = onEntry(absolute(path), name -> read().stat(name)).details().xattrs();
+    if (all.isEmpty()) {
+      access(path, FsAction.READ);
+    }
+    return all;
   }
 
   // The cluster
