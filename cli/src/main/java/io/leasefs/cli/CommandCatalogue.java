@@ -49,6 +49,7 @@ public final class CommandCatalogue {
             "content.Record",
             "transfer.Cp",
             "namespace.Mv",
+            "namespace.Ln",
             "namespace.Rm",
             "namespace.Restore",
             "namespace.Mkdir",

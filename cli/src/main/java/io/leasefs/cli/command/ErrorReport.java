@@ -92,7 +92,8 @@ public final class ErrorReport {
       case OPEN_CHUNK_QUOTA ->
           "an open chunk is charged in full, so a file that was created with a smaller --chunk-size may fit; otherwise "
               + usualHint(error.code());
-      case UNSPECIFIED, MASTER_UNANSWERED, NO_QUORUM, STALE_TOKEN, SEQUENCE_REUSED -> usual;
+      case IS_A_SYMLINK -> "commands do not follow links; 'leasefs ls' shows this one's target";
+      default -> usual;
     };
   }
 

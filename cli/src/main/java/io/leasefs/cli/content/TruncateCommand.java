@@ -17,12 +17,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
-    description = "Shorten files to a given length.",
+    description = "Shorten or extend files to a given length.",
     footer =
         """
 
         Each file is shortened atomically. The removed bytes do not go to the trash.
-        A length past the end of the file is an error.
+        A file is extended by appending zeros, which take space. A missing file is not created.
+
+        N may begin with + (extend by), - (reduce by), < (at most), > (at least), / (round down
+        to a multiple of) or %% (round up to a multiple of).
 
         Examples:
           echo hello world | leasefs put -f - /greeting.txt
@@ -33,8 +36,7 @@ final class TruncateCommand extends BaseCommand {
       names = {"-s", "--size"},
       paramLabel = "N",
       required = true,
-      description =
-          "The new length, such as 0 or 64MiB; -N removes N bytes, and <N sets a maximum.")
+      description = "The new length, such as 0, 64MiB or +1KiB.")
   private String size = "";
 
   @Option(
@@ -51,36 +53,53 @@ final class TruncateCommand extends BaseCommand {
 
   @Override
   protected int run() throws Exception {
-    if (size.matches("[+>/%].*")) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "--size: '" + size + "' is not supported",
-          "truncate only shortens a file: give N, -N or <N");
+    String operator = size.matches("[-+<>/%].*") ? size.substring(0, 1) : "";
+    long bytes = Quantities.parseSize(size.substring(operator.length()));
+    if (bytes == 0 && operator.matches("[/%]")) {
+      throw invalid("--size: cannot round to a multiple of 0");
     }
-    boolean relative = size.startsWith("-") || size.startsWith("<");
-    long bytes = Quantities.parseSize(relative ? size.substring(1) : size);
-    return each(
-        glob.expand(this, paths),
-        path -> {
-          if (skipMissing && !client().exists(path.text())) {
-            return;
-          }
-          long length = relative ? relativeLength(path, bytes) : bytes;
-          client().truncate(path.text(), length, token.value());
-          if (out().isJson()) {
-            out().event(Json.object("path", path.text(), "lengthBytes", length), "");
-          }
-        });
+    return each(glob.expand(this, paths), path -> resize(path, operator, bytes));
   }
 
-  private long relativeLength(FilePath path, long bytes) {
+  private void resize(FilePath path, String operator, long bytes) {
+    if (skipMissing && !client().exists(path.text())) {
+      return;
+    }
     FileStatus status = client().stat(path.text());
-    if (status.lengthIncomplete()) {
+    if (status.lengthIncomplete() && !operator.isEmpty()) {
       throw new LeaseFsException(
           ErrorCode.UNREACHABLE,
           path + ": its length is unknown, because an open chunk could not be measured");
     }
-    long current = status.lengthBytes();
-    return size.startsWith("-") ? Math.max(0, current - bytes) : Math.min(current, bytes);
+    long length = newLength(status.lengthBytes(), operator, bytes);
+    if (length > status.lengthBytes() && !status.lengthIncomplete() && !status.folder()) {
+      client().extend(path.text(), length, token.value());
+    } else {
+      client().truncate(path.text(), length, token.value());
+    }
+    if (out().isJson()) {
+      out().event(Json.object("path", path.text(), "lengthBytes", length), "");
+    }
+  }
+
+  private long newLength(long current, String operator, long bytes) {
+    try {
+      return switch (operator) {
+        case "+" -> Math.addExact(current, bytes);
+        case "-" -> Math.max(0, current - bytes);
+        case "<" -> Math.min(current, bytes);
+        case ">" -> Math.max(current, bytes);
+        case "/" -> current / bytes * bytes;
+        case "%" -> Math.multiplyExact(Math.ceilDiv(current, bytes), bytes);
+        default -> bytes;
+      };
+    } catch (ArithmeticException e) {
+      throw invalid("--size: '" + size + "' makes the file too large");
+    }
+  }
+
+  private static LeaseFsException invalid(String message) {
+    return new LeaseFsException(
+        ErrorCode.INVALID_ARGUMENT, message, "see 'leasefs truncate --help'");
   }
 }

@@ -2,6 +2,8 @@ package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.output.FileRows;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -72,13 +74,23 @@ final class ChmodCommand extends WalkingCommand {
           while (!deferred.isEmpty() && !entry.path().isWithin(deferred.element().path())) {
             change(deferred.pop());
           }
-          if (entry.folder() && (newMode(entry) & OWNER_LISTS) != OWNER_LISTS) {
+          if (entry.isSymlink()) {
+            skipLink(entry, top);
+          } else if (entry.folder() && (newMode(entry) & OWNER_LISTS) != OWNER_LISTS) {
             deferred.push(entry);
           } else {
             change(entry);
           }
         });
     deferred.forEach(this::change);
+  }
+
+  /** GNU chmod ignores links in a tree, and follows one that is named. */
+  private static void skipLink(FileStatus link, FileStatus top) {
+    if (link.equals(top)) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, link.path() + ": is a symbolic link", "name its target");
+    }
   }
 
   private int newMode(FileStatus entry) {

@@ -6,6 +6,7 @@ import com.google.common.collect.Range;
 import com.google.common.math.LongMath;
 import io.leasefs.cli.command.NamePattern;
 import io.leasefs.cli.namespace.FindTerms.Term;
+import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.FileStatus;
@@ -68,11 +69,12 @@ final class FindConditions {
   }
 
   private static Predicate<FileStatus> ofType(String type) {
-    boolean directory = type.equals("d");
-    if (!directory && !type.equals("f")) {
-      throw invalid("--type: '" + type + "' is none of: f, d");
-    }
-    return entry -> entry.folder() == directory;
+    return switch (type) {
+      case "f" -> FileRows::isRegular;
+      case "d" -> FileStatus::folder;
+      case "l" -> FileStatus::isSymlink;
+      default -> throw invalid("--type: '" + type + "' is none of: f, d, l");
+    };
   }
 
   /** The lengths that match when they are rounded up to whole units. */
@@ -124,7 +126,7 @@ final class FindConditions {
       if (file.lengthIncomplete() && lengths.isConnected(possible) && !lengths.encloses(possible)) {
         undecided.accept(file);
       }
-      return !file.folder() && lengths.encloses(possible);
+      return FileRows.isRegular(file) && lengths.encloses(possible);
     };
   }
 

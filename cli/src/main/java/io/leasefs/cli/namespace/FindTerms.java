@@ -49,9 +49,9 @@ final class FindTerms {
 
   @Option(
       names = {"-type", "--type"},
-      paramLabel = "f|d",
+      paramLabel = "f|d|l",
       parameterConsumer = Collector.class,
-      description = "Only files, or only directories.")
+      description = "Only files, directories or symbolic links.")
   private @Nullable String type;
 
   @Option(

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         """
 
         Columns: mode, replication, 'open' while the file is being written, size, modification
-        time (UTC) and path.
+        time (UTC) and path. Symbolic links are shown with their targets, and are not followed.
 
         Examples:
           leasefs mkdir -p /logs/2026
@@ -150,7 +150,7 @@ final class LsCommand extends WalkingCommand {
         status.path().text(),
         FileRows.json(status),
         FileRows.mode(status),
-        status.folder() ? "-" : Integer.toString(status.replication()),
+        FileRows.isRegular(status) ? Integer.toString(status.replication()) : "-",
         FileStatus.displayName(status.owner()),
         FileStatus.displayName(status.group()),
         status.openWriters() > 0 || status.lengthIncomplete() ? "open" : "",
@@ -160,6 +160,6 @@ final class LsCommand extends WalkingCommand {
             ? Quantities.count(status.chunkCount(), "entry", "entries")
             : Quantities.count(status.chunkCount(), "chunk", "chunks"),
         "id=" + status.id(),
-        status.path().text());
+        status.path().text() + FileRows.linkSuffix(status));
   }
 }

@@ -82,7 +82,7 @@ final class SetrepCommand extends WalkingCommand {
         Integer.MAX_VALUE,
         this::listOrSkip,
         (entry, _, _) -> {
-          if (!entry.folder()) {
+          if (FileRows.isRegular(entry)) {
             action.accept(entry);
           }
         });

@@ -19,8 +19,8 @@ final class StatFormat {
   private static final Pattern KEY = Pattern.compile("\\{(\\w+)}");
   private static final Pattern DIRECTIVE = Pattern.compile("(?s)%[-#+'.\\d]*.");
 
-  /** The JSON form has one of these keys, depending on the kind of entry. */
-  private static final Set<String> COUNTS = Set.of("entries", "chunks");
+  /** The JSON form has these keys only for some entries. */
+  private static final Set<String> OPTIONAL = Set.of("entries", "chunks", "linkTarget", "xattrs");
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSSSSS Z", Locale.ROOT)
@@ -39,7 +39,7 @@ final class StatFormat {
   }
 
   private static String value(MatchResult key, Map<String, Object> object) {
-    if (!object.containsKey(key.group(1)) && !COUNTS.contains(key.group(1))) {
+    if (!object.containsKey(key.group(1)) && !OPTIONAL.contains(key.group(1))) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           "--format: unknown key " + key.group(),
@@ -55,22 +55,28 @@ final class StatFormat {
       case "%s" -> Long.toString(status.lengthBytes());
       case "%a" -> Integer.toOctalString(status.mode());
       case "%A" -> FileRows.mode(status);
-      case "%F" ->
-          status.folder()
-              ? "directory"
-              : status.lengthBytes() == 0 ? "regular empty file" : "regular file";
+      case "%F" -> type(status);
       case "%U" -> FileStatus.displayName(status.owner());
       case "%G" -> FileStatus.displayName(status.group());
       case "%i" -> Long.toString(status.id().value());
       case "%Y" -> Long.toString(Math.floorDiv(status.modifiedMillis(), 1000));
       case "%W" -> Long.toString(Math.floorDiv(status.createdMillis(), 1000));
+      case "%Z" -> Long.toString(Math.floorDiv(status.details().changedMillis(), 1000));
+      case "%z" -> TIME.format(Instant.ofEpochMilli(status.details().changedMillis()));
       case "%y" -> TIME.format(Instant.ofEpochMilli(status.modifiedMillis()));
       case "%w" -> TIME.format(Instant.ofEpochMilli(status.createdMillis()));
       default ->
           throw new LeaseFsException(
               ErrorCode.INVALID_ARGUMENT,
               "--format: " + text + " is not supported",
-              "use %n, %s, %a, %A, %F, %U, %G, %i, %y, %Y, %w, %W or %%");
+              "use %n, %s, %a, %A, %F, %U, %G, %i, %y, %Y, %w, %W, %z, %Z or %%");
     };
+  }
+
+  private static String type(FileStatus status) {
+    if (FileRows.isRegular(status)) {
+      return status.lengthBytes() == 0 ? "regular empty file" : "regular file";
+    }
+    return status.folder() ? "directory" : "symbolic link";
   }
 }

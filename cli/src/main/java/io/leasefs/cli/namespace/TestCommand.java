@@ -33,6 +33,9 @@ final class TestCommand extends BaseCommand {
     @Option(names = "-d", description = "It is a directory.")
     boolean directory;
 
+    @Option(names = "-L", description = "It is a symbolic link. No test follows links.")
+    boolean link;
+
     @Option(names = "-s", description = "It is a file that is not empty.")
     boolean notEmpty;
 
@@ -76,7 +79,10 @@ final class TestCommand extends BaseCommand {
     if (question.directory) {
       return status.folder();
     }
-    if (status.folder()) {
+    if (question.link) {
+      return status.isSymlink();
+    }
+    if (status.folder() || status.isSymlink()) {
       return false;
     }
     return question.file || (question.notEmpty == hasBytes(status));

@@ -69,16 +69,20 @@ final class TreeCommand extends WalkingCommand {
     indent.setLength(4 * (level - 1));
     out()
         .line(
-            indent
-                + (last ? "└── " : "├── ")
-                + Printable.of(entry.path().name())
-                + (entry.folder() ? "/" : "  " + FileRows.size(entry, human)));
+            indent + (last ? "└── " : "├── ") + Printable.of(entry.path().name()) + suffix(entry));
     indent.append(last ? "    " : "│   ");
     if (entry.folder()) {
       directories++;
     } else {
       files++;
     }
+  }
+
+  private String suffix(FileStatus entry) {
+    if (entry.isSymlink()) {
+      return Printable.of(FileRows.linkSuffix(entry));
+    }
+    return entry.folder() ? "/" : "  " + FileRows.size(entry, human);
   }
 
   /** Streams the nested objects, because a tree may be too large or too deep to build first. */

@@ -2,6 +2,8 @@ package io.leasefs.cli.output;
 
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -10,6 +12,15 @@ public final class FileRows {
   private FileRows() {}
 
   public static Map<String, Object> json(FileStatus status) {
+    Map<String, Object> object = new LinkedHashMap<>(common(status));
+    status.details().linkTarget().ifPresent(target -> object.put("linkTarget", target));
+    if (!status.details().xattrs().isEmpty()) {
+      object.put("xattrs", List.copyOf(status.details().xattrs().names()));
+    }
+    return object;
+  }
+
+  private static Map<String, Object> common(FileStatus status) {
     return Json.object(
         "path",
         status.path().text(),
@@ -45,11 +56,22 @@ public final class FileRows {
 
   /** {@code -rw-r--r--}. */
   public static String mode(FileStatus status) {
-    return (status.folder() ? "d" : "-") + FileMode.format(status.mode());
+    return (status.folder() ? "d" : status.isSymlink() ? "l" : "-")
+        + FileMode.format(status.mode());
+  }
+
+  /** What follows the name of a symbolic link; empty for other entries. */
+  public static String linkSuffix(FileStatus status) {
+    return status.details().linkTarget().map(target -> " -> " + target).orElse("");
+  }
+
+  /** Whether the entry has content, unlike a directory or a symbolic link. */
+  public static boolean isRegular(FileStatus status) {
+    return !status.folder() && !status.isSymlink();
   }
 
   public static String size(FileStatus status, boolean human) {
-    if (status.folder()) {
+    if (!isRegular(status)) {
       return "-";
     }
     return human ? Quantities.human(status.lengthBytes()) : Long.toString(status.lengthBytes());

@@ -84,6 +84,13 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   static TreeEntry<FilePath> entry(FileStatus status) {
+    if (status.isSymlink()) {
+      return TreeEntry.link(
+          status.path(),
+          status.path().name(),
+          status.modifiedMillis(),
+          status.details().linkTarget().orElseThrow());
+    }
     return new TreeEntry<>(
         status.path(),
         status.path().name(),
@@ -92,6 +99,7 @@ final class ClusterTree implements FileTree<FilePath> {
         status.modifiedMillis(),
         new CreateOptions(
             false, status.replication(), status.chunkBytes(), status.durability(), status.mode()),
+        "",
         null);
   }
 
@@ -150,6 +158,23 @@ final class ClusterTree implements FileTree<FilePath> {
     }
     return CompletableFuture.completedFuture(
         put(path, source.options(), modifiedMillis, content, progress));
+  }
+
+  /** Replacing takes two steps, because links cannot be published atomically. */
+  @Override
+  public void link(FilePath path, TreeEntry<?> source) {
+    if (writeMode == WriteMode.REPLACE
+        && find(path).filter(old -> !old.isDirectory()).isPresent()) {
+      client.delete(path.text());
+    }
+    FileStatus _ = client.createSymlink(path.text(), source.linkTarget());
+    Optional<Long> modifiedMillis = time.apply(source.modifiedMillis());
+    if (modifiedMillis.isPresent()) {
+      FileStatus _ =
+          client.setAttributes(
+              path.text(),
+              new MasterApi.Attributes(Optional.empty(), Optional.empty(), modifiedMillis));
+    }
   }
 
   /**

@@ -22,6 +22,8 @@ import picocli.CommandLine.Parameters;
     footer =
         """
 
+        With -r, symbolic links are copied as links.
+
         Examples:
           echo hello | leasefs put -f -p - /docs/hello.txt
           leasefs cp /docs/hello.txt /docs/copy.txt
@@ -87,6 +89,13 @@ final class CpCommand extends TransferCommand {
       throws IOException, InterruptedException {
     if (source.isDirectory() && !recursive && !archive) {
       throw needsRecursion(source.path());
+    }
+    if (source.isLink() && !recursive && !archive) {
+      throw isLink(source);
+    }
+    if (source.isLink() && target.equals(source.path())) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, target + ": cannot copy a link onto itself");
     }
     if (source.isDirectory() && target.isWithin(source.path())) {
       throw new LeaseFsException(

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
-/** Copies single files from one tree to another. Thread-safe. */
+/** Copies single files and links from one tree to another. Thread-safe. */
 record FileCopy<S, T>(FileTree<S> from, FileTree<T> to, Throttle throttle, LongConsumer progress) {
   /**
    * Reads the source. The future completes with the length once the target is in place.
@@ -14,6 +14,10 @@ record FileCopy<S, T>(FileTree<S> from, FileTree<T> to, Throttle throttle, LongC
    * @param alone whether this is the second attempt of {@link FileTree#writeAlone}
    */
   CompletableFuture<Long> start(TreeEntry<S> source, T target, boolean alone) throws IOException {
+    if (source.isLink()) {
+      to.link(target, source);
+      return CompletableFuture.completedFuture(0L);
+    }
     AtomicLong counted = new AtomicLong();
     LongConsumer counter = progress.andThen(counted::addAndGet);
     try (InputStream in = throttle.limit(from.open(source))) {

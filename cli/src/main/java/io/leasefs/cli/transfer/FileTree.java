@@ -18,7 +18,7 @@ interface FileTree<P> {
     void report(Object path, String reason);
   }
 
-  /** Looks up a path that the user named, following symbolic links. */
+  /** Looks up a path that the user named, following local symbolic links. */
   Optional<TreeEntry<P>> find(P path) throws IOException;
 
   P child(P directory, String name);
@@ -34,6 +34,9 @@ interface FileTree<P> {
    */
   CompletableFuture<Long> write(P path, TreeEntry<?> source, InputStream in, LongConsumer progress)
       throws IOException;
+
+  /** Creates a symbolic link with the target and time of {@code source}. */
+  void link(P path, TreeEntry<?> source) throws IOException;
 
   /** Whether {@link #writeAlone} may succeed where {@link #write} failed in this way. */
   default boolean mayWriteAlone(Throwable failure) {

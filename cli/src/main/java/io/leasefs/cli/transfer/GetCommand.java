@@ -32,7 +32,8 @@ import picocli.CommandLine.Parameters;
 
         Each local file appears complete or not at all, with its mode and modification time.
         With -f, a DST that is a symbolic link, pipe or device is written through. Inside a
-        directory these are reported and left alone, except that -f --links replaces links.
+        directory these are reported and left alone, except that -f replaces a link by a link.
+        With -r, symbolic links of the cluster become local ones.
         Resume an interrupted download with 'leasefs sync --get'.
 
         Examples:
@@ -103,6 +104,9 @@ final class GetCommand extends TransferCommand {
             force,
             verify ? this::verify : (_, _) -> {},
             this::attributesNotSet);
+    if (source.isLink() && !recursive) {
+      throw isLink(source);
+    }
     if (!source.isDirectory()) {
       long length = getFile(cluster, source, local, target);
       if (out().isJson()) {
@@ -146,6 +150,9 @@ final class GetCommand extends TransferCommand {
     if (parent == null || !Files.isDirectory(parent)) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, target + ": its local directory does not exist", "create it first");
+    }
+    if (source.isLink()) {
+      return copyFile(cluster, source, local, target);
     }
     if (Files.exists(target) && Files.readAttributes(target, BasicFileAttributes.class).isOther()) {
       if (!force || verify) {

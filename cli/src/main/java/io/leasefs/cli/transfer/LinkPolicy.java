@@ -3,10 +3,10 @@ package io.leasefs.cli.transfer;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 
-/** What a recursive copy does with symbolic links, which the cluster does not have. */
+/** What a recursive copy does with local symbolic links. */
 enum LinkPolicy {
-  /** Reports each link as a failure. */
-  REFUSE,
+  /** Copies the link itself. */
+  KEEP,
   /** Copies what the link points to. */
   FOLLOW,
   /** Treats link NAME as a file NAME.leasefs-link that holds the link's target. */
@@ -22,6 +22,6 @@ enum LinkPolicy {
     if (links) {
       return TRANSLATE;
     }
-    return followLinks ? FOLLOW : REFUSE;
+    return followLinks ? FOLLOW : KEEP;
   }
 }

@@ -53,6 +53,11 @@ final class LocalTree implements FileTree<Path> {
     void verify(TreeEntry<?> source, Path written) throws IOException;
   }
 
+  private interface Content {
+    /** Creates the entry and returns its length. */
+    long writeTo(Path partial) throws IOException;
+  }
+
   private static final int OWNER_ALL = 0700;
 
   /** File systems round times to these steps: exFAT to 10 ms, HFS+ and ext3 to 1 s, FAT to 2 s. */
@@ -123,11 +128,8 @@ final class LocalTree implements FileTree<Path> {
           Files.readAttributes(path, PosixFileAttributes.class, NOFOLLOW_LINKS);
       if (attributes.isSymbolicLink()) {
         return switch (links) {
-          case REFUSE ->
-              throw refusal(
-                  path,
-                  "is a symbolic link",
-                  "keep links with --links, or upload their targets with --follow-links");
+          case KEEP ->
+              TreeEntry.link(path, name, attributes.lastModifiedTime().toMillis(), readLink(path));
           case FOLLOW -> follow(path);
           case TRANSLATE -> entry(path, name, attributes);
         };
@@ -150,7 +152,7 @@ final class LocalTree implements FileTree<Path> {
         entry.isDirectory() && above != null;
         above = above.getParent()) {
       if (Files.isSameFile(above, link)) {
-        throw refusal(link, "symbolic link loop", "store the link itself with --links");
+        throw refusal(link, "symbolic link loop", "store the link itself: omit --follow-links");
       }
     }
     return entry;
@@ -167,6 +169,7 @@ final class LocalTree implements FileTree<Path> {
         attributes.size(),
         attributes.lastModifiedTime().toMillis(),
         CreateOptions.DEFAULT.withMode(LocalModes.toBits(attributes.permissions())),
+        "",
         null);
   }
 
@@ -179,26 +182,47 @@ final class LocalTree implements FileTree<Path> {
     if (!standsForLink(file.name())) {
       return UnchangedInput.open(file.path());
     }
-    String target = Files.readSymbolicLink(file.path()).toString();
-    checkUtf8(target, file.path(), "link target");
-    return new ByteArrayInputStream(target.getBytes(UTF_8));
+    return new ByteArrayInputStream(readLink(file.path()).getBytes(UTF_8));
+  }
+
+  private static String readLink(Path link) throws IOException {
+    String target = Files.readSymbolicLink(link).toString();
+    checkUtf8(target, link, "link target");
+    return target;
   }
 
   @Override
   public CompletableFuture<Long> write(
       Path path, TreeEntry<?> source, InputStream in, LongConsumer progress) throws IOException {
-    boolean link = standsForLink(source.name());
-    Path target = link ? withoutSuffix(path) : path;
+    return CompletableFuture.completedFuture(
+        standsForLink(source.name())
+            ? create(withoutSuffix(path), source, partial -> writeLink(partial, source, in))
+            : create(path, source, partial -> writeFile(partial, source, in, progress)));
+  }
+
+  @Override
+  public void link(Path path, TreeEntry<?> source) throws IOException {
+    long _ =
+        create(
+            path,
+            source,
+            partial -> {
+              Files.createSymbolicLink(partial, Path.of(source.linkTarget()));
+              return 0;
+            });
+  }
+
+  /** Creates an entry under a temporary name, and then gives it its own. */
+  private long create(Path target, TreeEntry<?> source, Content content) throws IOException {
     checkWritable(target);
     Path partial =
-        path.resolveSibling(
+        target.resolveSibling(
             ".leasefs-get-" + Long.toHexString(ThreadLocalRandom.current().nextLong()) + ".part");
     try {
-      long length =
-          link ? writeLink(partial, source, in) : writeFile(partial, source, in, progress);
+      long length = content.writeTo(partial);
       setAttributes(partial, source, target);
       publish(partial, target);
-      return CompletableFuture.completedFuture(length);
+      return length;
     } catch (IOException e) {
       LeaseFsException failure = LocalFailure.of(e);
       throw failure.saying(

@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
         sources are placed in it. With -r -f, a directory is merged into an existing one.
 
         Symbolic links, pipes and devices named on the command line are read. Inside a
-        directory they are reported and skipped (exit 1); see --links and --follow-links.
+        directory, links are stored as links, and the others are reported and skipped (exit 1).
         Resume an interrupted upload with 'leasefs sync'.
 
         Examples:
@@ -58,7 +58,8 @@ final class PutCommand extends TransferCommand {
 
   @Option(
       names = "--links",
-      description = "With -r: store each symbolic link as a file NAME.leasefs-link.")
+      description =
+          "With -r: store each symbolic link as a file NAME.leasefs-link, for older clients.")
   private boolean links;
 
   @Mixin private StorageOptions storage = new StorageOptions();
@@ -161,6 +162,7 @@ final class PutCommand extends TransferCommand {
                   cluster,
                   target));
       case DIRECTORY -> putTree(local, entry, cluster, target);
+      case LINK -> throw new IllegalStateException("stat follows links: " + source);
       case UNSUPPORTED ->
           putStream(source, cluster, target); // A named pipe or device is read to its end.
     }

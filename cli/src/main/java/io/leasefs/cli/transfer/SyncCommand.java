@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 
         The contents of SRC go into DST, with or without a trailing '/'. A file is skipped if
         its size and modification time match, so running sync again resumes an interrupted
-        copy. -v lists the changes.
+        copy. Symbolic links are copied as links. -v lists the changes.
 
         Files that are replaced or deleted in the cluster go to the trash. Local files are
         deleted permanently, so --get --delete asks for confirmation, as does --delete with an
@@ -58,7 +58,7 @@ final class SyncCommand extends TransferCommand {
 
   @Option(
       names = "--links",
-      description = "Keep symbolic links, stored in the cluster as files NAME.leasefs-link.")
+      description = "Store symbolic links as files NAME.leasefs-link, for older clients.")
   private boolean links;
 
   @Option(names = "--follow-links", description = "Upload what symbolic links point to.")

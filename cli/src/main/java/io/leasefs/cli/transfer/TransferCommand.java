@@ -95,6 +95,14 @@ abstract class TransferCommand extends BaseCommand {
     }
   }
 
+  /** GNU cp would follow the link, so copying the link itself must be asked for. */
+  static LeaseFsException isLink(TreeEntry<?> link) {
+    return new LeaseFsException(
+        ErrorCode.INVALID_ARGUMENT,
+        link.path() + ": is a symbolic link to " + link.linkTarget(),
+        "name its target, or copy the link itself with -r");
+  }
+
   static LeaseFsException needsRecursion(Object directory) {
     return new LeaseFsException(
         ErrorCode.IS_A_DIRECTORY, directory + ": is a directory", "copy it with -r");

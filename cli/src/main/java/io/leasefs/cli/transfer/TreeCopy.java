@@ -131,7 +131,7 @@ final class TreeCopy<S, T> {
       copy(parent, source, target);
     } else {
       report.unchanged();
-      if (rules.skip() != Skip.ALL && !hasAttributes(existing, source)) {
+      if (rules.skip() != Skip.ALL && !source.isLink() && !hasAttributes(existing, source)) {
         report.action("chmod", String.valueOf(target));
         if (!rules.dryRun()) {
           parent.unfinished++;
@@ -142,6 +142,9 @@ final class TreeCopy<S, T> {
   }
 
   private boolean isCurrent(TreeEntry<T> existing, TreeEntry<S> source) throws IOException {
+    if (source.isLink() && rules.skip() != Skip.NONE) {
+      return rules.skip() == Skip.ALL || existing.hasLinkTargetOf(source);
+    }
     boolean sameLength = existing.lengthBytes() == source.lengthBytes();
     return switch (rules.skip()) {
       case NONE -> false;
@@ -160,13 +163,12 @@ final class TreeCopy<S, T> {
       return;
     }
     existing.checkSupported();
-    String format =
-        source.isDirectory()
-            ? "%s: is a file, but %s is a directory"
-            : "%s: is a directory, but %s is a file";
+    ErrorCode notDirectory =
+        source.isDirectory() ? ErrorCode.NOT_A_DIRECTORY : ErrorCode.ALREADY_EXISTS;
     throw new LeaseFsException(
-        source.isDirectory() ? ErrorCode.NOT_A_DIRECTORY : ErrorCode.IS_A_DIRECTORY,
-        format.formatted(existing.path(), source.path()),
+        existing.isDirectory() ? ErrorCode.IS_A_DIRECTORY : notDirectory,
+        "%s: is %s, but %s is %s"
+            .formatted(existing.path(), existing.kind().noun, source.path(), source.kind().noun),
         "remove it first (sync --delete does), or choose another destination");
   }
 

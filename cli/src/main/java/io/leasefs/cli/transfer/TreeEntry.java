@@ -2,13 +2,15 @@ package io.leasefs.cli.transfer;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.common.error.LeaseFsException;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file or directory of a {@link FileTree}.
+ * A file, directory or symbolic link of a {@link FileTree}.
  *
  * @param name the name that the entry has, or would have, in the cluster
  * @param options the mode and, for an entry of the cluster, its storage settings
+ * @param linkTarget the target of a {@code LINK}; otherwise empty
  * @param problem why an {@code UNSUPPORTED} entry cannot be copied
  */
 record TreeEntry<P>(
@@ -18,19 +20,41 @@ record TreeEntry<P>(
     long lengthBytes,
     long modifiedMillis,
     CreateOptions options,
+    String linkTarget,
     @Nullable LeaseFsException problem) {
   enum Kind {
-    FILE,
-    DIRECTORY,
-    UNSUPPORTED
+    FILE("a file"),
+    DIRECTORY("a directory"),
+    LINK("a symbolic link"),
+    UNSUPPORTED("a special file");
+
+    final String noun;
+
+    Kind(String noun) {
+      this.noun = noun;
+    }
+  }
+
+  static <P> TreeEntry<P> link(P path, String name, long modifiedMillis, String target) {
+    return new TreeEntry<>(
+        path, name, Kind.LINK, 0, modifiedMillis, CreateOptions.DEFAULT, target, null);
   }
 
   static <P> TreeEntry<P> unsupported(P path, String name, LeaseFsException problem) {
-    return new TreeEntry<>(path, name, Kind.UNSUPPORTED, 0, 0, CreateOptions.DEFAULT, problem);
+    return new TreeEntry<>(path, name, Kind.UNSUPPORTED, 0, 0, CreateOptions.DEFAULT, "", problem);
   }
 
   boolean isDirectory() {
     return kind == Kind.DIRECTORY;
+  }
+
+  boolean isLink() {
+    return kind == Kind.LINK;
+  }
+
+  /** Java drops repeated and trailing slashes when it creates a local link. */
+  boolean hasLinkTargetOf(TreeEntry<?> other) {
+    return Path.of(linkTarget).equals(Path.of(other.linkTarget));
   }
 
   int mode() {

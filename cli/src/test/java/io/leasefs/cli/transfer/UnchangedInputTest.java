@@ -17,7 +17,7 @@ class UnchangedInputTest {
     Path file = Files.writeString(directory.resolve("f"), "AAAA");
     Files.setLastModifiedTime(file, FileTime.fromMillis(1000));
     try (InputStream in =
-        new LocalTree(LinkPolicy.REFUSE, false, (_, _) -> {}).open(LocalTree.stat(file))) {
+        new LocalTree(LinkPolicy.KEEP, false, (_, _) -> {}).open(LocalTree.stat(file))) {
       assertThat(in.read()).isEqualTo('A');
       Files.writeString(file, "BBBB");
       assertThatThrownBy(in::readAllBytes).hasMessageContaining(file + ": the local file changed");

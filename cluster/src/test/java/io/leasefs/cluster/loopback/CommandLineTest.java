@@ -190,18 +190,6 @@ class CommandLineTest {
   }
 
   @Test
-  void linksInsideAFolderAreLeftOutAndCanBePutAfterwards() throws Exception {
-    Path source = local.resolve("with-links");
-    write(source.resolve("file"), "file".getBytes(UTF_8));
-    Files.createSymbolicLink(source.resolve("link"), Path.of("file"));
-    CommandLineRun some = shell.run("put", "-r", source.toString(), "/").mustBe(1);
-    assertThat(some.err()).contains("1 of 2 entries failed", "--links", "--follow-links");
-    assertThat(ok("cat", "/with-links/file").out()).isEqualTo("file");
-    ok("put", "-r", "-f", "--follow-links", source.toString(), "/");
-    assertThat(ok("cat", "/with-links/link").out()).isEqualTo("file");
-  }
-
-  @Test
   void announcedSizeIsTheSizeOrNothingIsKept() throws Exception {
     shell.pipe(new byte[3], "put", "--size", "50", "-", "/sized").mustFail(1, "only 3 bytes");
     shell.pipe(new byte[9], "put", "--size", "5", "-", "/sized").mustFail(1, "more than 5 bytes");
@@ -242,14 +230,12 @@ class CommandLineTest {
   }
 
   @Test
-  void linksAreRefusedInsideFoldersUnlessFollowed() throws Exception {
+  void linksInsideDirectoriesAreKeptUnlessFollowed() throws Exception {
     Path folder = local.resolve("links");
     write(folder.resolve("file"), noise(10));
     Files.createSymbolicLink(folder.resolve("link"), folder.resolve("file"));
-    CommandLineRun refused = shell.run("put", "-r", folder.toString(), "/links").mustBe(1);
-    assertThat(refused.err()).contains("link: is a symbolic link").contains("--follow-links");
-    assertThat(refused.err()).contains("1 of 2 entries failed");
-    assertThat(ok("ls", "-o", "name", "/links").outLines()).containsExactly("/links/file");
+    ok("put", "-r", folder.toString(), "/links");
+    assertThat(ok("find", "/links", "-type", "l").outLines()).containsExactly("/links/link");
     ok("put", "-r", "--follow-links", folder.toString(), "/followed");
     assertThat(ok("cat", "/followed/link").outBytes()).isEqualTo(noise(10));
     ok("put", folder.resolve("link").toString(), "/named");

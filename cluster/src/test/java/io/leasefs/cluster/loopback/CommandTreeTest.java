@@ -198,7 +198,7 @@ class CommandTreeTest {
   @Test
   void choicesAreDescribedOnThePageToo() {
     assertThat(shell.run("test", "--help").mustBe(0).out())
-        .startsWith("Usage: leasefs test (-e | -f | -d | -s | -z) PATH\n")
+        .startsWith("Usage: leasefs test (-e | -f | -d | -L | -s | -z) PATH\n")
         .containsPattern("-d +It is a directory.");
   }
 

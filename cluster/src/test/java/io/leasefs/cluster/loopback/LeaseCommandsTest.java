@@ -43,6 +43,7 @@ class LeaseCommandsTest {
       writer.write(new byte[] {'a'});
       writer.flush();
       String first = ok("lease get /moved --wait --primary");
+      assertThat(ok("lease get /moved")).contains("lease number").doesNotContain("token");
       assertThat(ok("lease revoke /moved --dry-run"))
           .endsWith("would revoke the lease of " + first);
       assertThat(ok("lease transfer /moved --to " + first)).endsWith("is already the primary");

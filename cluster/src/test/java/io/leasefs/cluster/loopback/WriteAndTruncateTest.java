@@ -46,13 +46,14 @@ class WriteAndTruncateTest {
     put("/small", utf8("hello world"));
     shell.pipe(utf8("there, you"), "write", "--offset", "6", "-", "/small").mustBe(0);
     shell.run("truncate", "-s", "12", "/small").mustBe(0);
+    shell.run("truncate", "-s", "13", "/small").mustBe(0);
+    assertThat(shell.run("cat", "/small").outBytes()).hasSize(13).endsWith(0);
+    shell.run("truncate", "-s", "-1", "/small").mustBe(0);
     long modified = fs.stat("/small").modifiedMillis();
     shell
         .pipe(utf8("x"), "write", "--offset", "13", "-", "/small")
         .mustFail(2, "past the end", "12 bytes");
-    shell.run("truncate", "-s", "13", "/small").mustFail(2, "the file has 12");
-    shell.run("truncate", "-s", "+1", "/small").mustBe(2);
-    shell.run("truncate", "-s", "+1", "/small").mustBe(2);
+    shell.run("truncate", "-s", "+9223372036854775807", "/small").mustFail(2, "too large");
     shell.run("truncate", "-s", "0", "/missing").mustBe(3);
     shell.run("truncate", "-s", "0", "/").mustBe(4);
     assertThat(fs.stat("/small").modifiedMillis()).isEqualTo(modified);
