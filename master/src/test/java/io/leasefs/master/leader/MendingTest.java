@@ -1,5 +1,7 @@
 package io.leasefs.master.leader;
 
+import io.leasefs.common.model.ChunkSeal;
+import java.util.Optional;
 import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -72,6 +74,16 @@ class MendingTest {
     world.pass(200 * SECOND);
     assertThat(world.chunk(chunk).active().members()).isEqualTo(members);
     assertThat(rotten.copies).containsKey(chunk);
+  }
+
+  /** As after a disk was restored from an old image: no other replica has blocks that match. */
+  @Test
+  void corruptReplicaWithOutdatedContentIsReplacedOnItsOwnServer() {
+    world.servers.values().stream().filter(server -> !server.copies.containsKey(chunk)).forEach(FakeServer::kill);
+    rot(rotten);
+    rotten.copy(chunk).seal = Optional.of(new ChunkSeal(99, 1, 1));
+    world.pass(200 * SECOND);
+    assertThat(world.chunk(chunk).active().members()).hasSize(3).doesNotContain(members.get(1));
   }
 
   private long copies() {
