@@ -92,7 +92,8 @@ final class ClientMutations {
       }
       made =
           operation.apply(
-              new ClientCall(id, context.settings.clientTtlNanos(), context.role().term(), caller));
+              new ClientCall(
+                  id, context.settings.clientTtlNanos(), context.role().term(), caller, true));
       checkRestoredFiles(made);
     } catch (LeaseFsException e) {
       // An earlier attempt that is still being logged may be applied, so no refusal is final yet.

@@ -337,7 +337,8 @@ public final class TreeCopies {
         job.request.id,
         context.settings.clientTtlNanos(),
         context.role().term(),
-        job.request.caller);
+        job.request.caller,
+        true);
   }
 
   private CopyTree operation(Job job, ClientCall call) {

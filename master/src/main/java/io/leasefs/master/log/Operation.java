@@ -67,8 +67,15 @@ public sealed interface Operation {
    * @param ttlNanos the TTL of a session that this call creates
    * @param term the term in which it was checked against cache leases; 0 in older entries
    * @param caller empty without TLS
+   * @param onlyInTerm whether it is rejected in any other term, because a later leader may have
+   *     refused the request without logging anything; false in older entries
    */
-  record ClientCall(RequestId id, long ttlNanos, long term, Optional<Identity> caller) {
+  record ClientCall(
+      RequestId id, long ttlNanos, long term, Optional<Identity> caller, boolean onlyInTerm) {
+    public ClientCall(RequestId id, long ttlNanos, long term, Optional<Identity> caller) {
+      this(id, ttlNanos, term, caller, false);
+    }
+
     public ClientCall(RequestId id, long ttlNanos, long term) {
       this(id, ttlNanos, term, Optional.empty());
     }

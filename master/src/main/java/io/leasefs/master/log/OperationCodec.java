@@ -903,6 +903,7 @@ public final class OperationCodec {
     return to.setId(ProtoCodec.toProto(call.id()))
         .setTtlNanos(call.ttlNanos())
         .setTerm(call.term())
+        .setOnlyInTerm(call.onlyInTerm())
         .build();
   }
 
@@ -914,7 +915,8 @@ public final class OperationCodec {
         new RequestId(id.client(), id.sequence(), id.floor(), newestForgetting),
         from.getTtlNanos(),
         from.getTerm(),
-        IdentityCodec.toModel(from.getCaller()));
+        IdentityCodec.toModel(from.getCaller()),
+        from.getOnlyInTerm());
   }
 
   static OperationProto.Placement toProto(Placement place) {

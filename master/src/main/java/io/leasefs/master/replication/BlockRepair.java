@@ -1,9 +1,9 @@
 package io.leasefs.master.replication;
 
-import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import com.google.common.collect.HashBasedTable;
 import com.google.common.collect.Table;
 import io.leasefs.common.api.Heartbeat.MendCommand;
+import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.Target;
 import io.leasefs.common.model.ChunkHandle;
@@ -77,13 +77,18 @@ final class BlockRepair {
         && context
             .replicas
             .find(entry.handle(), member.server())
-            .filter(report -> report.state() == ReplicaState.DAMAGED && report.mendable()).filter(report -> !isOutdated(entry, report)).isPresent(); }
+            .filter(report -> report.state() == ReplicaState.DAMAGED && report.mendable())
+            .filter(report -> !isOutdated(entry, report))
+            .isPresent();
+  }
 
-/** The checksums of a replica that missed writes match no other replica's blocks. */
-private static boolean isOutdated(ChunkEntry entry, ReplicaReport report) {
-  return entry.pending().isEmpty() && entry.seal().isPresent() && !report.seal().equals(entry.seal())
-      && (report.seal().isPresent() || report.accepted() < entry.active().version());
-}
+  /** The checksums of a replica that missed writes match no other replica's blocks. */
+  private static boolean isOutdated(ChunkEntry entry, ReplicaReport report) {
+    return entry.pending().isEmpty()
+        && entry.seal().isPresent()
+        && !report.seal().equals(entry.seal())
+        && (report.seal().isPresent() || report.accepted() < entry.active().version());
+  }
 
   /** All other reachable members, damaged or not. */
   private List<Target> sources(ChunkEntry entry, Member damaged) {

@@ -196,21 +196,24 @@ public final class MetadataState implements StateView {
       case RemoveServer o -> applied(sessionChanges.remove(o));
       case EndSessions o -> applied(sessionChanges.end(o, at, term));
       case ForgetClients o -> applied(forget(o, term));
-      case ReserveChunks o -> once(o.call(), at, session -> smallFiles.reserve(o, session, at));
+      case ReserveChunks o ->
+          once(o.call(), at, term, session -> smallFiles.reserve(o, session, at));
       case WriteFiles o ->
           once(
               o.call(),
               at,
+              term,
               session -> {
                 guard.checkNotFrozen(o);
                 return smallFiles.write(o, permissions(o.call()), session, at, term);
               });
-      case EmptyTrash o -> emptyTrash(o, at);
+      case EmptyTrash o -> emptyTrash(o, at, term);
       case PurgeFiles o -> applied(fileChanges.purge(o));
       case FileOperation o ->
           once(
               o.call(),
               at,
+              term,
               session -> {
                 permissions(o.call()).check(o);
                 guard.checkWritable(o);
@@ -225,17 +228,18 @@ public final class MetadataState implements StateView {
       case Operation.OpenLockSession o -> applied(locks.open(o, at));
       case Operation.ChangeLocks o -> applied(locks.apply(o, at, term));
       case Operation.SetRevoked o -> applied(identities.apply(o, at));
-      case SnapshotOperation o -> route(at, o);
+      case SnapshotOperation o -> route(at, term, o);
       case Barrier o -> applied(Done.DONE);
     };
   }
 
-  private OperationResult route(long at, SnapshotOperation operation) {
+  private OperationResult route(long at, long term, SnapshotOperation operation) {
     return switch (operation) {
       case CopyTree o ->
           once(
               o.call(),
               at,
+              term,
               _ -> {
                 guard.checkNotFrozen(o);
                 return fileChanges.touched(snapshotChanges.copy(o, access(o.call().caller()), at));
@@ -245,11 +249,12 @@ public final class MetadataState implements StateView {
               new OperationResult.Counted(snapshotChanges.stage(o, access(o.call().caller()), at)));
       case DropStagedCopy _ -> applied(snapshotChanges.dropStaged());
       case DeleteSnapshot o ->
-          once(o.call(), at, _ -> snapshotChanges.delete(o, access(o.call().caller())));
+          once(o.call(), at, term, _ -> snapshotChanges.delete(o, access(o.call().caller())));
       case RenameSnapshot o ->
           once(
               o.call(),
               at,
+              term,
               _ -> fileChanges.touched(snapshotChanges.rename(o, access(o.call().caller()))));
       case ReserveCopy o -> applied(copyOnWrite.reserve(o, at));
       case AbandonCopy o -> applied(copyOnWrite.abandon(o));
@@ -257,7 +262,11 @@ public final class MetadataState implements StateView {
     };
   }
 
-  private OperationResult once(ClientCall call, long ordinal, Function<SessionId, Value> body) {
+  private OperationResult once(
+      ClientCall call, long ordinal, long entryTerm, Function<SessionId, Value> body) {
+    if (call.onlyInTerm()) {
+      SessionChanges.checkTerm(call.term(), entryTerm);
+    }
     return sessionChanges.once(call, forgotten, ordinal, body);
   }
 
@@ -265,9 +274,13 @@ public final class MetadataState implements StateView {
     return new OperationPermissions(namespace, access(call.caller()));
   }
 
-  private OperationResult emptyTrash(EmptyTrash operation, long ordinal) {
+  private OperationResult emptyTrash(EmptyTrash operation, long ordinal, long entryTerm) {
     return operation.call().isPresent()
-        ? once(operation.call().get(), ordinal, session -> fileChanges.emptyTrash(operation))
+        ? once(
+            operation.call().get(),
+            ordinal,
+            entryTerm,
+            session -> fileChanges.emptyTrash(operation))
         : applied(fileChanges.emptyTrash(operation));
   }
 

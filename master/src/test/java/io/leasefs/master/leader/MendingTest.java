@@ -1,7 +1,5 @@
 package io.leasefs.master.leader;
 
-import io.leasefs.common.model.ChunkSeal;
-import java.util.Optional;
 import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,9 +7,11 @@ import io.leasefs.common.api.Heartbeat.MendCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.Target;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.Member;
 import io.leasefs.master.leader.World.FakeServer;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -79,7 +79,9 @@ class MendingTest {
   /** As after a disk was restored from an old image: no other replica has blocks that match. */
   @Test
   void corruptReplicaWithOutdatedContentIsReplacedOnItsOwnServer() {
-    world.servers.values().stream().filter(server -> !server.copies.containsKey(chunk)).forEach(FakeServer::kill);
+    world.servers.values().stream()
+        .filter(server -> !server.copies.containsKey(chunk))
+        .forEach(FakeServer::kill);
     rot(rotten);
     rotten.copy(chunk).seal = Optional.of(new ChunkSeal(99, 1, 1));
     world.pass(200 * SECOND);

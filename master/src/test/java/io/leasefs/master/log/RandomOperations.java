@@ -338,7 +338,10 @@ public final class RandomOperations {
       floors.put(client, floor);
     }
     long greeted = random.nextInt(20) == 0 ? 0 : state.lastApplied();
-    return new ClientCall(new RequestId(client, sequence, floor, greeted), 60_000_000_000L);
+    RequestId id = new RequestId(client, sequence, floor, greeted);
+    return wall % 16 == 0
+        ? new ClientCall(id, 60_000_000_000L, wall % 64 == 0 ? 2 : 3, Optional.empty(), true)
+        : new ClientCall(id, 60_000_000_000L);
   }
 
   // ---------------------------------------------------------------- files
