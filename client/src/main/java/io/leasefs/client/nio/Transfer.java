@@ -65,6 +65,9 @@ final class Transfer {
     }
     Lookup.checkRemovable(source);
     Transfer transfer = new Transfer(source, target, false);
+    if (renames) {
+      transfer.checkNotIntoItself();
+    }
     if (transfer.isNeeded(replace)) {
       transfer.run(
           renames ? () -> transfer.rename(replace, atomic) : () -> transfer.copyAndDelete(replace));
@@ -96,6 +99,17 @@ final class Transfer {
     return true;
   }
 
+  private void checkNotIntoItself() throws IOException {
+    FilePath destination = new FilePath(to.path());
+    if (!destination.equals(from.path()) && destination.isWithin(from.path())) {
+// A missing parent is reported first, as on Unix.
+Lookup.existing(target.getFileSystem().getPath(destination.parent().text()), false);
+
+      throw new FileSystemException(
+          source.toString(), target.toString(), "a directory cannot be moved into itself");
+    }
+  }
+
   private void run(Failures.Action action) throws IOException {
     try {
       action.run();
@@ -107,10 +121,7 @@ final class Transfer {
   private void rename(boolean replace, boolean atomic) throws IOException {
     LeaseFs client = source.client();
     String path = from.path().text();
-    if (from.isDirectory() && FilePath.parse(to.path()).isWithin(from.path())) {
-      throw new FileSystemException(
-          source.toString(), target.toString(), "a directory cannot be moved into itself");
-    }
+
     if (to.status().isPresent() && to.status().get().isDirectory() != from.isDirectory()) {
       if (atomic) {
         throw new FileSystemException(
