@@ -10,6 +10,8 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi.Attributes;
+import io.leasefs.common.api.MasterApi.Greeting;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -102,8 +104,8 @@ final class Transfer {
   private void checkNotIntoItself() throws IOException {
     FilePath destination = new FilePath(to.path());
     if (!destination.equals(from.path()) && destination.isWithin(from.path())) {
-// A missing parent is reported first, as on Unix.
-Lookup.existing(target.getFileSystem().getPath(destination.parent().text()), false);
+      // A missing parent is reported first, as on Unix.
+      Lookup.existing(target.getFileSystem().getPath(destination.parent().text()), false);
 
       throw new FileSystemException(
           source.toString(), target.toString(), "a directory cannot be moved into itself");
@@ -154,12 +156,36 @@ Lookup.existing(target.getFileSystem().getPath(destination.parent().text()), fal
     } else if (from.isSymlink()) {
       deleteTarget();
       target.client().createSymlink(to.path(), from.details().linkTarget().orElseThrow());
+    } else if (canClone(withAttributes)) {
+      source
+          .client()
+          .clone(from.path().text(), to.path(), replace ? CloneMode.REPLACE : CloneMode.CREATE);
     } else {
       copyFile(replace);
     }
     if (withAttributes) {
       copyAttributes();
     }
+  }
+
+  /**
+   * Whether a clone, which shares the source's chunks, has the same outcome as a copy. A clone
+   * keeps the source's replication, durability and extended attributes, always moves a replaced
+   * file to the trash, and makes the source's writers continue in a new chunk.
+   */
+  private boolean canClone(boolean withAttributes) {
+    ClusterFileSystem fileSystem = target.getFileSystem();
+    Greeting cluster = target.client().greeting();
+    CreateOptions wanted = fileSystem.newFiles();
+    return source.getFileSystem() == fileSystem
+        && cluster.fileDetails()
+        && from.openWriters() == 0
+        && from.replication()
+            == (wanted.replication() == 0 ? cluster.replication() : wanted.replication())
+        && from.durability() == wanted.durability()
+        && from.details().xattrs().names().stream()
+            .allMatch(name -> withAttributes && name.startsWith(UserView.PREFIX))
+        && to.status().map(old -> !old.isDirectory() && fileSystem.usesTrash()).orElse(true);
   }
 
   private void deleteTarget() throws IOException {

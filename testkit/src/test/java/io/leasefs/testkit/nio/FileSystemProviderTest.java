@@ -17,6 +17,7 @@ import com.google.common.jimfs.Jimfs;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Quota;
 import io.leasefs.testkit.LeaseFsExtension;
 import io.leasefs.testkit.MiniCluster;
@@ -27,6 +28,7 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
@@ -143,6 +145,30 @@ class FileSystemProviderTest {
     assertThat(Files.mismatch(uploaded, original)).isEqualTo((1 << 20) - 50);
     assertThat(Files.getLastModifiedTime(downloaded).toMillis()).isEqualTo(86_400_000);
     assertThat(Files.notExists(copy)).isTrue();
+  }
+
+  @Test
+  void copySharesChunksOnlyIfThatChangesNothingElse(LeaseFs client) throws IOException {
+    Path source = Files.writeString(directory.resolve("source"), "text");
+    Path clone = Files.copy(source, directory.resolve("clone"));
+    Files.setAttribute(source, "user:a", new byte[1]);
+    Path plain = Files.copy(source, directory.resolve("plain"));
+
+    ChunkHandle shared = client.layout(source.toString()).chunks().getFirst().handle();
+    assertThat(client.layout(clone.toString()).chunks().getFirst().handle()).isEqualTo(shared);
+    assertThat(client.layout(plain.toString()).chunks().getFirst().handle()).isNotEqualTo(shared);
+    assertThat(Files.readAttributes(plain, "user:*")).isEmpty();
+  }
+
+  @Test
+  void snapshotIsReadLikeAnyDirectory(LeaseFs client) throws IOException {
+    Path file = Files.writeString(directory.resolve("file"), "old");
+    client.snapshots().create(directory.toString(), "s");
+    Files.writeString(file, "new");
+    Path old = directory.resolve(".snapshot/s/file");
+
+    assertThatThrownBy(() -> Files.writeString(old, "x")).isInstanceOf(AccessDeniedException.class);
+    assertThat(Files.readString(Files.copy(old, file, REPLACE_EXISTING))).isEqualTo("old");
   }
 
   @Test

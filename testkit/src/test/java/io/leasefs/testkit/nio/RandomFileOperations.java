@@ -57,7 +57,8 @@ final class RandomFileOperations {
   record Operation(String kind, String arguments, Body body) {}
 
   private static final String DONE = "done";
-  private final Random random;
+  private static final String SKIPPED = "skipped";
+private final Random random;
 
   RandomFileOperations(long seed) {
     random = new Random(seed);
@@ -134,10 +135,13 @@ final class RandomFileOperations {
     return new Operation(
         "write",
         path + " " + List.of(options) + " " + hex(bytes),
-        base -> Files.write(base.resolve(path), bytes, options));
+        base -> isDangling(base.resolve(path)) ? SKIPPED : Files.write(base.resolve(path), bytes, options));
   }
 
-  private Set<OpenOption> openOptions(boolean mayRead) {
+  /** Jimfs cannot create a file through a dangling link, as Unix and LeaseFS can. */
+private static boolean isDangling(Path path) { return Files.isSymbolicLink(path) && Files.notExists(path); }
+
+private Set<OpenOption> openOptions(boolean mayRead) {
     Set<OpenOption> options = new LinkedHashSet<>();
     switch (random.nextInt(mayRead ? 6 : 3)) {
       case 0 -> options.add(WRITE);
@@ -163,7 +167,8 @@ final class RandomFileOperations {
         "channel",
         path + " " + options + " " + steps.keySet(),
         base -> {
-          List<String> results = new ArrayList<>();
+          if (isDangling(base.resolve(path))) { return SKIPPED; }
+List<String> results = new ArrayList<>();
           try (FileChannel channel = FileChannel.open(base.resolve(path), options)) {
             for (ChannelBody step : steps.values()) {
               results.add(outcome(_ -> step.run(channel), base));
