@@ -58,7 +58,7 @@ final class RandomFileOperations {
 
   private static final String DONE = "done";
   private static final String SKIPPED = "skipped";
-private final Random random;
+  private final Random random;
 
   RandomFileOperations(long seed) {
     random = new Random(seed);
@@ -135,13 +135,18 @@ private final Random random;
     return new Operation(
         "write",
         path + " " + List.of(options) + " " + hex(bytes),
-        base -> isDangling(base.resolve(path)) ? SKIPPED : Files.write(base.resolve(path), bytes, options));
+        base ->
+            isDangling(base.resolve(path))
+                ? SKIPPED
+                : Files.write(base.resolve(path), bytes, options));
   }
 
   /** Jimfs cannot create a file through a dangling link, as Unix and LeaseFS can. */
-private static boolean isDangling(Path path) { return Files.isSymbolicLink(path) && Files.notExists(path); }
+  private static boolean isDangling(Path path) {
+    return Files.isSymbolicLink(path) && Files.notExists(path);
+  }
 
-private Set<OpenOption> openOptions(boolean mayRead) {
+  private Set<OpenOption> openOptions(boolean mayRead) {
     Set<OpenOption> options = new LinkedHashSet<>();
     switch (random.nextInt(mayRead ? 6 : 3)) {
       case 0 -> options.add(WRITE);
@@ -167,8 +172,10 @@ private Set<OpenOption> openOptions(boolean mayRead) {
         "channel",
         path + " " + options + " " + steps.keySet(),
         base -> {
-          if (isDangling(base.resolve(path))) { return SKIPPED; }
-List<String> results = new ArrayList<>();
+          if (isDangling(base.resolve(path))) {
+            return SKIPPED;
+          }
+          List<String> results = new ArrayList<>();
           try (FileChannel channel = FileChannel.open(base.resolve(path), options)) {
             for (ChannelBody step : steps.values()) {
               results.add(outcome(_ -> step.run(channel), base));
