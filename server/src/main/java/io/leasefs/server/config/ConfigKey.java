@@ -113,7 +113,7 @@ public final class ConfigKey<T> {
    * @throws IllegalArgumentException if the default itself cannot be parsed
    */
   public ConfigKey<T> withDefault(String text) {
-    T unused = parser.apply(text);
+    var _ = parser.apply(text);
     return new ConfigKey<>(name, meaning, parser, Presence.DEFAULTED, text, isSwitch);
   }
 

@@ -43,7 +43,7 @@ class AllocationTest {
     long sum = 0;
     for (Thread thread : Thread.getAllStackTraces().keySet()) {
       if (thread.getName().startsWith(end) || thread == Thread.currentThread()) {
-        sum += threads.getThreadAllocatedBytes(thread.getId());
+        sum += threads.getThreadAllocatedBytes(thread.threadId());
       }
     }
     return sum;
