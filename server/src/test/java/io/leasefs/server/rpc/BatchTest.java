@@ -87,7 +87,7 @@ class BatchTest {
   private CompletableFuture<?> hold(RemoteMaster master) throws InterruptedException {
     while (true) {
       for (int i = 0; i < 16; i++) {
-        var unused = master.stat(FilePath.ROOT);
+        var _ = master.stat(FilePath.ROOT);
       }
       CompletableFuture<?> call = master.stat(new FilePath("/held"));
       while (!call.isDone() && held.isEmpty()) {
@@ -142,7 +142,7 @@ class BatchTest {
     CompletableFuture<Long> waiter;
     do {
       for (int i = 0; i < 16; i++) {
-        var unused = master.stat(FilePath.ROOT);
+        var _ = master.stat(FilePath.ROOT);
       }
       waiter = master.acquireLock(request, TimeUnit.SECONDS.toNanos(100));
       while (!waiter.isDone() && token.getNumberOfDependents() == 0) {
