@@ -54,6 +54,10 @@ class Side:
             mapping.flush()
             return mapping[:]
 
+    def copy(self, slot, relative):
+        with open(self.path(relative), "xb") as target:
+            return os.copy_file_range(self.file(slot), target.fileno(), 1 << 40, 0)
+
     def set_time(self, relative, seconds):
         os.utime(self.path(relative), (seconds, seconds))
         return os.stat(self.path(relative)).st_mtime
@@ -110,6 +114,7 @@ def random_call(rng):
         "drop pages": (3, lambda s: os.posix_fadvise(s.file(slot), 0, 0, os.POSIX_FADV_DONTNEED)),
         "mmap": (1, lambda s: s.map_and_write(slot, offset, data)),
         "copy": (2, lambda s: os.copy_file_range(s.file(slot), s.file(other), length, 0, offset)),
+        "copy all": (1, lambda s: s.copy(slot, p)),
         "ftruncate": (2, lambda s: os.ftruncate(s.file(slot), offset)),
         "fallocate": (1, lambda s: os.posix_fallocate(s.file(slot), offset, length)),
         "fsync": (1, lambda s: os.fsync(s.file(slot))),

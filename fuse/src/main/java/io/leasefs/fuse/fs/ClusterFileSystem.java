@@ -20,6 +20,9 @@ import java.util.function.BooleanSupplier;
 
 /** Serves a directory of a cluster to the kernel, by routing each request to its component. */
 public final class ClusterFileSystem implements Operations, AutoCloseable {
+  /** An unlisted attribute of every file: how many lookups the mount has sent to the master. */
+  public static final String LOOKUPS_XATTR = "user.leasefs.lookups";
+
   private final LeaseFs fs;
   private final boolean secure;
   private final InodeTable inodes;
@@ -29,6 +32,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   private final DirectoryEntries entries;
   private final ExtendedAttributes xattrs;
   private final FileLocks locks;
+  private final FileClones clones;
   private final Map<Long, DirectoryHandle> directories = new ConcurrentHashMap<>();
   private final AtomicLong directoryNumbers = new AtomicLong();
 
@@ -49,6 +53,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.entries = new DirectoryEntries(fs, inodes, lookups, attributes, openFiles, owners);
     this.xattrs = new ExtendedAttributes(fs, lookups);
     this.locks = new FileLocks(fs, kernel);
+    this.clones = new FileClones(fs, lookups);
   }
 
   @Override
@@ -186,7 +191,8 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public long copyRange(
       long source, long sourceOffset, long target, long targetOffset, long bytes) {
-    throw Errno.EOPNOTSUPP.exception();
+    return clones.copy(
+        openFiles.get(source), sourceOffset, openFiles.get(target), targetOffset, bytes);
   }
 
   @Override

@@ -5,7 +5,6 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
@@ -45,11 +44,8 @@ final class DirectoryEntries {
   Stat lookUp(Inode directory, String name) {
     FileStatus status = find(directory, name).orElseThrow(Errno.ENOENT::exception);
     Inode inode = reference(directory, status);
-    if (openFiles.find(status.id()).filter(OpenFile::isWriting).isEmpty()) {
-      return attributes.statOf(inode, status, 0);
-    }
     try {
-      return attributes.get(inode);
+      return attributes.found(inode, status);
     } catch (RuntimeException failure) {
       inodes.forget(inode.number, 1);
       throw failure;
@@ -106,7 +102,7 @@ final class DirectoryEntries {
   }
 
   void remove(Inode directory, String name) {
-    FileId removed = find(directory, name).orElseThrow(Errno.ENOENT::exception).id();
+    FileStatus removed = find(directory, name).orElseThrow(Errno.ENOENT::exception);
     unlink(removed, () -> fs.delete(directory.addressOf(name), false, true));
   }
 
@@ -118,9 +114,9 @@ final class DirectoryEntries {
     if (replaced.isEmpty()) {
       moved(to, fs.rename(source, target, replace));
     } else if (replaced.get().isDirectory()) {
-      unlink(replaced.get().id(), () -> moved(to, fs.rename(source, target, RenameMode.OVERWRITE)));
+      unlink(replaced.get(), () -> moved(to, fs.rename(source, target, RenameMode.OVERWRITE)));
     } else {
-      unlink(replaced.get().id(), () -> moved(to, fs.rename(source, target, true)));
+      unlink(replaced.get(), () -> moved(to, fs.rename(source, target, true)));
     }
   }
 
@@ -128,13 +124,13 @@ final class DirectoryEntries {
     inodes.find(status.id()).ifPresent(inode -> inode.seenIn(directory, status));
   }
 
-  private void unlink(FileId id, Runnable removal) {
-    openFiles.unlink(id, removal);
-    inodes.find(id).ifPresent(inode -> inode.unlinked = true);
+  private void unlink(FileStatus status, Runnable removal) {
+    openFiles.unlink(status.id(), removal);
+    inodes.find(status.id()).ifPresent(inode -> inode.removedAs = status);
   }
 
   private Optional<FileStatus> find(Inode directory, String name) {
-    return directory.unlinked ? Optional.empty() : lookups.entry(directory, name);
+    return directory.isUnlinked() ? Optional.empty() : lookups.entry(directory, name);
   }
 
   private Stat add(

@@ -28,6 +28,7 @@ final class Errors {
     Errno errno =
         switch (cause.reason()) {
           case NO_SUCH_XATTR -> Errno.ENODATA;
+          case READ_ONLY_SNAPSHOT -> Errno.EROFS;
           case XATTRS_TOO_LARGE -> Errno.ENOSPC;
           default -> errnoOf(cause.code());
         };

@@ -1,5 +1,7 @@
 package io.leasefs.fuse.fs;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.fuse.kernel.Errno;
@@ -23,6 +25,9 @@ final class ExtendedAttributes {
 
   byte[] get(Inode inode, String name) {
     check(name);
+    if (name.equals(ClusterFileSystem.LOOKUPS_XATTR)) {
+      return Long.toString(fs.cacheStatistics().misses()).getBytes(UTF_8);
+    }
     return of(inode).get(name).orElseThrow(Errno.ENODATA::exception);
   }
 

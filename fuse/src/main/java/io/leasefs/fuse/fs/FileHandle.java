@@ -14,6 +14,9 @@ final class FileHandle {
   /** The content at the time of opening. */
   private final @Nullable ContentStamp stamp;
 
+  /** The result of the last {@code copy_file_range} into this handle, if that was a clone. */
+  volatile FileClones.@Nullable Prefix cloned;
+
   private volatile boolean written;
 
   // Guarded by this.

@@ -26,8 +26,8 @@ final class Inode {
   /** Whether the kernel has asked for it by number, and so can be told to invalidate it. */
   volatile boolean confirmed;
 
-  /** Whether this mount has removed its name while it was open. */
-  volatile boolean unlinked;
+  /** Its last status, if this mount has removed its name; otherwise null. */
+  volatile @Nullable FileStatus removedAs;
 
   /** The content to which the kernel's cached pages belong; null if that is unknown. */
   volatile @Nullable ContentStamp pages;
@@ -52,7 +52,11 @@ final class Inode {
   void seenIn(Inode directory, FileStatus status) {
     path = status.path();
     parentNumber = directory.number;
-    unlinked = false;
+    removedAs = null;
+  }
+
+  boolean isUnlinked() {
+    return removedAs != null;
   }
 
   /** Fails if decoding has replaced some of the kernel's bytes. */

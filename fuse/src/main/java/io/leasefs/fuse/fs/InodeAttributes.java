@@ -31,6 +31,18 @@ final class InodeAttributes {
 
   Stat get(Inode inode) {
     inode.confirmed = true;
+    return fetch(inode);
+  }
+
+  /** Returns the attributes for a lookup, which has found this status. */
+  Stat found(Inode inode, FileStatus status) {
+    // Otherwise this mount may have flushed bytes between the lookup and now.
+    boolean complete =
+        status.isDirectory() || (pendingEnd(inode.id) == 0 && lookups.isCurrent(status));
+    return complete ? statOf(inode, status, 0) : fetch(inode);
+  }
+
+  private Stat fetch(Inode inode) {
     long pendingEnd = pendingEnd(inode.id);
     return statOf(inode, lookups.status(inode), pendingEnd);
   }
@@ -48,7 +60,7 @@ final class InodeAttributes {
     return new Stat(
         inode.number,
         FileTypes.of(status) | (status.mode() & Stat.PERMISSION_MASK),
-        inode.unlinked ? 0 : 1,
+        inode.isUnlinked() ? 0 : 1,
         owners.users.idOf(status.owner()),
         owners.groups.idOf(status.group()),
         FileTypes.deviceOf(status),
@@ -74,6 +86,10 @@ final class InodeAttributes {
       owners.change(lookups.status(inode), changes.uid(), changes.gid());
     }
     Optional<Integer> mode = changes.mode().stream().boxed().findFirst();
+    if (mode.isPresent() && openFiles.find(inode.id).isPresent()) {
+      // Programs that unpack files set the mode with which they have just created them.
+      mode = mode.filter(wanted -> wanted != lookups.status(inode).mode());
+    }
     if (mode.isPresent() || modified.isPresent()) {
       fs.setAttributes(
           inode.address(),

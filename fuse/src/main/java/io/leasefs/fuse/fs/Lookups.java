@@ -22,11 +22,14 @@ final class Lookups {
   }
 
   FileStatus status(Inode inode) {
-    Optional<FileStatus> atPath = inode.unlinked ? Optional.empty() : atPath(inode);
+    Optional<FileStatus> atPath = inode.isUnlinked() ? Optional.empty() : atPath(inode);
     if (atPath.isPresent()) {
       return atPath.get();
     }
-    FileStatus status = fs.find(inode.address()).orElseThrow(Errno.ESTALE::exception);
+    FileStatus status =
+        fs.find(inode.address())
+            .or(() -> Optional.ofNullable(inode.removedAs))
+            .orElseThrow(Errno.ESTALE::exception);
     inode.path = status.path();
     return status;
   }
@@ -55,6 +58,11 @@ final class Lookups {
       reader.ifPresent(FileReader::close);
     }
     return fs.open(inode.address());
+  }
+
+  /** Whether no change of this file can have completed since the status was read. */
+  boolean isCurrent(FileStatus status) {
+    return leases.isLeased(status);
   }
 
   private Optional<FileStatus> atPath(Inode inode) {

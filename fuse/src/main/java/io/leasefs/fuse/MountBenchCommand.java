@@ -1,0 +1,94 @@
+package io.leasefs.fuse;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Printable;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs bench mount}. */
+@Command(
+    name = "mount",
+    description = "Measure a mount against the Java client and other file systems.",
+    footer =
+        """
+
+        Writes and reads one large file, then unpacks, lists and removes a tree with tar, find
+        and rm. DIR must be in a mount of the current cluster.
+
+        Examples:
+          leasefs bench mount ~/leasefs
+          leasefs bench mount ~/leasefs --compare /mnt/other --size 256MiB --json
+        """)
+public final class MountBenchCommand extends BaseCommand {
+  @Parameters(paramLabel = "DIR", description = "A writable directory in a mount.")
+  private String mounted = "";
+
+  @Option(names = "--compare", paramLabel = "DIR", description = "Also measure this directory.")
+  private List<String> others = new ArrayList<>();
+
+  @Option(names = "--size", paramLabel = "SIZE", description = "Of the file. Default: 1GiB.")
+  private String size = "1GiB";
+
+  @Option(names = "--files", paramLabel = "N", description = "In the tree. Default: 10000.")
+  private int files = 10_000;
+
+  @Override
+  protected int run() throws IOException, InterruptedException {
+    long mebibytes = Quantities.parseSize(size) >> 20;
+    if (mebibytes < 1 || files < 1) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "--size must be at least 1MiB, and --files at least 1");
+    }
+    Path directory = localPath(mounted);
+    if (!Files.getFileStore(directory).type().equals("fuse.leasefs")) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          mounted + ": is not in a mount",
+          "see 'leasefs mount --help'");
+    }
+    try (MountBench bench = new MountBench(mebibytes, files, this::print)) {
+      bench.measureClient(client());
+      bench.measureDirectory("mount", directory);
+      bench.measureRepeatedStat(directory);
+      for (String other : others) {
+        bench.measureDirectory(other, localPath(other));
+      }
+    }
+    return ExitCode.DONE;
+  }
+
+  private void print(MountBench.Result result) {
+    out()
+        .event(
+            Json.object(
+                "target", result.target(),
+                "workload", result.workload(),
+                "value", result.value(),
+                "unit", result.unit()),
+            String.format(
+                Locale.ROOT,
+                "%-12s %10.2f %-8s %s",
+                result.workload(),
+                result.value(),
+                result.unit(),
+                Printable.of(result.target())));
+  }
+
+  @Override
+  protected LeaseFsConfig clientConfig(LeaseFsConfig defaults) {
+    return defaults.withShortLived(false);
+  }
+}

@@ -1,0 +1,97 @@
+package io.leasefs.fuse.fs;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.fuse.kernel.Errno;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves {@code copy_file_range} by sharing chunks, if it copies the start of a file into an empty
+ * one. The kernel asks for at most 4 GiB at a time, so a call that continues the previous one
+ * clones the file again and keeps a longer prefix. For other calls the kernel copies the bytes.
+ */
+final class FileClones {
+  /** Shortening a clone copies one chunk, so a shorter part of a file is not worth sharing. */
+  private static final int MIN_PART_CHUNKS = 4;
+
+  /** Records that one file's content was a prefix of another's. */
+  record Prefix(FileId source, ContentStamp sourceStamp, ContentStamp targetStamp) {}
+
+  private final LeaseFs fs;
+  private final Lookups lookups;
+
+  FileClones(LeaseFs fs, Lookups lookups) {
+    this.fs = fs;
+    this.lookups = lookups;
+  }
+
+  /** Returns the number of bytes copied, or fails with EOPNOTSUPP. */
+  long copy(FileHandle source, long offset, FileHandle target, long targetOffset, long bytes) {
+    source.file.run(FileWrites::flush);
+    FileStatus from = lookups.status(source.file.inode);
+    boolean worthwhile =
+        offset + bytes >= from.lengthBytes() || bytes >= MIN_PART_CHUNKS * from.chunkBytes();
+    if (offset != targetOffset
+        || offset >= from.lengthBytes()
+        || from.lengthBytes() <= SmallFiles.MAX_FILE_BYTES
+        || !worthwhile) {
+      throw Errno.EOPNOTSUPP.exception();
+    }
+    AtomicLong copied = new AtomicLong(-1);
+    target.change(
+        writes -> {
+          writes.close();
+          FileStatus to = lookups.status(target.file.inode);
+          if (to.lengthBytes() == offset && (offset == 0 || continues(target, from, to))) {
+            copied.set(clonePrefix(writes, from, target, offset, offset + bytes));
+          }
+        });
+    if (copied.get() < 0) {
+      throw Errno.EOPNOTSUPP.exception();
+    }
+    return copied.get();
+  }
+
+  private static boolean continues(FileHandle target, FileStatus from, FileStatus to) {
+    Prefix now = prefix(from, to);
+    return now != null && now.equals(target.cloned);
+  }
+
+  /** Returns the number of bytes added, or -1 if the target is unchanged and cannot be a clone. */
+  private long clonePrefix(
+      FileWrites writes, FileStatus from, FileHandle target, long offset, long end)
+      throws IOException {
+    Inode inode = target.file.inode;
+    if (offset > 0) {
+      writes.resize(0, false);
+    }
+    long length;
+    try {
+      String address = FilePath.ofId(from.id()).text();
+      length = fs.clone(address, inode.address(), SnapshotApi.CloneMode.INTO_EMPTY).lengthBytes();
+    } catch (LeaseFsException refused) {
+      if (offset > 0 || refused.code().reaction() != ErrorCode.Reaction.TELL) {
+        throw refused;
+      }
+      return -1;
+    }
+    if (length > end) {
+      writes.resize(end, false);
+    }
+    target.cloned = prefix(from, lookups.status(inode));
+    return Math.max(0, Math.min(length, end) - offset);
+  }
+
+  private static @Nullable Prefix prefix(FileStatus from, FileStatus to) {
+    ContentStamp source = ContentStamp.of(from);
+    ContentStamp target = ContentStamp.of(to);
+    return source == null || target == null ? null : new Prefix(from.id(), source, target);
+  }
+}
