@@ -2,6 +2,7 @@ package io.leasefs.fuse.fs;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
