@@ -99,6 +99,16 @@ class TwoMounts(unittest.TestCase):
             self.assertEqual((self.b / "f").read_bytes(), b"newer")
             self.assertEqual(reader.read(), b"old")
 
+    def test_copy_in_pieces_is_independent_of_its_source(self):
+        piece = 17 << 20  # More than four chunks, so each piece is a clone.
+        content = os.urandom(piece + 5000)
+        (self.a / "source").write_bytes(content)
+        with open(self.a / "source", "r+b") as source, open(self.a / "copy", "wb") as copy:
+            counts = [os.copy_file_range(source.fileno(), copy.fileno(), piece) for _ in range(3)]
+            self.assertEqual(counts, [piece, 5000, 0])
+            os.pwrite(source.fileno(), b"changed", 0)
+        self.assertTrue((self.b / "copy").read_bytes() == content)
+
     def test_appends_are_atomic(self):
         def append(directory, letter):
             with open(directory / "log", "ab", buffering=0) as log:
