@@ -1,9 +1,13 @@
 package io.leasefs.s3.bench;
 
 import com.google.common.base.Throwables;
+import io.leasefs.client.BulkWriter;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Collections;
@@ -16,12 +20,15 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Measures one endpoint in a temporary bucket. */
 final class S3Bench {
   private static final int SMALL_BYTES = 4096;
   private static final int LARGE_OBJECTS = 3;
-  private static final int LISTED_PAGES = 50;
+  private static final int LISTED_PAGES = 200;
+  private static final int FILL_BATCH = 20_000;
 
   private interface Step {
     void run(int index) throws IOException;
@@ -29,6 +36,10 @@ final class S3Bench {
 
   private final BenchClient client;
   private final int threads;
+
+  /** The cluster behind the endpoint, if known. It fills and empties the bucket much faster. */
+  private final @Nullable LeaseFs cluster;
+
   private final String bucket =
       "/leasefs-bench-" + HexFormat.of().toHexDigits(new SecureRandom().nextInt());
   private final byte[] block = new byte[1 << 20];
@@ -37,7 +48,8 @@ final class S3Bench {
   private int objects;
 
   /** Creates the bucket. */
-  S3Bench(BenchClient client, int threads) throws IOException {
+  S3Bench(BenchClient client, int threads, @Nullable LeaseFs cluster) throws IOException {
+    this.cluster = cluster;
     this.client = client;
     this.threads = threads;
     new SplittableRandom(1).nextBytes(block);
@@ -71,9 +83,7 @@ final class S3Bench {
    * Fills the bucket to {@code keys} objects, and returns the median milliseconds of a full page.
    */
   double listing(int keys) throws IOException {
-    int first = objects;
-    objects = Math.max(objects, keys);
-    var _ = seconds(objects - first, threads, i -> client.put(path(first + i), block, 0));
+    fill(keys);
     SplittableRandom random = new SplittableRandom(1);
     double[] times = new double[2 * LISTED_PAGES];
     for (int i = 0; i < times.length; i++) {
@@ -85,7 +95,28 @@ final class S3Bench {
         * Arrays.stream(times, LISTED_PAGES, times.length).sorted().toArray()[LISTED_PAGES / 2];
   }
 
+  private void fill(int keys) throws IOException {
+    int first = objects;
+    objects = Math.max(objects, keys);
+    if (cluster == null) {
+      var _ = seconds(objects - first, threads, i -> client.put(path(first + i), block, 0));
+      return;
+    }
+    try (BulkWriter bulk = cluster.bulkWriter()) {
+      for (int from = first; from < objects; from += FILL_BATCH) {
+        IntStream.range(from, Math.min(objects, from + FILL_BATCH))
+            .mapToObj(i -> bulk.put(path(i), ByteBuffer.allocate(0), CreateOptions.DEFAULT))
+            .toList()
+            .forEach(LeaseFs::join);
+      }
+    }
+  }
+
   void deleteBucket() throws IOException {
+    if (cluster != null) {
+      cluster.delete(bucket, true, true);
+      return;
+    }
     var _ = seconds(objects, threads, i -> client.delete(path(i)));
     client.delete(bucket);
   }

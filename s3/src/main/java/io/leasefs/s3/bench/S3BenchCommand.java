@@ -4,6 +4,7 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.s3.AccessKey;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -84,7 +86,7 @@ public final class S3BenchCommand extends BaseCommand {
       try (S3Gateway gateway =
           S3Gateway.start(
               GatewayConfig.onLoopback(settings().clientConfig(), key).withSkipTrash())) {
-        measure(gateway.endpoint(), key, largeBytes);
+        measure(gateway.endpoint(), key, largeBytes, client());
       }
     }
     for (URI endpoint : endpoints.stream().map(S3BenchCommand::parse).toList()) {
@@ -97,7 +99,8 @@ public final class S3BenchCommand extends BaseCommand {
                           ErrorCode.INVALID_ARGUMENT,
                           "--endpoint needs a key",
                           "set LEASEFS_S3_ACCESS_KEY and LEASEFS_S3_SECRET_KEY")),
-          largeBytes);
+          largeBytes,
+          null);
     }
     return ExitCode.DONE;
   }
@@ -111,9 +114,9 @@ public final class S3BenchCommand extends BaseCommand {
     return URI.create(endpoint.replaceFirst("^(http:.*):80/?$|^(https:.*):443/?$", "$1$2"));
   }
 
-  private void measure(URI endpoint, AccessKey key, long largeBytes) {
+  private void measure(URI endpoint, AccessKey key, long largeBytes, @Nullable LeaseFs cluster) {
     try {
-      S3Bench bench = new S3Bench(new BenchClient(endpoint, key), threads);
+      S3Bench bench = new S3Bench(new BenchClient(endpoint, key), threads, cluster);
       if (listKeys.isEmpty()) {
         report(endpoint, "4 KiB", bench.small(objects), 1, "objects/s");
         report(
