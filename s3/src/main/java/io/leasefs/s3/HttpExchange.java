@@ -1,12 +1,12 @@
 package io.leasefs.s3;
 
-import com.google.common.io.ByteStreams;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -22,7 +22,7 @@ import org.eclipse.jetty.server.Response;
 /** Converts between Jetty's request and response and the gateway's. Calls block. */
 final class HttpExchange {
   static final int BUFFER_BYTES = 256 << 10;
-  private static final long MAX_DISCARDED_BYTES = 16 << 20;
+  private static final Duration DISCARD_TIME = Duration.ofSeconds(2);
 
   private final Request request;
   private final Response response;
@@ -72,7 +72,7 @@ final class HttpExchange {
     response.setStatus(answer.status());
     answer.headers().forEach(response.getHeaders()::put);
     response.getHeaders().put("x-amz-request-id", id);
-    if (answer.status() != 204) {
+    if (answer.status() != 204 && answer.status() != 304) {
       response.getHeaders().put(HttpHeader.CONTENT_LENGTH, answer.length());
     }
     boolean unread = answer.status() >= 400 && hasUnreadBody();
@@ -111,15 +111,28 @@ final class HttpExchange {
         || Request.getContentBytesRead(request) < request.getLength();
   }
 
-  /** Closing a socket with unread input resets it, and the client would then miss the error. */
+  /**
+   * Closing a socket with unread input resets it, and the client would then miss the error. The
+   * wait is short because the client may not be authenticated.
+   */
   private void discardBody() {
-    if (Request.getContentBytesRead(request) > 0
-        || !request.getHeaders().contains(HttpHeader.EXPECT)) {
-      try {
-        ByteStreams.exhaust(ByteStreams.limit(body, MAX_DISCARDED_BYTES));
-      } catch (IOException closed) {
-        // The client has stopped sending.
+    if (Request.getContentBytesRead(request) == 0
+        && request.getHeaders().contains(HttpHeader.EXPECT)) {
+      return;
+    }
+    request
+        .getConnectionMetaData()
+        .getConnection()
+        .getEndPoint()
+        .setIdleTimeout(DISCARD_TIME.toMillis());
+    long start = System.nanoTime();
+    byte[] scratch = new byte[16 << 10];
+    try {
+      for (int count = 0; count >= 0 && System.nanoTime() - start < DISCARD_TIME.toNanos(); ) {
+        count = body.read(scratch);
       }
+    } catch (IOException closed) {
+      // The client has stopped sending.
     }
   }
 }

@@ -9,6 +9,7 @@ import static io.leasefs.s3.TestGateways.newBucket;
 import static io.leasefs.s3.TestGateways.other;
 import static io.leasefs.s3.TestGateways.put;
 import static io.leasefs.s3.TestGateways.s3;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.model.Quota;
@@ -141,6 +142,13 @@ class ObjectsTest {
                 .destinationBucket(bucket)
                 .destinationKey("key"));
     assertThat(get(bucket, "key")).isEqualTo(bytes(10, 1));
+  }
+
+  @Test
+  void theHostCanNameTheBucket() throws IOException {
+    assertThat(RawRequest.put("/a/b").header("host", bucket + ".s3.test").send("text"))
+        .startsWith("HTTP/1.1 200");
+    assertThat(get(bucket, "a/b")).asString(UTF_8).isEqualTo("text");
   }
 
   @Test

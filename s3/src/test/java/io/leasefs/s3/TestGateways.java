@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.api.ThrowableAssert;
@@ -51,7 +54,18 @@ final class TestGateways implements BeforeAllCallback {
             MiniConfig.inNewFolder("leasefs-s3-", false, 3, List.of("--lease-ttl", "3s"), List.of())
                 .withJvmFlags("-XX:TieredStopAtLevel=1"));
     fs = cluster.connect();
-    gateway = S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), KEY));
+    ServerAddress free = new ServerAddress("127.0.0.1", 0);
+    gateway =
+        S3Gateway.start(
+            new GatewayConfig(
+                cluster.clientConfig(),
+                List.of(KEY),
+                free,
+                free,
+                Optional.empty(),
+                "s3.test",
+                Duration.ofDays(1),
+                false));
     S3Gateway second = S3Gateway.start(GatewayConfig.onLoopback(cluster.clientConfig(), KEY));
     s3 = client(gateway, KEY).build();
     other = client(second, KEY).build();
