@@ -136,6 +136,24 @@ public final class LeaseAbstractFileSystem extends DelegateToFileSystem {
   }
 
   @Override
+  public Path createSnapshot(Path path, @Nullable String name) throws IOException {
+    checkPath(path);
+    return files.createSnapshot(path, name);
+  }
+
+  @Override
+  public void renameSnapshot(Path path, String from, String to) throws IOException {
+    checkPath(path);
+    files.renameSnapshot(path, from, to);
+  }
+
+  @Override
+  public void deleteSnapshot(Path path, String name) throws IOException {
+    checkPath(path);
+    files.deleteSnapshot(path, name);
+  }
+
+  @Override
   public void msync() {
     files.msync();
   }

@@ -17,6 +17,9 @@ import io.leasefs.common.model.Xattrs;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.URI;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -76,9 +79,14 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
           CommonPathCapabilities.FS_MULTIPART_UPLOADER,
           CommonPathCapabilities.FS_PATHHANDLES,
           CommonPathCapabilities.FS_PERMISSIONS,
+          CommonPathCapabilities.FS_SNAPSHOTS,
           CommonPathCapabilities.FS_TRUNCATE,
           CommonPathCapabilities.FS_XATTRS,
           CommonPathCapabilities.LEASE_RECOVERABLE);
+
+  /** The default name of a snapshot, as in HDFS. */
+  private static final DateTimeFormatter SNAPSHOT_NAME =
+      DateTimeFormatter.ofPattern("'s'yyyyMMdd-HHmmss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   private final boolean sharesClient;
   private final Umask umask = new Umask();
@@ -526,7 +534,7 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
       if (Failures.isMissing(failure)) {
         return false;
       }
-      throw failure.code() == ErrorCode.NOT_EMPTY
+      throw failure.code() == ErrorCode.NOT_EMPTY && !recursive
           ? new PathIsNotEmptyDirectoryException(name)
           : Failures.of(failure);
     }
@@ -641,6 +649,31 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
       access(path, FsAction.READ);
     }
     return all;
+  }
+
+  // Snapshots
+
+  /** Any directory can have snapshots; there is no {@code allowSnapshot}. */
+  @Override
+  public Path createSnapshot(Path path, @Nullable String name) throws IOException {
+    String chosen = name == null || name.isEmpty() ? SNAPSHOT_NAME.format(Instant.now()) : name;
+    return convert(
+            onEntry(absolute(path), directory -> write().snapshots().create(directory, chosen)))
+        .getPath();
+  }
+
+  @Override
+  public void renameSnapshot(Path path, String from, String to) throws IOException {
+    onNewEntry(absolute(path), directory -> write().snapshots().rename(directory, from, to));
+  }
+
+  @Override
+  public void deleteSnapshot(Path path, String name) throws IOException {
+    try {
+      write().snapshots().delete(absolute(path), name);
+    } catch (LeaseFsException failure) {
+      throw Failures.of(failure);
+    }
   }
 
   // The cluster

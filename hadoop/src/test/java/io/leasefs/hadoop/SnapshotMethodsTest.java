@@ -1,0 +1,66 @@
+package io.leasefs.hadoop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import org.apache.hadoop.fs.CommonPathCapabilities;
+import org.apache.hadoop.fs.FSDataInputStream;
+import org.apache.hadoop.fs.FSDataOutputStream;
+import org.apache.hadoop.fs.FileAlreadyExistsException;
+import org.apache.hadoop.fs.FileContext;
+import org.apache.hadoop.fs.FileStatus;
+import org.apache.hadoop.fs.FileSystem;
+import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.security.AccessControlException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Hadoop's snapshot methods. */
+@Tag("slow")
+@ExtendWith(SharedCluster.class)
+class SnapshotMethodsTest {
+  private final Path directory = new Path("/snapshots");
+
+  @Test
+  void snapshotHoldsTheFlushedBytesOfAnOpenFile() throws IOException {
+    FileSystem files = SharedCluster.fileSystem();
+    assertThat(files.hasPathCapability(directory, CommonPathCapabilities.FS_SNAPSHOTS)).isTrue();
+    Path snapshot;
+    try (FSDataOutputStream out = files.create(new Path(directory, "file"))) {
+      out.write(1);
+      out.hflush();
+      snapshot = files.createSnapshot(directory, "first");
+      out.write(2);
+    }
+    assertThat(snapshot).isEqualTo(files.makeQualified(new Path(directory, ".snapshot/first")));
+    try (FSDataInputStream in = files.open(new Path(snapshot, "file"))) {
+      assertThat(in.readAllBytes()).containsExactly(1);
+    }
+    assertThat(files.listStatus(directory)).extracting(FileStatus::getLen).containsExactly(2L);
+    assertThatThrownBy(() -> files.createSnapshot(directory, "first"))
+        .isInstanceOf(FileAlreadyExistsException.class);
+    assertThatThrownBy(() -> files.delete(new Path(snapshot, "file"), false))
+        .isInstanceOf(AccessControlException.class);
+    assertThatThrownBy(() -> files.delete(directory, true)).hasMessageContaining("snapshot");
+
+    files.renameSnapshot(directory, "first", "second");
+    assertThatThrownBy(() -> files.deleteSnapshot(directory, "first"))
+        .isInstanceOf(FileNotFoundException.class);
+    files.deleteSnapshot(directory, "second");
+    assertThat(files.delete(directory, true)).isTrue();
+  }
+
+  @Test
+  void fileContextChoosesANameAsHdfsDoes() throws IOException {
+    FileContext context = SharedCluster.fileContext();
+    context.mkdir(directory, null, true);
+    String name = context.createSnapshot(directory).getName();
+    assertThat(name).matches("s\\d{8}-\\d{6}\\.\\d{3}");
+    context.renameSnapshot(directory, name, "named");
+    context.deleteSnapshot(directory, "named");
+    assertThat(context.delete(directory, true)).isTrue();
+  }
+}
