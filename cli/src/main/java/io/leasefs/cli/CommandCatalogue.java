@@ -52,6 +52,7 @@ public final class CommandCatalogue {
             "namespace.Ln",
             "namespace.Rm",
             "namespace.Restore",
+            "namespace.Snapshot",
             "namespace.Mkdir",
             "namespace.Rmdir",
             "namespace.Touch",

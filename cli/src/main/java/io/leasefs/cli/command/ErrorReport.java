@@ -93,6 +93,8 @@ public final class ErrorReport {
           "an open chunk is charged in full, so a file that was created with a smaller --chunk-size may fit; otherwise "
               + usualHint(error.code());
       case IS_A_SYMLINK -> "commands do not follow links; 'leasefs ls' shows this one's target";
+      case READ_ONLY_SNAPSHOT ->
+          "make a writable copy with 'leasefs cp -r --reflink', or delete a whole snapshot with 'leasefs snapshot rm'";
       default -> usual;
     };
   }

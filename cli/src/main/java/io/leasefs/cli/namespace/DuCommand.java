@@ -3,15 +3,20 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,11 +33,23 @@ import picocli.CommandLine.Parameters;
         BYTES is the length of the files; STORED includes their replicas. Without -s, -d or -a,
         each entry of a directory is shown, as by 'hdfs dfs -du'.
 
+        Data that files share through 'cp --reflink' is stored once, and counts once in STORED.
+        What only snapshots still hold is not in the table, but in a note below it.
+
         Examples:
           leasefs du -h /
           leasefs du -s -h /
         """)
 final class DuCommand extends WalkingCommand {
+  /** The snapshots in and below a directory. */
+  private record Held(long count, long storedBytes) {
+    Held plus(Held other) {
+      return new Held(count + other.count, storedBytes + other.storedBytes);
+    }
+  }
+
+  private final Map<FilePath, Held> held = new HashMap<>();
+
   @Option(
       names = {"-s", "--summarize"},
       description = "Only the total of each path.")
@@ -89,14 +106,54 @@ final class DuCommand extends WalkingCommand {
         each(
             glob.expand(this, paths),
             path -> {
-              show(listing, client().stat(path.text()));
+              FileStatus top = client().stat(path.text());
+              findSnapshots(top);
+              show(listing, top);
               shown.add(path);
             });
     if (total) {
       addTotal(listing, shown);
     }
     listing.finish();
+    out().flush();
+    shown.stream().distinct().forEach(this::noteSnapshots);
     return exit;
+  }
+
+  private void findSnapshots(FileStatus top) {
+    if (!top.folder() || acceptsStaleLookups()) {
+      return; // Only the leader lists snapshots.
+    }
+    Map<FilePath, Held> below = new HashMap<>();
+    try {
+      for (SnapshotStatus snapshot : client().snapshots().listBelow(top.path().text())) {
+        Held one = new Held(1, snapshot.storedBytes());
+        FilePath at = snapshot.directory();
+        for (; !at.equals(top.path()) && !at.isRoot(); at = at.parent()) {
+          below.merge(at, one, Held::plus);
+        }
+        below.merge(top.path(), one, Held::plus);
+      }
+    } catch (LeaseFsException e) {
+      // An older master has no snapshots, and the walk reports a directory that it cannot list.
+      if (e.code() != ErrorCode.INVALID_ARGUMENT && e.code() != ErrorCode.PERMISSION) {
+        throw e;
+      }
+    }
+    held.putAll(below);
+  }
+
+  private void noteSnapshots(FilePath path) {
+    Held snapshots = held.get(path);
+    if (snapshots != null) {
+      note(
+          "%s: %s %s more; see 'leasefs snapshot ls -R %s'"
+              .formatted(
+                  path,
+                  Quantities.count(snapshots.count(), "snapshot stores", "snapshots store"),
+                  Quantities.human(snapshots.storedBytes()),
+                  Printable.shellWord(path.text())));
+    }
   }
 
   private void show(Listing listing, FileStatus top) {
@@ -148,16 +205,24 @@ final class DuCommand extends WalkingCommand {
     if (usage.lengthIncomplete()) {
       warnOfIncompleteLength(path);
     }
+    Map<String, Object> object =
+        new LinkedHashMap<>(
+            Json.object(
+                "path", path.text(),
+                "lengthBytes", usage.lengthBytes(),
+                "lengthIncomplete", usage.lengthIncomplete(),
+                "storedBytes", usage.storedBytes(),
+                "files", usage.files(),
+                "folders", usage.folders(),
+                "chunks", usage.chunks()));
+    Held snapshots = held.get(path);
+    if (snapshots != null) {
+      object.put("snapshots", snapshots.count());
+      object.put("snapshotStoredBytes", snapshots.storedBytes());
+    }
     listing.add(
         path.text(),
-        Json.object(
-            "path", path.text(),
-            "lengthBytes", usage.lengthBytes(),
-            "lengthIncomplete", usage.lengthIncomplete(),
-            "storedBytes", usage.storedBytes(),
-            "files", usage.files(),
-            "folders", usage.folders(),
-            "chunks", usage.chunks()),
+        object,
         size(usage.lengthBytes()),
         size(usage.storedBytes()),
         Long.toString(usage.files()),

@@ -9,6 +9,7 @@ import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -54,6 +55,7 @@ final class ClusterTree implements FileTree<FilePath> {
   private final AttributeFailures attributeFailures;
   private @Nullable BulkWriter bulk;
   private long token;
+  private Reflink reflink = Reflink.NEVER;
 
   /** {@code settings} turns the options of a source into those of its copy. */
   ClusterTree(
@@ -81,6 +83,10 @@ final class ClusterTree implements FileTree<FilePath> {
   /** Makes atomic writes carry a fencing token, which batched ones cannot. */
   void setToken(long fencingToken) {
     token = fencingToken;
+  }
+
+  void setReflink(Reflink when) {
+    reflink = when;
   }
 
   static TreeEntry<FilePath> entry(FileStatus status) {
@@ -168,7 +174,23 @@ final class ClusterTree implements FileTree<FilePath> {
       client.delete(path.text());
     }
     FileStatus _ = client.createSymlink(path.text(), source.linkTarget());
-    Optional<Long> modifiedMillis = time.apply(source.modifiedMillis());
+    setTime(path, time.apply(source.modifiedMillis()));
+  }
+
+  @Override
+  public Optional<Long> share(FilePath path, TreeEntry<?> source) {
+    if (!(source.path() instanceof FilePath from)) {
+      return Optional.empty();
+    }
+    CloneMode mode = writeMode == WriteMode.REPLACE ? CloneMode.REPLACE : CloneMode.CREATE;
+    Optional<FileStatus> clone = reflink.tryClone(client, from, path, mode);
+    if (clone.isPresent()) {
+      setTime(path, time.apply(source.modifiedMillis()));
+    }
+    return clone.map(FileStatus::lengthBytes);
+  }
+
+  private void setTime(FilePath path, Optional<Long> modifiedMillis) {
     if (modifiedMillis.isPresent()) {
       FileStatus _ =
           client.setAttributes(
@@ -270,12 +292,7 @@ final class ClusterTree implements FileTree<FilePath> {
     try (FileWriter writer = client.create(path.text(), settings.apply(options))) {
       length = Contents.copy(in, writer, progress);
     }
-    if (modifiedMillis.isPresent()) {
-      FileStatus _ =
-          client.setAttributes(
-              path.text(),
-              new MasterApi.Attributes(Optional.empty(), Optional.empty(), modifiedMillis));
-    }
+    setTime(path, modifiedMillis);
     return length;
   }
 

@@ -5,6 +5,8 @@ import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.command.TargetOptions;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Json;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -19,15 +21,20 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     description = "Copy files and directories within the cluster.",
+    preprocessor = Reflink.Bare.class,
     footer =
         """
 
         With -r, symbolic links are copied as links.
 
+        With --reflink, a copy shares its source's chunks until either is overwritten. A new
+        directory is then one instant of its source, unless -p, --include or --exclude is given.
+
         Examples:
           echo hello | leasefs put -f -p - /docs/hello.txt
           leasefs cp /docs/hello.txt /docs/copy.txt
           leasefs cp -r /docs /docs-old
+          leasefs cp -r --reflink /docs /docs-draft
         """)
 final class CpCommand extends TransferCommand {
   @Option(
@@ -54,6 +61,14 @@ final class CpCommand extends TransferCommand {
       names = {"-a", "--archive"},
       description = "The same as -r -p.")
   private boolean archive;
+
+  @Option(
+      names = "--reflink",
+      paramLabel = "WHEN",
+      arity = "0..1",
+      description =
+          "Share data instead of copying it: ${COMPLETION-CANDIDATES}. Without a value: always.")
+  private Reflink reflink = Reflink.NEVER;
 
   @Mixin private TargetOptions targets = new TargetOptions();
   @Mixin private GlobOption glob = new GlobOption();
@@ -108,13 +123,15 @@ final class CpCommand extends TransferCommand {
             options -> options.withParents(source.isDirectory()),
             millis -> preserve || archive ? Optional.of(millis) : Optional.empty(),
             this::attributesNotSet);
-    if (source.isDirectory()) {
+    cluster.setReflink(reflink);
+    if (source.isDirectory() && cloneWhole(source.path(), target)) {
+      if (out().isJson()) {
+        MasterApi.Usage usage = client().usage(target.text());
+        printTree(target, usage.files(), usage.lengthBytes());
+      }
+    } else if (source.isDirectory()) {
       CopyReport report = copyTree(cluster, source, cluster, target);
-      out()
-          .answer(
-              Json.object(
-                  "path", target.text(), "files", report.files(), "lengthBytes", report.bytes()),
-              "");
+      printTree(target, report.files(), report.bytes());
       report.throwIfIncomplete();
     } else if (!keepExisting || !client().exists(target.text())) {
       long _ = copyFile(cluster, source, cluster, target);
@@ -122,6 +139,21 @@ final class CpCommand extends TransferCommand {
         out().answer(FileRows.json(client().stat(target.text())), "");
       }
     }
+  }
+
+  /** Clones a tree in one operation, if the result needs no choice or change for single files. */
+  private boolean cloneWhole(FilePath source, FilePath target) {
+    return reflink != Reflink.NEVER
+        && !preserve
+        && !archive
+        && copying.filter().coversEverything()
+        && !client().exists(target.text())
+        && client().exists(target.parent().text())
+        && reflink.tryClone(client(), source, target, CloneMode.CREATE).isPresent();
+  }
+
+  private void printTree(FilePath target, long files, long bytes) {
+    out().answer(Json.object("path", target.text(), "files", files, "lengthBytes", bytes), "");
   }
 
   @Override

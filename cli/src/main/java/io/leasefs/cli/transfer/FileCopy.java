@@ -2,6 +2,7 @@ package io.leasefs.cli.transfer;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
@@ -17,6 +18,11 @@ record FileCopy<S, T>(FileTree<S> from, FileTree<T> to, Throttle throttle, LongC
     if (source.isLink()) {
       to.link(target, source);
       return CompletableFuture.completedFuture(0L);
+    }
+    Optional<Long> shared = to.share(target, source);
+    if (shared.isPresent()) {
+      progress.accept(shared.get());
+      return CompletableFuture.completedFuture(shared.get());
     }
     AtomicLong counted = new AtomicLong();
     LongConsumer counter = progress.andThen(counted::addAndGet);

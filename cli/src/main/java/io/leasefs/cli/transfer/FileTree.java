@@ -35,6 +35,11 @@ interface FileTree<P> {
   CompletableFuture<Long> write(P path, TreeEntry<?> source, InputStream in, LongConsumer progress)
       throws IOException;
 
+  /** Creates a file that shares the data of {@code source} and returns its length, if it can. */
+  default Optional<Long> share(P path, TreeEntry<?> source) {
+    return Optional.empty();
+  }
+
   /** Creates a symbolic link with the target and time of {@code source}. */
   void link(P path, TreeEntry<?> source) throws IOException;
 

@@ -40,7 +40,7 @@ class HelpExamplesTest {
   /** These start or signal whole processes. They are parsed here and run by their own tests. */
   private static final Pattern PARSED_ONLY =
       Pattern.compile(
-          "(mini|master|chunkserver|demo|torture|bench|simulate)( .*)?|fault (kill|freeze) .*--yes"
+          "(mini|master|chunkserver|mount|s3|demo|torture|bench|simulate)( .*)?|fault (kill|freeze) .*--yes"
               + "|masters (add|rm) .*");
 
   private static final String PRELUDE =

@@ -1,0 +1,288 @@
+package io.leasefs.cli.namespace;
+
+import io.leasefs.cli.command.BaseCommand;
+import io.leasefs.cli.command.CommandGroup;
+import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Listing;
+import io.leasefs.cli.output.Printable;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.Snapshots;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.Difference;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code leasefs snapshot create|ls|diff|restore|rename|rm}. */
+@Command(
+    description = "Take, compare and restore snapshots of directories.",
+    subcommands = {
+      SnapshotCommand.Create.class,
+      SnapshotCommand.Ls.class,
+      SnapshotCommand.Diff.class,
+      SnapshotCommand.Restore.class,
+      SnapshotCommand.Rename.class,
+      SnapshotCommand.Rm.class
+    },
+    footer =
+        """
+
+        A snapshot is a read-only image of a directory at one instant. It copies no data.
+        Every command can read it at DIR/.snapshot/NAME.
+
+        Examples:
+          echo hello | leasefs put -p - /docs/hello.txt
+          leasefs snapshot create /docs monday
+          leasefs cat /docs/.snapshot/monday/hello.txt
+          leasefs snapshot rm /docs monday
+        """)
+final class SnapshotCommand extends CommandGroup {
+  /** A subcommand on one snapshot. */
+  abstract static class OnSnapshot extends BaseCommand {
+    @Parameters(index = "0", paramLabel = "DIR", description = "The directory.")
+    String directory = "";
+
+    @Parameters(index = "1", paramLabel = "NAME", description = "The name of the snapshot.")
+    String name = "";
+
+    @Override
+    protected boolean isClusterPath(String label, int index, int count) {
+      return label.equals("DIR");
+    }
+
+    final FilePath snapshotPath() {
+      return SnapshotApi.path(FilePath.parse(directory), name);
+    }
+
+    /** Prints the path of a snapshot's root. */
+    final int print(FileStatus root) {
+      out().answer(json(root.path(), root.createdMillis()), Printable.of(root.path().text()));
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "create",
+      description = "Take a snapshot and print its path.",
+      footer =
+          """
+
+          It holds every write that was acknowledged before. Writers pause briefly.
+
+          Examples:
+            leasefs mkdir -p /docs
+            leasefs snapshot create /docs monday
+            leasefs snapshot rm /docs monday
+          """)
+  static final class Create extends OnSnapshot {
+    @Override
+    protected int run() {
+      return print(client().snapshots().create(directory, name));
+    }
+  }
+
+  @Command(
+      name = "ls",
+      description = "List the snapshots of a directory, oldest first.",
+      footer =
+          """
+
+          BYTES is the length of a snapshot's files. STORED is the size of the replicas that only
+          snapshots still need; a chunk that several share counts for the newest.
+
+          Examples:
+            leasefs snapshot ls /
+            leasefs snapshot ls -R -h /
+          """)
+  static final class Ls extends BaseCommand {
+    @Option(
+        names = {"-R", "--recursive"},
+        description = "Include the snapshots of subdirectories.")
+    private boolean recursive;
+
+    @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
+    private boolean human;
+
+    @Parameters(paramLabel = "DIR", arity = "0..1", description = "Default: /")
+    private String directory = "/";
+
+    @Override
+    protected boolean isClusterPath(String label, int index, int count) {
+      return label.equals("DIR");
+    }
+
+    @Override
+    protected int run() {
+      Snapshots snapshots = client().snapshots();
+      List<SnapshotStatus> found =
+          recursive ? snapshots.listBelow(directory) : snapshots.list(directory);
+      Listing listing = out().listing("CREATED", ">FILES", ">BYTES", ">STORED", "PATH");
+      found.stream()
+          .sorted(Comparator.comparingLong(SnapshotStatus::createdMillis))
+          .forEach(snapshot -> add(listing, snapshot));
+      listing.finish();
+      return ExitCode.DONE;
+    }
+
+    private void add(Listing listing, SnapshotStatus snapshot) {
+      Map<String, Object> object =
+          new LinkedHashMap<>(json(snapshot.path(), snapshot.createdMillis()));
+      object.put("files", snapshot.files());
+      object.put("directories", snapshot.directories());
+      object.put("lengthBytes", snapshot.lengthBytes());
+      object.put("storedBytes", snapshot.storedBytes());
+      listing.add(
+          snapshot.path().text(),
+          object,
+          Quantities.minute(snapshot.createdMillis()),
+          Long.toString(snapshot.files()),
+          size(snapshot.lengthBytes()),
+          size(snapshot.storedBytes()),
+          snapshot.path().text());
+    }
+
+    private String size(long bytes) {
+      return human ? Quantities.human(bytes) : Long.toString(bytes);
+    }
+  }
+
+  @Command(
+      name = "diff",
+      description = "List what has changed since a snapshot.",
+      footer =
+          """
+
+          Each line begins with + (created), - (deleted) or M (modified). A created or deleted
+          directory is one line. A rename is a deletion and a creation.
+
+          Examples:
+            leasefs mkdir -p /docs && leasefs snapshot create /docs monday
+            leasefs touch /docs/new.txt
+            leasefs snapshot diff /docs monday
+            leasefs snapshot rm /docs monday
+          """)
+  static final class Diff extends OnSnapshot {
+    @Parameters(
+        index = "2",
+        arity = "0..1",
+        paramLabel = "LATER",
+        description = "Another snapshot. Default: the directory as it is now.")
+    private @Nullable String later;
+
+    @Override
+    protected int run() {
+      Snapshots snapshots = client().snapshots();
+      Listing listing = out().listing("", "").withoutHeader();
+      try (Stream<Difference> differences =
+          later == null
+              ? snapshots.diff(directory, name)
+              : snapshots.diff(directory, name, later)) {
+        differences.forEachOrdered(difference -> add(listing, difference));
+      }
+      listing.finish();
+      return ExitCode.DONE;
+    }
+
+    private static void add(Listing listing, Difference difference) {
+      String path = difference.path().isEmpty() ? "." : difference.path();
+      listing.add(
+          path,
+          Json.object(
+              "change", difference.kind().name().toLowerCase(Locale.ROOT),
+              "path", path,
+              "folder", difference.directory()),
+          switch (difference.kind()) {
+            case CREATED -> "+";
+            case DELETED -> "-";
+            case MODIFIED -> "M";
+          },
+          difference.directory() ? path + "/" : path);
+    }
+  }
+
+  @Command(
+      name = "restore",
+      description = "Replace the contents of a directory with those of a snapshot.",
+      footer =
+          """
+
+          This is one atomic step, and the snapshot remains. The former contents go to the trash
+          as DIR/.before-restore. To recover single files, copy them from DIR/.snapshot/NAME.
+
+          Examples:
+            leasefs touch -p /docs/a && leasefs snapshot create /docs monday
+            leasefs rm /docs/a
+            leasefs snapshot restore /docs monday
+            leasefs snapshot rm /docs monday
+          """)
+  static final class Restore extends OnSnapshot {
+    @Override
+    protected int run() {
+      FileStatus restored = client().snapshots().restore(directory, name);
+      out()
+          .answer(
+              Json.object("restored", restored.path().text(), "snapshot", snapshotPath().text()),
+              "");
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "rename",
+      description = "Rename a snapshot and print its new path.",
+      footer =
+          """
+
+          Examples:
+            leasefs mkdir -p /docs && leasefs snapshot create /docs monday
+            leasefs snapshot rename /docs monday release
+            leasefs snapshot rm /docs release
+          """)
+  static final class Rename extends OnSnapshot {
+    @Parameters(index = "2", paramLabel = "NEW", description = "Its new name.")
+    private String newName = "";
+
+    @Override
+    protected int run() {
+      return print(client().snapshots().rename(directory, name, newName));
+    }
+  }
+
+  @Command(
+      name = "rm",
+      description = "Delete a snapshot permanently.",
+      footer =
+          """
+
+          Examples:
+            leasefs mkdir -p /docs && leasefs snapshot create /docs monday
+            leasefs snapshot rm /docs monday
+          """)
+  static final class Rm extends OnSnapshot {
+    @Override
+    protected int run() {
+      client().snapshots().delete(directory, name);
+      out().answer(Json.object("removed", snapshotPath().text()), "");
+      return ExitCode.DONE;
+    }
+  }
+
+  private static Map<String, Object> json(FilePath root, long createdMillis) {
+    return Json.object(
+        "path", root.text(),
+        "directory", root.parent().parent().text(),
+        "name", root.name(),
+        "created", Quantities.instant(createdMillis));
+  }
+}

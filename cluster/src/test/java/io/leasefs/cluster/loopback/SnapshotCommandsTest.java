@@ -1,0 +1,144 @@
+package io.leasefs.cluster.loopback;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonObject;
+import io.leasefs.cli.command.Waiting;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.ChunkHandle;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** {@code snapshot}, {@code cp --reflink} and what {@code du} says about them. */
+class SnapshotCommandsTest {
+  private static InProcessCluster cluster;
+  private static LeaseFs client;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = InProcessCluster.start(3);
+    client = cluster.client();
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  private static CommandLineRun run(String line) {
+    return cluster.shell().run(line.split(" ", -1));
+  }
+
+  private static CommandLineRun ok(String line) {
+    return run(line).mustBe(0);
+  }
+
+  private static JsonObject object(String line) {
+    return ok(line + " -o jsonl").json().getFirst().getAsJsonObject();
+  }
+
+  private static void put(String path, String content) {
+    cluster.shell().pipe(content.getBytes(UTF_8), "put", "-f", "-p", "-", path).mustBe(0);
+  }
+
+  private static ChunkHandle chunk(String path) {
+    return client.layout(path).chunks().getFirst().handle();
+  }
+
+  @Test
+  void snapshotIsTakenComparedRestoredAndRemoved() {
+    put("/d/edited", "old");
+    put("/d/gone/a", "a");
+    assertThat(ok("snapshot create leasefs:///d/ z").out()).isEqualTo("/d/.snapshot/z\n");
+    put("/d/edited", "newer");
+    put("/d/new", "n");
+    ok("rm -r -f /d/gone");
+    assertThat(ok("snapshot diff /d z").outLines())
+        .containsExactly("M  edited", "-  gone/", "+  new");
+    assertThat(object("snapshot create /d a").keySet())
+        .containsExactly("path", "directory", "name", "created");
+    assertThat(ok("snapshot diff /d a").out()).isEmpty();
+    assertThat(object("snapshot diff /d z a").toString())
+        .isEqualTo("{\"change\":\"modified\",\"path\":\"edited\",\"folder\":false}");
+    assertThat(ok("snapshot ls /d -o name").outLines())
+        .containsExactly("/d/.snapshot/z", "/d/.snapshot/a");
+    assertThat(object("snapshot ls /d").get("lengthBytes").getAsLong()).isEqualTo(4);
+
+    ok("snapshot restore /d z");
+    assertThat(ok("cat /d/edited /d/gone/a").out()).isEqualTo("olda");
+    ok("restore /d/.before-restore");
+    assertThat(ok("cat /d/.before-restore/new").out()).isEqualTo("n");
+    ok("snapshot rename /d a b");
+    ok("snapshot rm /d b");
+    ok("snapshot rm /d z");
+    assertThat(ok("snapshot ls /d --json").out()).isEqualTo("[]\n");
+  }
+
+  @Test
+  void badInputGetsOneLineAndItsExitCode() {
+    put("/bad/file", "f");
+    ok("snapshot create /bad s");
+    run("snapshot create /bad s").mustFail(4, "/bad/.snapshot/s");
+    run("snapshot create /bad a/b").mustFail(2, "not a valid snapshot name");
+    run("snapshot create /bad ..").mustBe(2);
+    run("snapshot create /bad/file s").mustFail(4, "/bad/file");
+    run("snapshot create /missing s").mustFail(3, "/missing");
+    run("snapshot create /bad").mustFail(2, "NAME is missing");
+    for (String line :
+        new String[] {"rm /bad t", "restore /bad t", "diff /bad t", "diff /bad s t"}) {
+      run("snapshot " + line).mustFail(3, "no such snapshot");
+    }
+    assertThat(run("rm /bad/.snapshot/s/file").mustFail(5, "read-only").err())
+        .contains("snapshot rm");
+    run("rm -r -f /bad").mustFail(4, "snapshot");
+  }
+
+  @Test
+  void duSaysWhatOnlySnapshotsHold() {
+    put("/usage/d/file", "12345");
+    assertThat(ok("du -s /usage").err()).isEmpty();
+    ok("snapshot create /usage/d s");
+    assertThat(object("du -s /usage").get("snapshotStoredBytes").getAsLong()).isZero();
+    ok("rm --skip-trash /usage/d/file");
+    // The chunk counts for the snapshot once the deleted file has been purged.
+    new Waiting("the purge", TimeUnit.SECONDS.toNanos(30))
+        .until(() -> object("du /usage").get("snapshotStoredBytes").getAsLong() == 15);
+    assertThat(ok("du -s /usage").err()).contains("/usage: 1 snapshot stores 15");
+    assertThat(object("du -s /usage").get("storedBytes").getAsLong()).isZero();
+  }
+
+  @Test
+  void reflinkSharesChunksUntilACopyIsOverwritten() {
+    put("/from/d/file", "shared");
+    ok("cp --reflink /from/d/file /file");
+    assertThat(object("cp -r --reflink /from /tree").get("files").getAsLong()).isEqualTo(1);
+    ok("cp --reflink=never /from/d/file /plain");
+    assertThat(chunk("/from/d/file"))
+        .isEqualTo(chunk("/file"))
+        .isEqualTo(chunk("/tree/d/file"))
+        .isNotEqualTo(chunk("/plain"));
+    run("cp --reflink /from/d/file /plain").mustFail(4, "/plain");
+    ok("cp --reflink=auto -f /from/d/file /plain");
+    assertThat(chunk("/plain")).isEqualTo(chunk("/file"));
+    run("cp --reflink /from /other").mustFail(4, "is a directory");
+
+    cluster.shell().pipe("S".getBytes(UTF_8), "write", "--offset", "0", "-", "/file").mustBe(0);
+    assertThat(ok("cat /file /from/d/file").out()).isEqualTo("Sharedshared");
+  }
+
+  @Test
+  void reflinkMergesFiltersAndKeepsTimes() {
+    put("/source/a.txt", "a");
+    put("/source/b.log", "b");
+    put("/merged/own", "o");
+    ok("cp -a -T --reflink --exclude *.log /source /merged");
+    assertThat(ok("ls -1 /merged").outLines()).containsExactly("/merged/a.txt", "/merged/own");
+    assertThat(chunk("/merged/a.txt")).isEqualTo(chunk("/source/a.txt"));
+    assertThat(client.stat("/merged/a.txt").modifiedMillis())
+        .isEqualTo(client.stat("/source/a.txt").modifiedMillis());
+  }
+}
