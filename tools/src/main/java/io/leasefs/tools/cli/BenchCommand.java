@@ -27,7 +27,12 @@ import picocli.CommandLine.Parameters;
 /** {@code leasefs bench}. */
 @Command(
     description = "Measure throughput, latency, CPU time and scale.",
-    subcommands = {LockBenchCommand.class, CacheBenchCommand.class, S3BenchCommand.class},
+    subcommands = {
+      LockBenchCommand.class,
+      CacheBenchCommand.class,
+      SnapshotBenchCommand.class,
+      S3BenchCommand.class
+    },
     footer = {
       "",
       "Workloads: w1 w2 (write, 1 and 4 writers), r1 r2 (read), r3 (64 KiB positional reads),",

@@ -31,6 +31,7 @@ import picocli.CommandLine.Parameters;
       MasterDemoCommand.class,
       DemoCommand.Secondary.class,
       LockDemoCommand.class,
+      SnapshotDemoCommand.class,
       DemoCommand.Verify.class
     },
     footer =

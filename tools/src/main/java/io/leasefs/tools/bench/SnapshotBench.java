@@ -1,0 +1,181 @@
+package io.leasefs.tools.bench;
+
+import io.leasefs.cli.output.Json;
+import io.leasefs.cli.output.Quantities;
+import io.leasefs.cli.transfer.Contents;
+import io.leasefs.client.BulkWriter;
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.RecordAppender;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.AppendResult;
+import io.leasefs.testkit.MiniCluster;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+
+/** Measures how long snapshots take, and what other clients notice. */
+public final class SnapshotBench {
+  private static final int PIECE_BYTES = 1 << 20;
+  private static final int SMALL_FILE_BYTES = 100;
+  private static final int FILES_PER_DIRECTORY = 1000;
+  private static final int WARM_UP_FILES = 10_000;
+  private static final int WARM_UP_SNAPSHOTS = 5;
+  private static final int MEASURED_PAUSES = 20;
+  private static final int CALLS_BETWEEN_SNAPSHOTS = 20;
+  private static final byte[] RECORD = new byte[1024];
+
+  private final MiniCluster cluster;
+  private final LeaseFs client;
+  private final BiConsumer<Map<String, Object>, String> results;
+
+  /** Each figure is passed to {@code results} as a JSON object and as a line of text. */
+  public SnapshotBench(
+      MiniCluster cluster, LeaseFs client, BiConsumer<Map<String, Object>, String> results) {
+    this.cluster = cluster;
+    this.client = client;
+    this.results = results;
+  }
+
+  /** Compares a snapshot of one file with a copy of it. One replica makes the copy fastest. */
+  public void largeFile(long bytes) throws IOException {
+    CreateOptions options = CreateOptions.DEFAULT.withParents(true).withReplication(1);
+    byte[] piece = new byte[PIECE_BYTES];
+    new SplittableRandom(1).nextBytes(piece);
+    try (OutputStream out = client.newOutputStream("/large/file", options)) {
+      for (long left = bytes; left > 0; left -= piece.length) {
+        out.write(piece, 0, (int) Math.min(left, piece.length));
+      }
+    }
+    double snapshot = snapshotMillis("/large", "s");
+    require(
+        client.checksum("/large/.snapshot/s/file").equals(client.checksum("/large/file")),
+        "the snapshot's checksum differs");
+    long began = System.nanoTime();
+    try (InputStream in = client.newInputStream("/large/file");
+        OutputStream out = client.newOutputStream("/large/copy", options)) {
+      Contents.copy(in, out, _ -> {});
+    }
+    double copy = millisSince(began);
+    String file = "one file of " + Quantities.human(bytes);
+    report("snapshot of " + file, snapshot, "ms");
+    report("copy of " + file, copy, "ms");
+    report("copy / snapshot", copy / snapshot, "x");
+    client.snapshots().delete("/large", "s");
+    client.delete("/large", true, true);
+  }
+
+  /** Takes a snapshot of a growing tree at each of these ascending numbers of files. */
+  public void trees(List<Integer> sizes) {
+    fill("/warm-up", 0, Math.min(WARM_UP_FILES, sizes.getFirst()));
+    for (int i = 0; i < WARM_UP_SNAPSHOTS; i++) {
+      var _ = client.snapshots().create("/warm-up", "s" + i);
+    }
+    int files = 0;
+    double first = 0;
+    for (int size : sizes) {
+      fill("/tree", files, size);
+      double millis = measureTree(size);
+      if (files == 0) {
+        first = millis;
+      } else {
+        report("  as a multiple of the first", millis / first, "x");
+      }
+      files = size;
+    }
+  }
+
+  private double measureTree(int files) {
+    String log = "/elsewhere-" + files;
+    client.create(log).close();
+    Set<String> leases = ConcurrentHashMap.newKeySet();
+    try (LeaseFs other = cluster.connect();
+        RecordAppender appender = other.recordAppender(log);
+        LatencyProbe appends = new LatencyProbe(() -> leases.add(lease(appender.append(RECORD))));
+        LatencyProbe lookups = new LatencyProbe(() -> other.stat("/warm-up"))) {
+      double _ = appends.longestMillisAfter(CALLS_BETWEEN_SNAPSHOTS);
+      double _ = lookups.longestMillisAfter(CALLS_BETWEEN_SNAPSHOTS);
+      double millis = snapshotMillis("/tree", "s" + files);
+      report("snapshot of " + files + " files", millis, "ms");
+      report("  longest lookup elsewhere", lookups.longestMillisAfter(2), "ms");
+      report("  longest append elsewhere", appends.longestMillisAfter(2), "ms");
+      report("  leases lost elsewhere", leases.size() - 1, "leases");
+      require(
+          client.usage("/tree/.snapshot/s" + files).files() == files, "the snapshot lacks files");
+      return millis;
+    }
+  }
+
+  private static String lease(AppendResult result) {
+    return result.chunk() + " " + result.version();
+  }
+
+  private void fill(String directory, int from, int to) {
+    CreateOptions options = CreateOptions.DEFAULT.withParents(true).withReplication(1);
+    CompletableFuture<Boolean> failure = new CompletableFuture<>();
+    try (BulkWriter writer = client.bulkWriter()) {
+      for (int file = from; file < to && !failure.isDone(); file++) {
+        String path = directory + "/dir-" + file / FILES_PER_DIRECTORY + "/file-" + file;
+        var _ =
+            writer
+                .put(path, ByteBuffer.allocate(SMALL_FILE_BYTES), options)
+                .handle((_, error) -> error != null && failure.completeExceptionally(error));
+      }
+    }
+    if (failure.isDone()) {
+      var _ = LeaseFs.join(failure);
+    }
+  }
+
+  /** Measures the longest append during each of several snapshots of the appender's directory. */
+  public void appenderPause() {
+    client.mkdir("/live");
+    client.create("/live/log").close();
+    double[] pauses = new double[MEASURED_PAUSES];
+    try (LeaseFs other = cluster.connect();
+        RecordAppender appender = other.recordAppender("/live/log");
+        LatencyProbe appends = new LatencyProbe(() -> appender.append(RECORD))) {
+      double _ = appends.longestMillisAfter(CALLS_BETWEEN_SNAPSHOTS);
+      for (int i = -WARM_UP_SNAPSHOTS; i < pauses.length; i++) {
+        var _ = client.snapshots().create("/live", "s" + i);
+        pauses[Math.max(0, i)] = appends.longestMillisAfter(CALLS_BETWEEN_SNAPSHOTS);
+      }
+    }
+    Arrays.sort(pauses);
+    report("pause of an appender, median of " + pauses.length, pauses[pauses.length / 2], "ms");
+    report("pause of an appender, longest", pauses[pauses.length - 1], "ms");
+  }
+
+  private double snapshotMillis(String directory, String name) {
+    long began = System.nanoTime();
+    var _ = client.snapshots().create(directory, name);
+    return millisSince(began);
+  }
+
+  private static double millisSince(long nanos) {
+    return (System.nanoTime() - nanos) / 1e6;
+  }
+
+  private static void require(boolean holds, String failure) {
+    if (!holds) {
+      throw new LeaseFsException(ErrorCode.INTERNAL, failure);
+    }
+  }
+
+  private void report(String what, double value, String unit) {
+    results.accept(
+        Json.object("workload", "snapshot", "what", what.strip(), "value", value, "unit", unit),
+        String.format(Locale.ROOT, "%-40s %12.1f %s", what, value, unit));
+  }
+}
