@@ -328,7 +328,7 @@ public final class ChunkStore {
 
   /** The replicas that a transient error has stopped; see {@link #reopen}. */
   public List<StoredChunk> outOfSpace() {
-    return chunks().stream().filter(chunk -> chunk.queue().isOutOfSpace()).toList();
+    return chunks().stream().filter(chunk -> chunk.queue().isReadyToReopen()).toList();
   }
 
   // ---------------------------------------------------------------- new replicas

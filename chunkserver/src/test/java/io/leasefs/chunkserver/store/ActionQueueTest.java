@@ -13,7 +13,7 @@ import io.leasefs.chunkserver.replica.ReplicaAction.ReadBack;
 import io.leasefs.chunkserver.replica.ReplicaAction.StorePromise;
 import io.leasefs.chunkserver.replica.ReplicaAction.StoreStanding;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
-import io.leasefs.chunkserver.store.chunk.ActionQueue;
+import io.leasefs.chunkserver.store.chunk.Overwrites;
 import io.leasefs.chunkserver.store.journal.JournalCodec;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Mutation;
@@ -303,7 +303,7 @@ class ActionQueueTest {
     assertThat(read(chunk)).isEqualTo(ByteBuffer.wrap(model.contentAt(model.lastSerial())));
 
     chunk.queue().beginFlush(_ -> {});
-    fixture.pass(ActionQueue.OVERWRITE_BATCH_NANOS);
+    fixture.pass(Overwrites.BATCH_NANOS);
     assertThat(operations)
         .filteredOn(operation -> operation.startsWith("FORCE"))
         .containsExactly("FORCE data", "FORCE journal");
@@ -324,7 +324,7 @@ class ActionQueueTest {
   @Test
   void batchOfOverwritesIsBoundedInCount() throws IOException {
     StoredChunk chunk = batching(2000);
-    for (int i = 1; i < ActionQueue.OVERWRITE_BATCH_COUNT; i++) {
+    for (int i = 1; i < Overwrites.BATCH_COUNT; i++) {
       overwrite(chunk, i, 1);
     }
     assertThat(operations).doesNotContain("WRITE data");
@@ -337,7 +337,7 @@ class ActionQueueTest {
     int bytes = 1 << 20;
     StoredChunk chunk = batching(bytes);
     for (int round = 0; round < 2; round++) {
-      for (int i = 1; i < ActionQueue.OVERWRITE_BATCH_BYTES / bytes; i++) {
+      for (int i = 1; i < Overwrites.BATCH_BYTES / bytes; i++) {
         overwrite(chunk, 0, bytes);
         assertThat(dataFileIsCurrent()).isFalse();
       }

@@ -1,0 +1,214 @@
+package io.leasefs.chunkserver.store.chunk;
+
+import io.leasefs.chunkserver.replica.ReplicaAction.Append;
+import io.leasefs.chunkserver.replica.ReplicaAction.Commit;
+import io.leasefs.chunkserver.replica.ReplicaAction.Compact;
+import io.leasefs.chunkserver.replica.ReplicaAction.ComputeChecksum;
+import io.leasefs.chunkserver.replica.ReplicaAction.Cut;
+import io.leasefs.chunkserver.replica.ReplicaAction.DiskAction;
+import io.leasefs.chunkserver.replica.ReplicaAction.ReadBack;
+import io.leasefs.chunkserver.replica.ReplicaAction.StorePromise;
+import io.leasefs.chunkserver.replica.ReplicaAction.StoreStanding;
+import io.leasefs.chunkserver.replica.ReplicaEvent;
+import io.leasefs.chunkserver.store.chunk.ActionQueue.Extent;
+import io.leasefs.common.model.Durability;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes batches of disk actions, and reports them as done. Adjacent payloads take one vectored
+ * write to the data file, all records take one write to the journal, and one fsync serves all that
+ * need one. The next batch is written during that fsync. {@link ReplicaEvent.DiskDone} keeps the
+ * order of ids, so an action also waits for the fsync of an earlier one. Used only by the queue's
+ * task.
+ */
+final class BatchWriter {
+  /** Actions that are reported together, once their fsyncs have finished. */
+  private static final class Group {
+    final List<ReplicaEvent> events = new ArrayList<>(1);
+    long throughId;
+    boolean forced;
+    int forcesLeft;
+  }
+
+  private final ChunkFile file;
+  private final Fsyncs fsyncs;
+  private final Watermarks watermarks;
+  private final Overwrites overwrites;
+  private final Compactions compactions;
+  private final QueueState state;
+  private final boolean synced;
+  private final ArrayDeque<Group> groups = new ArrayDeque<>();
+
+  /** Running fsyncs of the data file. Until they finish, its bytes do not count as durable. */
+  private int dataForces;
+
+  BatchWriter(
+      ChunkFile file,
+      Fsyncs fsyncs,
+      Watermarks watermarks,
+      Overwrites overwrites,
+      Compactions compactions,
+      QueueState state) {
+    this.file = file;
+    this.fsyncs = fsyncs;
+    this.watermarks = watermarks;
+    this.overwrites = overwrites;
+    this.compactions = compactions;
+    this.state = state;
+    this.synced = file.header().spec().durability() == Durability.SYNCED;
+  }
+
+  void write(List<DiskAction> batch, ByteBuffer scratch) throws IOException {
+    Writing writing = new Writing(scratch);
+    for (DiskAction action : batch) {
+      writing.carryOut(action);
+    }
+    writing.end();
+    reportDone();
+  }
+
+  /** Executes one batch of actions. */
+  private final class Writing {
+    private final ByteBuffer scratch;
+    private ChunkFile.@Nullable Appender appender;
+    private final List<Group> made = new ArrayList<>(2);
+    private Group group = new Group();
+
+    Writing(ByteBuffer scratch) {
+      this.scratch = scratch;
+    }
+
+    void carryOut(DiskAction action) throws IOException {
+      switch (action) {
+        case Append append -> {
+          begin(append.id(), append.force());
+          overwrites.expectMore(append.mutation().payloadBytes() > 0 && !append.mutation().seals());
+          appender()
+              .add(append.mutation(), fsyncs.explicit.expectedAfter(append.mutation().serial()));
+        }
+        case StorePromise promise -> {
+          begin(promise.id(), true);
+          overwrites.expectMore(false);
+          file.promise(promise.version(), appender());
+        }
+        case StoreStanding standing -> {
+          begin(standing.id(), true);
+          file.stand(standing.certainty(), standing.learner(), appender());
+        }
+        case Commit commit -> {
+          begin(commit.id(), false);
+          flush();
+          var _ = file.commit(commit.serial(), scratch);
+        }
+        case Cut cut -> {
+          begin(cut.id(), false);
+          flush();
+          file.forceNames();
+          file.cut(cut.serial(), cut.lengthBytes());
+          watermarks.cut(cut.serial());
+          overwrites.expectMore(false);
+          fsyncs.explicit.dataChanged();
+        }
+        case ComputeChecksum compute -> {
+          begin(compute.id(), false);
+          flush();
+          int checksum = file.checksum(compute.serial(), scratch);
+          group.events.add(new ReplicaEvent.Checksummed(compute.id(), checksum));
+        }
+        case ReadBack read -> {
+          begin(read.id(), false);
+          flush();
+          group.events.add(
+              new ReplicaEvent.RecordsRead(
+                  read.id(), file.readBack(read.fromSerial(), read.maxBytes())));
+        }
+        case Compact compact -> {
+          begin(compact.id(), false);
+          flush();
+          compactions.compact(compact.snapshot(), scratch);
+        }
+      }
+    }
+
+    /** Starts a new group, so that actions that need no fsync do not wait for a later one. */
+    private void begin(long id, boolean force) {
+      if (force && !group.forced && group.throughId > 0) {
+        made.add(group);
+        group = new Group();
+      }
+      group.throughId = id;
+      group.forced |= force;
+    }
+
+    private ChunkFile.Appender appender() throws IOException {
+      if (appender == null) {
+        watermarks.writeIfDue();
+        appender = file.new Appender(scratch);
+        fsyncs.dirty = true;
+      }
+      return appender;
+    }
+
+    private void flush() throws IOException {
+      ChunkFile.Appender open = appender;
+      if (open != null) {
+        open.flush();
+        if (open.wroteData()) {
+          fsyncs.dataChanged();
+        }
+        appender = null;
+      }
+    }
+
+    void end() throws IOException {
+      flush();
+      made.add(group);
+      for (Group each : made) {
+        groups.add(each);
+        if (each.forced) {
+          force(each);
+        }
+      }
+    }
+  }
+
+  private void force(Group group) throws IOException {
+    file.forceNames();
+    boolean withData = synced && fsyncs.dataUnforced;
+    Extent extent = watermarks.extent(withData || (synced && dataForces == 0));
+    group.forcesLeft = withData ? 2 : 1;
+    if (withData) {
+      fsyncs.dataUnforced = false;
+      dataForces++;
+      fsyncs.force(
+          file.data(),
+          () -> {
+            dataForces--;
+            forced(group, extent);
+          });
+    }
+    fsyncs.force(file.journal().file(), () -> forced(group, extent));
+  }
+
+  private void forced(Group group, Extent extent) {
+    group.forcesLeft--;
+    if (group.forcesLeft == 0) {
+      watermarks.forced(extent);
+      reportDone();
+      watermarks.schedule();
+    }
+  }
+
+  private void reportDone() {
+    while (!groups.isEmpty() && groups.peek().forcesLeft == 0) {
+      Group done = groups.remove();
+      done.events.forEach(state::report);
+      state.report(new ReplicaEvent.DiskDone(done.throughId));
+    }
+  }
+}

@@ -1,0 +1,100 @@
+package io.leasefs.chunkserver.store.chunk;
+
+import io.leasefs.common.edge.DiskFile;
+import io.leasefs.server.disk.ForceQueue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs one chunk's fsyncs through the disk's {@link ForceQueue}, and tracks what still needs one.
+ * Used only by the queue's task, except where a method says otherwise.
+ */
+final class Fsyncs {
+  private static final Logger LOG = LoggerFactory.getLogger(Fsyncs.class);
+
+  private final ForceQueue forces;
+  private final Executor mailbox;
+  private final QueueState state;
+  private final AtomicInteger running = new AtomicInteger();
+  private final List<DiskFile> retired = new ArrayList<>();
+  final ExplicitSyncs explicit = new ExplicitSyncs(this::forceAsync);
+
+  /** Whether the data file has bytes that the journal cannot redo, and that no fsync will cover. */
+  boolean dataUnforced;
+
+  /** Whether anything was written since the last background flush began. Any thread. */
+  volatile boolean dirty;
+
+  Fsyncs(ForceQueue forces, Executor mailbox, QueueState state) {
+    this.forces = forces;
+    this.mailbox = mailbox;
+    this.state = state;
+  }
+
+  /** Any thread. */
+  boolean isIdle() {
+    return running.get() == 0;
+  }
+
+  void dataChanged() {
+    dataUnforced = true;
+    dirty = true;
+    explicit.dataChanged();
+  }
+
+  /** Starts an fsync; {@code next} runs on the queue's executor unless the queue has halted. */
+  void force(DiskFile which, QueueState.Step next) {
+    force(which, next, () -> {});
+  }
+
+  private void force(DiskFile which, QueueState.Step next, Runnable ifHalted) {
+    running.incrementAndGet();
+    forces.force(which, failure -> mailbox.execute(() -> finished(failure, next, ifHalted)));
+  }
+
+  private void finished(@Nullable IOException failure, QueueState.Step next, Runnable ifHalted) {
+    running.decrementAndGet();
+    closeRetired();
+    if (failure != null) {
+      state.fail(failure);
+    } else if (state.isRunning()) {
+      state.runOrFail(next);
+    }
+    if (!state.isRunning()) {
+      ifHalted.run();
+    }
+  }
+
+  private CompletableFuture<Boolean> forceAsync(DiskFile which) {
+    CompletableFuture<Boolean> forced = new CompletableFuture<>();
+    force(which, () -> forced.complete(true), () -> forced.complete(false));
+    return forced;
+  }
+
+  /** Closes a replaced journal as soon as no fsync is running. */
+  void retire(DiskFile journal) {
+    retired.add(journal);
+    closeRetired();
+  }
+
+  private void closeRetired() {
+    if (!isIdle()) {
+      return;
+    }
+    for (DiskFile old : retired) {
+      try {
+        old.close();
+      } catch (IOException e) {
+        LOG.warn("close failed file={} error={}", old, e.getMessage());
+      }
+    }
+    retired.clear();
+  }
+}
