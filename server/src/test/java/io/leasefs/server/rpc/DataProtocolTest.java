@@ -1,5 +1,11 @@
 package io.leasefs.server.rpc;
 
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.api.SmallFiles;
+import java.nio.ByteBuffer;
 import static io.leasefs.common.fixture.PacketChecker.packet;
 import static io.leasefs.server.rpc.ChunkFixture.CHUNK;
 import static io.leasefs.server.rpc.ChunkFixture.bytes;
@@ -46,12 +52,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(120)
 class DataProtocolTest {
   private static final byte[] NONE = {};
+  private static final DiskId DISK = new DiskId("d1");
   private static final byte[] OPEN_MUTATE =
       packet(PacketType.OPEN, ChunkMethods.MUTATE.getFullMethodName().getBytes(US_ASCII), NONE);
 
   private final ChunkFixture fixture = new ChunkFixture("test", true, null, null);
   private final List<String> broken = new CopyOnWriteArrayList<>();
   private volatile boolean syncWasDirect;
+  private volatile List<SmallFiles.Chunk> storedDirectly = List.of();
   private volatile Supplier<CompletableFuture<Void>> syncResult =
       () -> CompletableFuture.completedFuture(null);
   private final FakeChunks chunks =
@@ -61,6 +69,14 @@ class DataProtocolTest {
             ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
           syncWasDirect = Thread.currentThread().getName().contains("-data");
           return syncResult.get();
+        }
+
+        @Override
+        public CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> batch) {
+          if (Thread.currentThread().getName().contains("-data")) {
+            storedDirectly = batch;
+          }
+          return CompletableFuture.completedFuture(null);
         }
       };
 
@@ -228,6 +244,22 @@ class DataProtocolTest {
       assertThat(syncWasDirect).isTrue();
     }
     assertThat(server.data.connections()).isEqualTo(1);
+  }
+
+  @Test
+  void theLargestBatchOfSmallChunksFitsOnePacket() {
+    Server server = fixture.start(chunks);
+    List<SmallFiles.Chunk> batch = new ArrayList<>();
+    for (int i = 0; i < SmallFiles.MAX_BATCH; i++) {
+      ChunkSpec spec = new ChunkSpec(new ChunkHandle(Long.MAX_VALUE - i), new FileId(Long.MAX_VALUE - i), 1 << 30, Durability.SYNCED);
+      batch.add(new SmallFiles.Chunk(spec, i, ByteBuffer.allocate(SmallFiles.MAX_BATCH_BYTES / SmallFiles.MAX_BATCH)));
+    }
+    ChunkApi remote = fixture.remote(server);
+    Await.until("a batch uses the data port", () -> {
+          remote.storeChunks(DISK, batch).join();
+          return !storedDirectly.isEmpty();
+        });
+    assertThat(storedDirectly).isEqualTo(batch);
   }
 
   @Test

@@ -16,7 +16,8 @@ import java.util.Set;
 public final class DataMessages {
   public static final byte[] NO_HEADER = {};
 
-  private static final Set<String> METHODS = Set.of("Mutate", "Peer", "Copy", "Sync");
+  private static final Set<String> METHODS =
+      Set.of("Mutate", "Peer", "Copy", "Sync", "StoreChunks");
 
   private DataMessages() {}
 
