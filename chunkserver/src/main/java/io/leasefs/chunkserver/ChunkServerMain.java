@@ -27,7 +27,6 @@ import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
 import io.leasefs.common.rpc.channel.Channels;
 import io.leasefs.common.rpc.channel.EventLoops;
-import io.leasefs.common.rpc.channel.Traffic;
 import io.leasefs.common.rpc.data.DataLoop;
 import io.leasefs.common.rpc.data.DataLoops;
 import io.leasefs.common.rpc.data.PayloadPool;
@@ -37,7 +36,6 @@ import io.leasefs.server.clock.SystemClock;
 import io.leasefs.server.config.Config;
 import io.leasefs.server.config.ConfigKey;
 import io.leasefs.server.disk.DescriptorBudget;
-import io.leasefs.server.disk.DirectWriter;
 import io.leasefs.server.disk.HugePages;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.server.events.EventLines;
@@ -59,8 +57,6 @@ import io.leasefs.server.start.ServerProcess;
 import io.leasefs.server.threads.SecureRandomSource;
 import io.leasefs.server.threads.ThreadPool;
 import io.leasefs.server.threads.TimerThread;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,7 +71,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -186,6 +181,22 @@ public final class ChunkServerMain {
         ServerKeys.FAULT_WALL);
   }
 
+  /** The thread pools and event loops. */
+  private record Threads(
+      TimerThread timer,
+      ThreadPool disk,
+      ThreadPool chunk,
+      ThreadPool heartbeat,
+      EventLoops network,
+      DataLoops data) {}
+
+  /** What every component of the process is built with. */
+  private record Host(
+      ServerId name, String bootId, Clock clock, SecureRandomSource random, Threads threads) {}
+
+  /** The opened data directories. The first one also holds the events and the audit log. */
+  private record Storage(ServerRecord record, VolumeSet volumes, List<Directory> directories) {}
+
   private static void start(ServerProcess process) throws IOException {
     Config config = process.config();
     ServerId name = new ServerId(config.get(NAME));
@@ -194,7 +205,6 @@ public final class ChunkServerMain {
         config.get(ServerKeys.ALLOW_FAULTS)
             ? Optional.of(new Faults(process.own().map(ToProcess::new)))
             : Optional.empty();
-
     List<Path> paths = dataPaths(config);
     KnownDisks known = readKnownDisks(paths);
     List<Path> present =
@@ -203,111 +213,156 @@ public final class ChunkServerMain {
             ChunkServerMain::absolute,
             DataDirectory::isUnused,
             config.find(REPLACE_DISK).orElse(List.of()));
-    Map<Path, Directory> directories =
-        DataDirectories.openEach(present, path -> lock(process, name, path, faults));
+    Collection<Directory> directories =
+        DataDirectories.openEach(present, path -> lock(process, name, path, faults)).values();
 
-    Clock clock = ServerKeys.clock(config, SystemClock.holder());
-    TimerThread timer = new TimerThread("timer");
-    process.onStop("timer", timer);
-    ThreadPool diskThreads = new ThreadPool("disk", DISK_THREADS);
-    process.onStop("disk threads", diskThreads);
-    ThreadPool coreThreads = new ThreadPool("chunk", CORE_THREADS);
-    process.onStop("chunk threads", coreThreads);
-    ThreadPool heartbeatThread = new ThreadPool("heartbeat", 1);
-    process.onStop("heartbeat thread", heartbeatThread);
-    EventLoops loops = new EventLoops("network", EVENT_LOOPS);
-    process.onStop("event loops", loops);
-    DataLoops dataLoops = new DataLoops("data", EVENT_LOOPS);
-    process.onStop("data loops", dataLoops);
     PayloadPool.allocateLargeFrom(new HugePages(PayloadPool.LARGE_BYTES));
-    SecureRandomSource chance = new SecureRandomSource();
+    Host host =
+        new Host(
+            name,
+            Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip(),
+            ServerKeys.clock(config, SystemClock.holder()),
+            new SecureRandomSource(),
+            startThreads(process));
+    Storage storage = openStorage(process, host, directories, known);
+    EventLog events = openEvents(process, host, storage.directories().getFirst());
+    process.startAudit(storage.directories().getFirst().lock().path());
 
-    String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-    ServerRecord record =
-        DataDirectories.open(names(directories.keySet()), _ -> serverRecord(directories.values()));
+    Optional<TokenVerifier> tokens = process.tls().map(_ -> new TokenVerifier(host.clock()::nanos));
+    ChunkServer server =
+        new ChunkServer(
+            ChunkServerConfig.of(name, config.get(RACK), host.bootId(), config.get(MASTER))
+                .acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
+                .withScrubbing(config.get(SCRUB_RATE).bytes(), config.get(SCRUB_EVERY).toNanos()),
+            edges(process, host, storage.record(), tokens),
+            storage.volumes(),
+            storage.record(),
+            events,
+            faults);
+    ChunkServerMetrics.register(process.metrics(), server, storage.volumes());
+    serve(process, host, server, listen(process, host, server, storage, tokens));
+  }
+
+  private static Threads startThreads(ServerProcess process) {
+    return new Threads(
+        untilStop(process, "timer", new TimerThread("timer")),
+        untilStop(process, "disk threads", new ThreadPool("disk", DISK_THREADS)),
+        untilStop(process, "chunk threads", new ThreadPool("chunk", CORE_THREADS)),
+        untilStop(process, "heartbeat thread", new ThreadPool("heartbeat", 1)),
+        untilStop(process, "event loops", new EventLoops("network", EVENT_LOOPS)),
+        untilStop(process, "data loops", new DataLoops("data", EVENT_LOOPS)));
+  }
+
+  private static <T extends AutoCloseable> T untilStop(
+      ServerProcess process, String name, T component) {
+    process.onStop(name, component);
+    return component;
+  }
+
+  private static Storage openStorage(
+      ServerProcess process, Host host, Collection<Directory> directories, KnownDisks known)
+      throws IOException {
+    ServerRecord record = DataDirectories.open(names(directories), _ -> serverRecord(directories));
     int openFiles = Math.ceilDiv(DescriptorBudget.openFiles(), directories.size());
     Map<Directory, ChunkStore> stores =
         DataDirectories.openEach(
-            directories.values(),
-            directory ->
-                openStore(
-                    process,
-                    new ChunkStore.Surroundings(
-                        directory.disk(),
-                        name,
-                        diskThreads,
-                        inParallel(diskThreads),
-                        timer,
-                        clock,
-                        chance,
-                        bootId,
-                        openFiles,
-                        PARALLEL_FORCES,
-                        DataLoop.stayOnLoop(diskThreads))));
+            directories, directory -> openStore(process, surroundings(host, directory, openFiles)));
     VolumeSet volumes =
         DataDirectories.open(
-            names(stores.keySet()), _ -> new VolumeSet(List.copyOf(stores.values()), chance));
+            names(stores.keySet()),
+            _ -> new VolumeSet(List.copyOf(stores.values()), host.random()));
     writeKnownDisks(known, stores);
+    return new Storage(record, volumes, List.copyOf(stores.keySet()));
+  }
 
-    DiskFile eventFile = stores.keySet().iterator().next().local().open("events.jsonl", true);
-    process.onStop("events", eventFile);
-    EventLog events =
-        new EventLog(
-            name,
-            System::nanoTime,
-            clock::wallMillis,
-            EventLog.DEFAULT_CAPACITY,
-            new EventLines(eventFile));
+  private static ChunkStore.Surroundings surroundings(
+      Host host, Directory directory, int openFiles) {
+    ThreadPool threads = host.threads().disk();
+    return new ChunkStore.Surroundings(
+        directory.disk(),
+        host.name(),
+        threads,
+        inParallel(threads),
+        host.threads().timer(),
+        host.clock(),
+        host.random(),
+        host.bootId(),
+        openFiles,
+        PARALLEL_FORCES,
+        DataLoop.stayOnLoop(threads));
+  }
 
-    process.startAudit(stores.keySet().iterator().next().lock().path());
-    Channels heartbeatChannels = new Channels("heartbeat", 1).secure(process.tls().orElse(null));
-    process.onStop("heartbeat channels", heartbeatChannels);
-    Channels peerChannels =
-        new Channels(loops).secure(process.tls().orElse(null)).withDataProtocol(dataLoops);
-    process.onStop("peer channels", peerChannels);
-    Optional<TokenVerifier> tokens = process.tls().map(_ -> new TokenVerifier(clock::nanos));
-    ChunkServer server =
-        new ChunkServer(
-            ChunkServerConfig.of(name, config.get(RACK), bootId, config.get(MASTER))
-                .acceptingOldImage(config.get(ACCEPT_OLD_IMAGE))
-                .withScrubbing(config.get(SCRUB_RATE).bytes(), config.get(SCRUB_EVERY).toNanos()),
-            new ChunkServer.Edges(
-                clock,
-                timer,
-                DataLoop.stayOnLoop(coreThreads),
-                diskThreads,
-                heartbeatThread,
-                chance,
-                (peer, address) ->
-                    new RemoteChunkServer(
-                        peerChannels, address, PEER_TIMEOUT_NANOS, peer, record.clusterId()),
-                masters(process, heartbeatChannels, clock, tokens),
-                PayloadPool::release),
-            volumes,
-            record,
-            events,
-            faults);
+  private static EventLog openEvents(ServerProcess process, Host host, Directory directory)
+      throws IOException {
+    DiskFile file = untilStop(process, "events", directory.local().open("events.jsonl", true));
+    return new EventLog(
+        host.name(),
+        System::nanoTime,
+        host.clock()::wallMillis,
+        EventLog.DEFAULT_CAPACITY,
+        new EventLines(file));
+  }
 
+  /** Opens the channels to the masters and to other chunkservers. */
+  private static ChunkServer.Edges edges(
+      ServerProcess process, Host host, ServerRecord record, Optional<TokenVerifier> tokens) {
+    Threads threads = host.threads();
+    Channels heartbeats = new Channels("heartbeat", 1).secure(process.tls().orElse(null));
+    process.onStop("heartbeat channels", heartbeats);
+    ChunkServerMetrics.register(process.metrics(), heartbeats.traffic());
+    Channels peers =
+        new Channels(threads.network())
+            .secure(process.tls().orElse(null))
+            .withDataProtocol(threads.data());
+    process.onStop("peer channels", peers);
+    return new ChunkServer.Edges(
+        host.clock(),
+        threads.timer(),
+        DataLoop.stayOnLoop(threads.chunk()),
+        threads.disk(),
+        threads.heartbeat(),
+        host.random(),
+        (peer, address) ->
+            new RemoteChunkServer(peers, address, PEER_TIMEOUT_NANOS, peer, record.clusterId()),
+        masters(process, heartbeats, host.clock(), tokens),
+        PayloadPool::release);
+  }
+
+  /** Opens the listeners, and returns the addresses to advertise. */
+  private static Endpoints listen(
+      ServerProcess process,
+      Host host,
+      ChunkServer server,
+      Storage storage,
+      Optional<TokenVerifier> tokens)
+      throws IOException {
+    Config config = process.config();
     Servers servers =
         new Servers(
-            loops, new ServerIdentity(name, record::clusterId, Advertised.hosts(config, LISTEN)));
+            host.threads().network(),
+            new ServerIdentity(
+                host.name(), storage.record()::clusterId, Advertised.hosts(config, LISTEN)));
     process.onStop("listeners", servers);
     process.instrument(servers);
     servers.extend(
         new StatisticsService(
-            process.metrics(), stores.keySet().stream().map(one -> one.lock().path()).toList()));
-    RpcService endpoint = endpoint(process, server, servers, dataLoops, tokens);
+            process.metrics(),
+            storage.directories().stream().map(one -> one.lock().path()).toList()));
+    RpcService endpoint = endpoint(process, server, servers, host.threads().data(), tokens);
     ServerAddress bound = servers.listen(config.get(LISTEN), endpoint);
     Optional<ServerAddress> boundExternal =
         config.find(ServerKeys.LISTEN_EXTERNAL).map(external -> servers.listen(external, endpoint));
-    Endpoints endpoints =
-        Advertised.endpoints(config, LISTEN, bound.port(), boundExternal.map(ServerAddress::port));
+    return Advertised.endpoints(
+        config, LISTEN, bound.port(), boundExternal.map(ServerAddress::port));
+  }
 
+  /** Starts the admin port and the registration, and reports that the process is ready. */
+  private static void serve(
+      ServerProcess process, Host host, ChunkServer server, Endpoints endpoints)
+      throws IOException {
     AdminServer admin =
-        process.startAdmin(Advertised.hosts(config, LISTEN), () -> health(server, endpoints));
-    meter(process, server, volumes);
-    meter(process, heartbeatChannels.traffic());
-
+        process.startAdmin(
+            Advertised.hosts(process.config(), LISTEN), () -> health(server, endpoints));
     process.onStop(
         "chunkserver",
         () -> {
@@ -317,7 +372,7 @@ public final class ChunkServerMain {
     server.start(endpoints);
 
     Map<String, Object> facts = new LinkedHashMap<>();
-    facts.put("server", name);
+    facts.put("server", host.name());
     facts.put("address", endpoints.internal());
     facts.put("external", endpoints.external());
     facts.put("admin", admin.address());
@@ -344,8 +399,7 @@ public final class ChunkServerMain {
       Optional<TokenVerifier> tokens)
       throws IOException {
     ChunkServerEndpoint endpoint = new ChunkServerEndpoint(server, tokens);
-    meterWrites(process, "direct", endpoint, ChunkServerEndpoint::directBytes);
-    meterWrites(process, "grpc", endpoint, ChunkServerEndpoint::grpcBytes);
+    ChunkServerMetrics.register(process.metrics(), endpoint);
     Config config = process.config();
     // A connection takes two descriptors, and half of the descriptor budget is left for gRPC.
     int connections =
@@ -363,33 +417,14 @@ public final class ChunkServerMain {
                 .map(tls -> new DirectReadSecurity(tls, process.access(), tokens.orElseThrow()))
                 .orElse(null));
     process.onStop("direct reads", direct);
-    var _ =
-        FunctionCounter.builder("leasefs.direct.read.bytes", direct, DirectPort::bytesSent)
-            .description("bytes sent by direct reads")
-            .register(process.metrics());
     DataServer data =
         new DataServer(
             servers,
             endpoint,
             loops,
             Math.min(MAX_DATA_CONNECTIONS, DescriptorBudget.openFiles() / 4));
-    var _ =
-        Gauge.builder("leasefs.data.connections", data, DataServer::connections)
-            .description("open connections of the data protocol")
-            .register(process.metrics());
+    ChunkServerMetrics.register(process.metrics(), direct, data);
     return direct.serving(data).offeredBy(endpoint);
-  }
-
-  private static void meterWrites(
-      ServerProcess process,
-      String transport,
-      ChunkServerEndpoint endpoint,
-      ToDoubleFunction<ChunkServerEndpoint> bytes) {
-    var _ =
-        FunctionCounter.builder("leasefs.write.received.bytes", endpoint, bytes)
-            .description("payload bytes received from writers and from the previous replica")
-            .tag("transport", transport)
-            .register(process.metrics());
   }
 
   /** A locked data directory; {@code disk} is {@code local} with any injected faults. */
@@ -516,51 +551,6 @@ public final class ChunkServerMain {
     String state =
         standing.stopping() ? "stopping" : standing.registered() ? "serving" : "unregistered";
     return new Health(standing.registered() && !standing.stopping(), state, facts);
-  }
-
-  private static void meter(ServerProcess process, ChunkServer server, VolumeSet volumes) {
-    var _ =
-        Gauge.builder("leasefs.flight.bytes", server, ChunkServer::flightBytes)
-            .description("payload under way")
-            .register(process.metrics());
-    var _ =
-        Gauge.builder("leasefs.leases.held", server, s -> s.standing().leases())
-            .description("chunk leases held")
-            .register(process.metrics());
-    var _ =
-        Gauge.builder("leasefs.chunks", server, s -> s.standing().chunks())
-            .description("copies of chunks")
-            .register(process.metrics());
-    var _ =
-        Gauge.builder("leasefs.disk.stalled.nanos", volumes, VolumeSet::stalledNanos)
-            .description("how long the oldest disk action has been waiting")
-            .register(process.metrics());
-    var _ =
-        FunctionCounter.builder("leasefs.pack.compactions", volumes, VolumeSet::packCompactions)
-            .description("packs whose live records have been moved")
-            .register(process.metrics());
-    var _ =
-        FunctionCounter.builder(
-                "leasefs.direct.write.bytes", server, _ -> DirectWriter.writtenBytes())
-            .description("bytes written with direct I/O")
-            .register(process.metrics());
-    var _ =
-        Gauge.builder("leasefs.payload.buffers", PayloadPool::buffersInUse)
-            .description("pooled payload buffers in use")
-            .register(process.metrics());
-  }
-
-  private static void meter(ServerProcess process, Traffic heartbeats) {
-    var _ =
-        FunctionCounter.builder(
-                "leasefs.heartbeats.answered", heartbeats, Traffic::messagesReceived)
-            .description("answers of the master to heartbeats")
-            .register(process.metrics());
-    var _ =
-        FunctionCounter.builder(
-                "leasefs.heartbeat.bytes", heartbeats, t -> t.bytesSent() + t.bytesReceived())
-            .description("bytes of heartbeats and their answers")
-            .register(process.metrics());
   }
 
   /** Returns a function that runs tasks on the pool and waits for all of them. */

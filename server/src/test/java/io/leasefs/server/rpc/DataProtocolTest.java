@@ -1,11 +1,5 @@
 package io.leasefs.server.rpc;
 
-import io.leasefs.common.model.DiskId;
-import io.leasefs.common.model.Durability;
-import io.leasefs.common.model.FileId;
-import io.leasefs.common.model.ChunkSpec;
-import io.leasefs.common.api.SmallFiles;
-import java.nio.ByteBuffer;
 import static io.leasefs.common.fixture.PacketChecker.packet;
 import static io.leasefs.server.rpc.ChunkFixture.CHUNK;
 import static io.leasefs.server.rpc.ChunkFixture.bytes;
@@ -19,10 +13,15 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.leasefs.common.api.ChunkApi;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.ChunkSpec;
+import io.leasefs.common.model.DiskId;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.channel.DataClient;
 import io.leasefs.common.rpc.codec.ChunkMethods;
@@ -35,6 +34,7 @@ import io.leasefs.server.rpc.ChunkFixture.Server;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -251,11 +251,20 @@ class DataProtocolTest {
     Server server = fixture.start(chunks);
     List<SmallFiles.Chunk> batch = new ArrayList<>();
     for (int i = 0; i < SmallFiles.MAX_BATCH; i++) {
-      ChunkSpec spec = new ChunkSpec(new ChunkHandle(Long.MAX_VALUE - i), new FileId(Long.MAX_VALUE - i), 1 << 30, Durability.SYNCED);
-      batch.add(new SmallFiles.Chunk(spec, i, ByteBuffer.allocate(SmallFiles.MAX_BATCH_BYTES / SmallFiles.MAX_BATCH)));
+      ChunkSpec spec =
+          new ChunkSpec(
+              new ChunkHandle(Long.MAX_VALUE - i),
+              new FileId(Long.MAX_VALUE - i),
+              1 << 30,
+              Durability.SYNCED);
+      batch.add(
+          new SmallFiles.Chunk(
+              spec, i, ByteBuffer.allocate(SmallFiles.MAX_BATCH_BYTES / SmallFiles.MAX_BATCH)));
     }
     ChunkApi remote = fixture.remote(server);
-    Await.until("a batch uses the data port", () -> {
+    Await.until(
+        "a batch uses the data port",
+        () -> {
           remote.storeChunks(DISK, batch).join();
           return !storedDirectly.isEmpty();
         });

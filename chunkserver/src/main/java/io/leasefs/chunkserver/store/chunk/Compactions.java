@@ -3,11 +3,12 @@ package io.leasefs.chunkserver.store.chunk;
 import io.leasefs.chunkserver.replica.ReplicaAction.Compact;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.replica.ReplicaImage.Snapshot;
-import io.leasefs.common.api.Mutation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Compacts a chunk's journal, and asks for that when it has grown. Used only by the queue's task. */
+/**
+ * Compacts a chunk's journal, and asks for that when it has grown. Used only by the queue's task.
+ */
 final class Compactions {
   /** The growth of a large journal after which compaction is requested again. */
   private static final long REQUEST_STEP_BYTES = 1 << 20;
