@@ -60,7 +60,7 @@ export async function openBrowser() {
     deviceScaleFactor: 1.5,
     reducedMotion: "reduce",
   });
-  context.setDefaultTimeout(40_000);
+  context.setDefaultTimeout(TIMEOUT_MILLIS);
   page = await context.newPage();
   page.on("pageerror", (error) => problems.push(error.message));
   page.on(

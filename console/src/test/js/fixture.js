@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 
-export const TIMEOUT_MILLIS = 240_000;
+export const TIMEOUT_MILLIS = 120_000;
 export const dist = process.env.LEASEFS_DIST;
 export const directory = mkdtempSync(`${tmpdir()}/leasefs-console-`);
 
