@@ -15,6 +15,7 @@ import java.util.Optional;
 record Entry(
     FilePath path,
     boolean folder,
+    Optional<String> linkTarget,
     long lengthBytes,
     boolean lengthIncomplete,
     int openWriters,
@@ -42,6 +43,7 @@ record Entry(
     return new Entry(
         file.path(),
         file.folder(),
+        file.details().linkTarget(),
         file.lengthBytes(),
         file.lengthIncomplete(),
         file.openWriters(),

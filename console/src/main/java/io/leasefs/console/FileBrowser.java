@@ -90,7 +90,7 @@ final class FileBrowser {
 
   private Page file(FileStatus status, AdminRequest request) {
     ReplicaMap map =
-        request.caller().map(Identity::isSuperuser).orElse(true)
+        request.caller().map(Identity::isSuperuser).orElse(true) && !status.isSymlink()
             ? ReplicaMap.of(leader, status.id(), request.number("cursor", 0, status.chunkCount()))
             : new ReplicaMap(List.of(), Optional.empty());
     return new Page(Entry.of(status), List.of(), map.chunks(), List.of(), map.next(), false);

@@ -38,6 +38,7 @@ function pathInput() {
 
 /** @param {Entry} file */
 function size(file) {
+  if (file.linkTarget) return "link";
   const length = file.folder ? file.totals : file;
   if (!length) return "no access";
   const text = `${length.lengthIncomplete ? "at least " : ""}${bytes(length.lengthBytes)}`;
@@ -96,13 +97,13 @@ const downloadLink = (path) =>
 function entryCells(file) {
   const name = baseName(file.path);
   return [
-    nameCell(name + (file.folder ? "/" : ""), link({ files: file.path })),
+    nameCell(file.linkTarget ? `${name} → ${file.linkTarget}` : name + (file.folder ? "/" : ""), link({ files: file.path })),
     size(file),
     span(
       "muted",
       file.folder
         ? file.totals && count(file.totals.files, "file")
-        : `${count(file.chunkCount, "chunk")} × ${file.replication}`,
+        : !file.linkTarget && `${count(file.chunkCount, "chunk")} × ${file.replication}`,
     ),
     file.quota && quotaMeters(file.quota),
     span("muted", `${file.owner}:${file.group}`),
@@ -110,7 +111,7 @@ function entryCells(file) {
     span("muted", date(file.modifiedMillis)),
     div(
       "tools",
-      !file.folder && downloadLink(file.path),
+      !file.folder && !file.linkTarget && downloadLink(file.path),
       mayChange() &&
         button("Delete", () => remove(file), {
           "aria-label": `Delete ${printable(name)}`,
@@ -223,6 +224,26 @@ const fileBody = ({ status, chunks, next }) => [
   ),
 ];
 
+/**
+ * The master never follows links, so the target is resolved by its text.
+ * @type {(path: string, target: string) => ComponentChild}
+ */
+function linkBody(path, target) {
+  const names = target.startsWith("/") ? [] : path.split("/").slice(1, -1);
+  for (const name of target.split("/")) {
+    if (name === "..") names.pop();
+    else if (name && name !== ".") names.push(name);
+  }
+  return div("actions", "Symbolic link to", nameCell(target, link({ files: `/${names.join("/")}` })));
+}
+
+/** @param {FilePage} page */
+function body(page) {
+  const { path, folder, linkTarget } = page.status;
+  if (linkTarget) return linkBody(path, linkTarget);
+  return folder ? directoryBody(page) : fileBody(page);
+}
+
 export function filesPage() {
   const page = state.page.files;
   const directory = page?.status.folder ? page.status.path : undefined;
@@ -231,7 +252,7 @@ export function filesPage() {
     [breadcrumbs(route().files ?? "/"), pathInput()],
     directory && directoryTools(directory),
     messages(),
-    page && (directory ? directoryBody(page) : fileBody(page)),
+    page && body(page),
   );
   return [h("div", directory && mayChange() ? dropTarget(directory) : null, files), previewCard()];
 }

@@ -27,7 +27,7 @@ async function read({ path, lengthBytes }) {
 
 export async function loadPreview() {
   const file = state.page.files?.status;
-  if (!file || file.folder || !mayRead()) return;
+  if (!file || file.folder || file.linkTarget || !mayRead()) return;
   const preview = await read(file);
   if (state.page.files?.status.path === file.path) update({ preview });
 }

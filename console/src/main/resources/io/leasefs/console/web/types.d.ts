@@ -162,6 +162,7 @@ export interface Entry {
   lengthIncomplete: boolean;
   openWriters: number;
   chunkCount: number;
+  linkTarget?: string;
   mode: string;
   owner: string;
   group: string;
