@@ -133,13 +133,20 @@ describe("a mini-cluster", () => {
   it("keeps the expiry labels clear of the renewals on a phone", async () => {
     const size = page.viewportSize() ?? { width: 0, height: 0 };
     await page.setViewportSize({ width: 390, height: 800 });
-    const row = page.locator(".row", { hasText: killed });
+    const row = page.locator(".row:has(.renewal):has(.expiry)").last();
     await row.scrollIntoViewIfNeeded();
     const tick = await row.locator(".renewal").last().boundingBox();
     const label = await row.locator(".expiry.master span").boundingBox();
     await page.screenshot({ path: "target/screenshots/phone-failover.png" });
     await page.setViewportSize(size);
     assert.ok(tick && label && label.y >= tick.y + tick.height);
+  });
+
+  it("shows the lease that a snapshot revokes", async () => {
+    await press("Take snapshot");
+    await shown(/A snapshot revoked the lease of \w+\. \w+ got the next one/);
+    await shown(/^revoked for a snapshot$/);
+    await page.screenshot({ path: "target/screenshots/revoked.png" });
   });
 
   it("reads back every record", async () => {
@@ -157,9 +164,11 @@ describe("a mini-cluster", () => {
 
   it("charts the bytes that clients moved", async () => {
     await follow("Charts");
-    await press("1 min");
+    await press("1 h");
     await shown(/Client writes .*peak [\d.]+ [KM]iB.s/);
-    assert.match((await page.locator("path.series-1").first().getAttribute("d")) ?? "", /^M.*L/);
+    await shown(/Client reads .*peak [\d.]+ [KM]iB.s/);
+    await Promise.all([page.waitForResponse(/history.seconds=60$/), press("1 min")]);
+    await page.locator('path.series-1[d*="L"]').first().waitFor({ state: "attached" });
     await inspect("charts");
     await follow("Overview");
   });
@@ -208,7 +217,7 @@ describe("a mini-cluster", () => {
     await page.goto(`${useOrigin(`http://${leader.admin}`)}/`);
     await shown(/continued in a new chunk/);
     process.kill(leader.pid, "SIGKILL");
-    const survivor = page.getByRole("alert").getByRole("link", { name: follower.name });
+    const survivor = page.getByRole("alert").locator(`a[href*="//${follower.admin}/"]`);
     await survivor.waitFor();
     await page.screenshot({ path: "target/screenshots/master-lost.png" });
     useOrigin(`http://${follower.admin}`);
@@ -216,7 +225,7 @@ describe("a mini-cluster", () => {
     await page.waitForURL(`${origin}/**`);
     await shown(/^unreachable$/);
     await page.locator("main:not(.outdated)").getByRole("cell", { name: "leader" }).waitFor();
-    await shown(new RegExp(`(?!${leader.name})master\\d .*(leader|serving)`));
+    await shown(/master\d started serving/);
     await page.getByRole("row", { name: new RegExp(`${killed} .* over .* unknown`) }).waitFor();
   });
 

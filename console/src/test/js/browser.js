@@ -33,7 +33,8 @@ export async function shown(pattern) {
 
 /**
  * Saves a screenshot and checks accessibility, in each color scheme.
- * @type {(name: string, schemes?: ("dark" | "light")[]) => Promise<void>}
+ * @param {string} name
+ * @param {("dark" | "light")[]} schemes
  */
 export async function inspect(name, schemes = ["dark"]) {
   for (const colorScheme of schemes) {

@@ -95,6 +95,20 @@ export function fileTests() {
     await shown(/\/missing: no such/);
   });
 
+  it("leads from a symbolic link to its target", async () => {
+    // No command creates a link, so one is made of a file's answer. ConsolePagesTest has a real one.
+    const answer = await (await fetch(`${origin}/console/files?path=/data/part-10`)).json();
+    const json = {
+      ...answer,
+      chunks: [],
+      status: { ...answer.status, linkTarget: "./logs/../part-11" },
+    };
+    await page.route(/console.files/, (route) => route.fulfill({ json }), { times: 1 });
+    await page.goto(`${origin}/#files=/data/part-10`);
+    await follow("./logs/../part-11");
+    await shown(/^part 11$/);
+  });
+
   it("uploads files and downloads the same bytes", async () => {
     const image = readFileSync("../docs/images/console.png");
     await page.goto(`${origin}/#files=/data/logs`);
@@ -156,6 +170,39 @@ export function fileTests() {
     await press("Restore /data/logs/index.html");
     await shown(/^Restored/);
     assert.equal(await content("/data/logs/index.html"), "new");
+  });
+
+  it("takes, compares, browses, restores and deletes a snapshot", async () => {
+    await page.goto(`${origin}/#files=/data/logs`);
+    await follow("Snapshots…");
+    await press("Take snapshot");
+    await page.getByLabel("Name", { exact: true }).fill("nightly");
+    await press("Create");
+    await shown(/Created .data.logs..snapshot.nightly/);
+    for (const change of ["delete&path=/data/logs/index.html", "mkdir&path=/data/logs/2027"]) {
+      await fetch(`${origin}/console/change?action=${change}`, { method: "POST" });
+    }
+    await follow("Changes since nightly");
+    await page.getByRole("row", { name: "2027/ created" }).waitFor();
+    await inspect("changes");
+    await follow("index.html");
+    assert.equal(await page.locator("pre").innerText(), "new");
+    await press("Copy");
+    await press("Create");
+    await shown(/^Copied/);
+    assert.equal(await content("/data/logs/index.html-copy"), "new");
+    await follow("nightly");
+    await shown(/read-only snapshot/);
+    assert.equal(await page.getByRole("button", { name: /Delete|Upload/ }).count(), 0);
+    await follow("Snapshots");
+    await press("Restore nightly");
+    await press("Restore");
+    await shown(/^Restored/);
+    assert.equal(await content("/data/logs/index.html"), "new");
+    await inspect("snapshots");
+    await press("Delete nightly");
+    await press("Delete permanently");
+    await shown(/There are no snapshots/);
   });
 
   it("lets another site neither change nor embed anything", async (t) => {

@@ -3,6 +3,7 @@ package io.leasefs.console;
 import static io.leasefs.server.admin.Audience.ADMIN;
 import static io.leasefs.server.admin.Audience.CLIENT;
 
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.server.admin.AdminPage;
@@ -12,6 +13,7 @@ import io.leasefs.server.admin.ConsoleAccess;
 import io.leasefs.server.admin.MasterPlugin;
 import io.leasefs.server.threads.TimerThread;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Installs the console's pages on a master. */
@@ -36,10 +38,7 @@ public final class Console implements MasterPlugin {
     server.add("/console/overview", ADMIN, get(overview::get));
     server.add("/console/history", ADMIN, get(history::get));
     server.add("/console/cache", ADMIN, get(_ -> overview.cacheHolders()));
-    server.add(
-        "/console/problems",
-        ADMIN,
-        get(request -> clients.call(request, client -> Overview.problems(client, request))));
+    server.add("/console/problems", ADMIN, get(clients, Overview::problems));
     server.add("/console/action", ADMIN, new JsonPage("POST", actions::run));
     addFilePages(server, host.access(), leader, clients);
     recorder.start();
@@ -60,16 +59,15 @@ public final class Console implements MasterPlugin {
     Quotas quotas = new Quotas(leader);
     FileTransfers transfers = new FileTransfers(access, clients, quotas);
     server.add("/console/files", CLIENT, get(new FileBrowser(leader, clients, quotas)::get));
-    server.add(
-        "/console/trash",
-        CLIENT,
-        get(request -> clients.call(request, client -> TrashBrowser.list(client, request))));
+    server.add("/console/trash", CLIENT, get(clients, TrashBrowser::list));
     server.add(
         "/console/change", CLIENT, new JsonPage("POST", new FileChanges(access, clients)::apply));
     server.add(
         "/console/download",
         CLIENT,
         request -> JsonPage.checked("GET", request, () -> transfers.download(request)));
+    server.add("/console/snapshots", CLIENT, get(clients, SnapshotBrowser::list));
+    server.add("/console/diff", CLIENT, get(clients, SnapshotBrowser::diff));
     server.add("/console/check-upload", CLIENT, get(transfers::checkUpload));
     server.addUpload(
         "/console/upload",
@@ -80,6 +78,11 @@ public final class Console implements MasterPlugin {
 
   private static AdminPage get(Function<AdminRequest, Object> handler) {
     return new JsonPage("GET", handler);
+  }
+
+  private static AdminPage get(
+      UserClients clients, BiFunction<LeaseFs, AdminRequest, Object> handler) {
+    return get(request -> clients.call(request, client -> handler.apply(client, request)));
   }
 
   private static Session session(AdminRequest request, Host host) {

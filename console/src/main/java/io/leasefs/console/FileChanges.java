@@ -17,6 +17,11 @@ record FileChanges(ConsoleAccess access, UserClients clients) {
         case "mkdir" -> client.mkdir(path.text());
         case "delete" -> client.delete(path.text(), /* recursive= */ true, /* skipTrash= */ false);
         case "restore" -> TrashBrowser.restore(client, path, request.required("id"));
+        case "copy" -> client.clone(path.text(), request.required("target"));
+        case "create-snapshot" -> client.snapshots().create(path.text(), request.required("name"));
+        case "delete-snapshot" -> client.snapshots().delete(path.text(), request.required("name"));
+        case "restore-snapshot" ->
+            client.snapshots().restore(path.text(), request.required("name"));
         default ->
             throw new IllegalArgumentException("unknown action: " + request.required("action"));
       }

@@ -22,7 +22,8 @@ record Lane(FilePath path, List<Bar> bars, List<Gap> gaps) {
       Optional<Long> to,
       String how,
       Optional<Long> lost,
-      Optional<Expiry> expiry) {}
+      Optional<Expiry> expiry,
+      Optional<Revocations.Revocation> revoked) {}
 
   /** When a lease ends without another renewal, for its holder and for the master. */
   record Expiry(long holder, long master) {}
@@ -38,7 +39,12 @@ record Lane(FilePath path, List<Bar> bars, List<Gap> gaps) {
 
   /** Builds a lane from the tenures of a file's chunks, in file order. */
   static Lane of(
-      FilePath path, List<Tenure> tenures, Renewals renewals, LeaseTerms terms, long now) {
+      FilePath path,
+      List<Tenure> tenures,
+      Renewals renewals,
+      Revocations revocations,
+      LeaseTerms terms,
+      long now) {
     List<Bar> bars = new ArrayList<>();
     List<Gap> gaps = new ArrayList<>();
     for (int i = 0; i < tenures.size(); i++) {
@@ -52,7 +58,8 @@ record Lane(FilePath path, List<Bar> bars, List<Gap> gaps) {
               tenure.endMillis(),
               tenure.how(),
               tenure.lostMillis(),
-              expiry(tenure, renewals, terms, now)));
+              expiry(tenure, renewals, terms, now),
+              revocations.of(tenure)));
       (i + 1 < tenures.size() ? gapBetween(tenure, tenures.get(i + 1)) : gapAfter(tenure))
           .ifPresent(gaps::add);
     }

@@ -41,6 +41,7 @@ final class Recorder implements AutoCloseable {
   private final Host host;
   private final Leader leader;
   private final Renewals renewals;
+  private final Revocations revocations = new Revocations();
   private final TimerThread timer = new TimerThread("console");
   private final ArrayDeque<ClusterEvent> newest = new ArrayDeque<>();
   private final SequencedSet<ChunkHandle> failed = new LinkedHashSet<>();
@@ -107,6 +108,7 @@ final class Recorder implements AutoCloseable {
 
   private void add(ClusterEvent event) {
     history.add(event).ifPresent(outage -> failed.addFirst(outage.before().chunk()));
+    revocations.add(event);
     if (failed.size() > FAILED_CHUNKS) {
       failed.removeLast();
     }
@@ -131,6 +133,10 @@ final class Recorder implements AutoCloseable {
     return newest.stream()
         .map(e -> new EventLine(e.wallMillis(), e.kind(), EventText.describe(e)))
         .toList();
+  }
+
+  Revocations revocations() {
+    return revocations;
   }
 
   Renewals renewals() {

@@ -11,6 +11,7 @@ import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.ServerId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,17 +47,20 @@ record ReplicaMap(List<Chunk> chunks, Optional<String> next) {
     FileLayout layout = await(leader.files().layout(file, from, PAGE));
     List<CompletableFuture<ChunkStatus>> replies =
         layout.chunks().stream().map(chunk -> admin.chunk(chunk.handle())).toList();
+    List<Chunk> chunks = new ArrayList<>();
+    for (int i = 0; i < replies.size(); i++) {
+      // A shared chunk knows only its index in the file that owns it.
+      int index = from + i;
+      Leader.find(replies.get(i)).ifPresent(status -> chunks.add(chunk(index, status)));
+    }
     return new ReplicaMap(
-        replies.stream()
-            .flatMap(reply -> Leader.find(reply).stream())
-            .map(ReplicaMap::chunk)
-            .toList(),
+        chunks,
         layout.complete()
             ? Optional.empty()
             : Optional.of(Integer.toString(from + replies.size())));
   }
 
-  private static Chunk chunk(ChunkStatus status) {
+  private static Chunk chunk(int index, ChunkStatus status) {
     ChunkLayout layout = status.layout();
     Map<ServerId, Role> roles = new TreeMap<>();
     layout
@@ -74,7 +78,7 @@ record ReplicaMap(List<Chunk> chunks, Optional<String> next) {
       }
     }
     return new Chunk(
-        layout.index(),
+        index,
         layout.handle(),
         layout.configuration().version(),
         layout.seal().map(ChunkSeal::lengthBytes),

@@ -64,7 +64,7 @@ final class Timeline {
 
   private Lane lane(FilePath path, List<Tenure> tenures, long now) {
     List<Tenure> latest = tenures.subList(Math.max(0, tenures.size() - MAX_BARS), tenures.size());
-    return Lane.of(path, latest, recorder.renewals(), terms, now);
+    return Lane.of(path, latest, recorder.renewals(), recorder.revocations(), terms, now);
   }
 
   private List<ChunkStatus> candidates(Optional<FilePath> selected, long since) {

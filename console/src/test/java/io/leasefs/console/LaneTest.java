@@ -21,6 +21,7 @@ class LaneTest {
 
   private final LeaseHistory history = new LeaseHistory();
   private final Renewals renewals = new Renewals(250);
+  private final Revocations revocations = new Revocations();
 
   @BeforeEach
   void grant() {
@@ -60,6 +61,22 @@ class LaneTest {
   }
 
   @Test
+  void aLeaseThatACloneRevokedNamesIt() {
+    event(2_000, EventKind.SNAPSHOT_BEGUN, CS1, Map.of("operation", "clone"));
+    event(2_000, EventKind.SNAPSHOT_SEALING, CS1, Map.of("path", "/copy"));
+    event(2_020, EventKind.CHUNK_SEALED, CS1, Map.of());
+    assertThat(lane().bars().getFirst().revoked())
+        .contains(new Revocations.Revocation(2_000, "clone", "/copy"));
+  }
+
+  @Test
+  void aSnapshotRevokesNoLeaseThatHasEnded() {
+    event(1_500, EventKind.LEASE_RELEASED, CS1, Map.of());
+    event(2_000, EventKind.SNAPSHOT_SEALING, CS1, Map.of("path", "/.snapshot/a"));
+    assertThat(lane().bars().getFirst().revoked()).isEmpty();
+  }
+
+  @Test
   void renewalsAreCountedOnceAndBounded() {
     renewals.add(CS2, 0);
     for (long second = 0; second < Renewals.CAPACITY; second++) {
@@ -73,7 +90,7 @@ class LaneTest {
   private void event(long millis, EventKind kind, ServerId server, Map<String, String> fields) {
     Optional<ChunkHandle> chunk =
         kind == EventKind.SERVER_SILENT ? Optional.empty() : Optional.of(CHUNK);
-    history.add(
+    ClusterEvent event =
         new ClusterEvent(
             millis,
             new ServerId("master1"),
@@ -83,7 +100,9 @@ class LaneTest {
             Optional.of(server),
             chunk,
             1,
-            fields));
+            fields);
+    history.add(event);
+    revocations.add(event);
   }
 
   private Lane lane() {
@@ -91,6 +110,7 @@ class LaneTest {
         new FilePath("/file"),
         history.tenures(CHUNK),
         renewals,
+        revocations,
         LeaseTerms.ofTtl(10_000_000_000L),
         20_000);
   }

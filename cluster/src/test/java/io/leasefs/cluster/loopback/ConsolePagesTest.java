@@ -2,6 +2,8 @@ package io.leasefs.cluster.loopback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.master.MasterMain;
 import io.leasefs.server.start.ServerProcess;
 import java.net.URI;
@@ -77,6 +79,20 @@ class ConsolePagesTest {
       assertThat(response.statusCode()).isEqualTo(403);
       assertThat(response.body()).contains("other web sites");
     }
+  }
+
+  @Test
+  void aSymbolicLinkIsShownButNotFollowed() throws Exception {
+    try (LeaseFs files =
+        LeaseFs.connect(LeaseFsConfig.of(master.facts().get("address").toString()))) {
+      files.createSymlink("/link", "../target");
+    }
+    for (String path : List.of("/", "/link")) {
+      assertThat(send("GET", "/console/files?path=" + path, "Sec-Fetch-Site", "none").body())
+          .contains("\"linkTarget\":\"../target\"");
+    }
+    assertThat(send("GET", "/console/download?path=/link", "Sec-Fetch-Site", "none").body())
+        .contains("symbolic link");
   }
 
   @Test

@@ -78,6 +78,8 @@ class TokenAndRouteTest {
           "/console/masters",
           "/console/files",
           "/console/trash",
+          "/console/snapshots",
+          "/console/diff",
           "/console/change",
           "/console/download",
           "/console/check-upload",
@@ -310,6 +312,15 @@ class TokenAndRouteTest {
       assertThat(console(member, "files?filter=team").body()).contains("totals", "maxBytes");
       assertThat(upload(outsider, "/team/mine", "text")).isEqualTo(403);
       assertThat(post(outsider, delete, "").statusCode()).isEqualTo(403);
+
+      String snapshot = "/console/change?action=create-snapshot&path=/team/own&name=first";
+      assertThat(post(member, "/console/change?action=mkdir&path=/team/own", "").statusCode())
+          .isEqualTo(200);
+      assertThat(post(outsider, snapshot, "").statusCode()).isEqualTo(403);
+      assertThat(post(member, snapshot, "").statusCode()).isEqualTo(200);
+      assertThat(console(member, "snapshots?path=/").body()).contains("first");
+      assertThat(console(outsider, "snapshots?path=/").body()).doesNotContain("first");
+      assertThat(console(outsider, "diff?path=/team/own&from=first").statusCode()).isEqualTo(403);
 
       String restore =
           "/console/change?action=restore&path=/team/large&id=" + admin.stat("/team/large").id();

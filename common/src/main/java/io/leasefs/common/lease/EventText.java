@@ -36,8 +36,25 @@ public final class EventText {
       case REPLICA_MENDED -> "the replica on " + node + " was repaired";
       case SERVER_DRAINING -> node + " is being drained";
       case MASTER_READY -> node + " started serving as the master";
+      case SNAPSHOT_BEGUN ->
+          operation(event) + " started; open chunks to seal: " + event.fields().get("openChunks");
+      case SNAPSHOT_SEALING ->
+          event.subject().map(holder -> "revoking the lease of " + holder).orElse("sealing")
+              + " for "
+              + event.fields().get("path");
+      case SNAPSHOT_DONE ->
+          operation(event)
+              + ("OK".equals(event.fields().get("result"))
+                  ? " is complete"
+                  : " failed: " + event.fields().get("result"));
+      case CHUNK_COPIED ->
+          "copied from the shared chunk " + event.fields().get("source") + " for a write";
       default -> event.kind() + " " + event.fields();
     };
+  }
+
+  private static String operation(ClusterEvent event) {
+    return "the " + event.fields().get("operation") + " " + event.fields().get("path");
   }
 
   private static String reason(String code) {

@@ -72,6 +72,13 @@ function remainder(axis, { expiry, lost, to }) {
   ];
 }
 
+/** @type {(axis: Axis, bar: Bar) => ComponentChild} */
+function revocation(axis, { revoked }) {
+  if (!revoked) return null;
+  const { millis, operation, path } = revoked;
+  return axis.range("revoked", millis, millis, `revoked for a ${operation}`, printable(path));
+}
+
 /** @type {(axis: Axis, server: string, bars: Bar[], renewals: number[]) => ComponentChild} */
 function serverRow(axis, server, bars, renewals) {
   const ticks = renewals.filter((at) =>
@@ -82,6 +89,7 @@ function serverRow(axis, server, bars, renewals) {
     serverName(server),
     bars.map((bar) => held(axis, bar, `${bar.chunk} v${bar.version}`)),
     bars.map((bar) => remainder(axis, bar)),
+    bars.map((bar) => revocation(axis, bar)),
     ticks.length <= MAX_TICKS && ticks.map((at) => axis.point("renewal", at)),
   );
 }
@@ -145,6 +153,7 @@ export function compactRow(axis, { path, bars, gaps }) {
     "compact",
     h("a", { href: link({ leases: path }), title: printable(path) }, name),
     bars.map((bar) => held(axis, bar, bar.holder)),
+    bars.map((bar) => revocation(axis, bar)),
     gaps.map((gap) => gapMark(axis, gap)),
   );
 }

@@ -29,12 +29,15 @@ const show = (element) => element?.showModal();
 
 export function dialog() {
   if (!state.dialog) return null;
-  const { title, text, input, action, answer } = state.dialog;
-  /** @param {string | undefined} value */
-  const finish = (value) => {
+  const { title, text, input, value, action, answer } = state.dialog;
+  const form = value?.startsWith("/")
+    ? { pattern: "\\/.+", title: "A path that starts with a slash" }
+    : { pattern: "[^\\/]+", title: "A name without a slash" };
+  /** @param {string | undefined} result */
+  const finish = (result) => {
     document.querySelector("dialog")?.close(); // returns the focus
     update({ dialog: undefined });
-    answer(value);
+    answer(result);
   };
   /** @param {Event & { currentTarget: HTMLFormElement }} event */
   const onSubmit = (event) => {
@@ -59,8 +62,8 @@ export function dialog() {
             type: "text",
             name: "text",
             required: true,
-            pattern: "[^\\/]+",
-            title: "A name without a slash",
+            defaultValue: value,
+            ...form,
           }),
         ),
       div(

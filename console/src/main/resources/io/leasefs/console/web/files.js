@@ -15,12 +15,16 @@ import {
   relink,
 } from "./listing.js";
 import { previewCard } from "./preview.js";
+import { isInSnapshot } from "./snapshots.js";
 import { change, link, mayChange, mayRead, route, state } from "./store.js";
 import { dropTarget, uploadButton } from "./uploads.js";
 import { badge, button, card, div, meter, serverName, span, table } from "./widgets.js";
 
 /** @type {Record<string, string>} */
 const ROLE_TONES = { PRIMARY: "info", REPLICA: "good", UNREACHABLE: "warn", CORRUPT: "bad" };
+
+/** @param {string} path */
+const isWritable = (path) => mayChange() && !isInSnapshot(path);
 
 function pathInput() {
   /** @param {{ key: string, currentTarget: HTMLInputElement }} event */
@@ -79,6 +83,17 @@ async function makeDirectory(directory) {
     );
 }
 
+/** Suggests a name next to the original, also for a file in a snapshot. @param {string} path */
+async function copy(path) {
+  const value = `${path.replace(/\/\.snapshot\/[^/]+/, "") || "/root"}-copy`;
+  const text = `The copy shares the chunks of ${path} until either is changed.`;
+  const target = await ask({ title: "Copy", text, input: "New path", value, action: "Create" });
+  if (target) await change({ action: "copy", path, target }, `Copied ${path} to ${target}.`);
+}
+
+/** @param {string} path */
+const copyButton = (path) => mayChange() && button("Copy", () => copy(path));
+
 /** @param {string} path */
 const downloadLink = (path) =>
   mayRead() &&
@@ -97,7 +112,10 @@ const downloadLink = (path) =>
 function entryCells(file) {
   const name = baseName(file.path);
   return [
-    nameCell(file.linkTarget ? `${name} → ${file.linkTarget}` : name + (file.folder ? "/" : ""), link({ files: file.path })),
+    nameCell(
+      file.linkTarget ? `${name} → ${file.linkTarget}` : name + (file.folder ? "/" : ""),
+      link({ files: file.path }),
+    ),
     size(file),
     span(
       "muted",
@@ -112,7 +130,7 @@ function entryCells(file) {
     div(
       "tools",
       !file.folder && !file.linkTarget && downloadLink(file.path),
-      mayChange() &&
+      isWritable(file.path) &&
         button("Delete", () => remove(file), {
           "aria-label": `Delete ${printable(name)}`,
           disabled: state.acting,
@@ -179,9 +197,12 @@ const directoryTools = (path) =>
     div(
       "tools",
       refreshButton(),
-      mayChange()
-        ? [button("New directory", () => makeDirectory(path)), uploadButton(path)]
-        : span("detail", "Changes need ", h("code", null, "--console-access write")),
+      !isInSnapshot(path) &&
+        h("a", { class: "button", href: link({ snapshots: path }) }, "Snapshots…"),
+      path !== "/" && copyButton(path),
+      isWritable(path) && [button("New directory", () => makeDirectory(path)), uploadButton(path)],
+      isInSnapshot(path) && badge("info", "read-only snapshot"),
+      !mayChange() && span("detail", "Changes need ", h("code", null, "--console-access write")),
     ),
   );
 
@@ -210,7 +231,7 @@ const fileBody = ({ status, chunks, next }) => [
     h("code", null, status.mode),
     span("", `${status.owner}:${status.group}`),
     span("", `modified ${date(status.modifiedMillis)}`),
-    div("tools", downloadLink(status.path)),
+    div("tools", copyButton(status.path), downloadLink(status.path)),
   ),
   chunks.length > 0 && replicaMap(chunks),
   div(
@@ -234,7 +255,11 @@ function linkBody(path, target) {
     if (name === "..") names.pop();
     else if (name && name !== ".") names.push(name);
   }
-  return div("actions", "Symbolic link to", nameCell(target, link({ files: `/${names.join("/")}` })));
+  return div(
+    "actions",
+    "Symbolic link to",
+    nameCell(target, link({ files: `/${names.join("/")}` })),
+  );
 }
 
 /** @param {FilePage} page */
@@ -254,5 +279,8 @@ export function filesPage() {
     messages(),
     page && body(page),
   );
-  return [h("div", directory && mayChange() ? dropTarget(directory) : null, files), previewCard()];
+  return [
+    h("div", directory && isWritable(directory) ? dropTarget(directory) : null, files),
+    previewCard(),
+  ];
 }

@@ -12,6 +12,14 @@ const MAX_REMEMBERED_PAGES = 2000;
 const previousPages = new Map();
 /** @type {ReturnType<typeof setTimeout> | undefined} */
 let filterTimer;
+let typedAddress = "";
+
+/** Whether the filter set the present address. Its input must then stay as it is. */
+export function isTyping() {
+  const typed = location.hash === typedAddress;
+  typedAddress = "";
+  return typed && location.hash !== "";
+}
 
 /** A link to the current view with other parameters. @param {Record<string, string | undefined>} parameters */
 export const relink = (parameters) => link({ ...route(), cursor: undefined, ...parameters });
@@ -23,13 +31,13 @@ export function filterInput(label) {
     update({ nameFilter: value });
     const from = location.hash;
     clearTimeout(filterTimer);
-    filterTimer = setTimeout(
-      () => location.hash === from && location.replace(relink({ filter: value })),
-      FILTER_DELAY_MILLIS,
-    );
+    filterTimer = setTimeout(() => {
+      if (location.hash !== from) return;
+      typedAddress = relink({ filter: value });
+      location.replace(typedAddress);
+    }, FILTER_DELAY_MILLIS);
   };
   return h("input", {
-    id: "name-filter",
     type: "search",
     placeholder: label,
     "aria-label": label,

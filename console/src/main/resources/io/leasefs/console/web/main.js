@@ -6,6 +6,7 @@ import { dialog } from "./dialog.js";
 import { filesPage } from "./files.js";
 import { printable } from "./format.js";
 import { historyPage } from "./history.js";
+import { isTyping } from "./listing.js";
 import { eventsCard, serversCard, tiles } from "./panels.js";
 import { loadPreview } from "./preview.js";
 import { problemsCard } from "./problems.js";
@@ -21,6 +22,7 @@ import {
   update,
   view,
 } from "./store.js";
+import { diffCard, snapshotsCard } from "./snapshots.js";
 import { timelineCard } from "./timeline.js";
 import { trashCard } from "./trash.js";
 import { uploadsCard } from "./uploads.js";
@@ -48,6 +50,7 @@ function header() {
         { "aria-label": "Pages" },
         admin && tab("overview", "Overview", "#"),
         tab("files", "Files", link({ files: "/" })),
+        tab("snapshots", "Snapshots", link({ snapshots: "/" })),
         tab("trash", "Trash", link({ trash: "1" })),
         admin && tab("history", "Charts", link({ history: "1" })),
       ),
@@ -100,6 +103,8 @@ const PAGES = {
   trash: trashCard,
   problems: problemsCard,
   history: historyPage,
+  snapshots: snapshotsCard,
+  diff: diffCard,
 };
 
 function draw() {
@@ -139,7 +144,7 @@ async function followLoginLink() {
 
 async function navigate() {
   await followLoginLink();
-  const typing = document.activeElement?.id === "name-filter";
+  const typing = isTyping();
   update({ pageError: "", actionError: "", notice: "", paused: false, preview: undefined });
   if (!typing) update({ page: {}, nameFilter: route().filter ?? "" });
   if (!state.session || view() === "overview") await refresh();

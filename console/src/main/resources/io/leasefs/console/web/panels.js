@@ -24,6 +24,9 @@ const EVENT_TONES = {
   LEASE_GRANTED: "good",
   SERVER_REGISTERED: "good",
   MASTER_READY: "info",
+  SNAPSHOT_BEGUN: "info",
+  SNAPSHOT_SEALING: "warn",
+  SNAPSHOT_DONE: "info",
 };
 
 /**
@@ -42,7 +45,7 @@ function health({ status }) {
   return ["good", "Healthy", `${count(status.nodesLive, "chunkserver")} live`];
 }
 
-/** @type {(label: string, value: ComponentChild, ...detail: ComponentChild[]) => ComponentChild} */
+/** @type {(label: ComponentChild, value: ComponentChild, ...detail: ComponentChild[]) => ComponentChild} */
 const tile = (label, value, ...detail) =>
   div("card tile", div("muted", label), div("value", value), div("muted detail", ...detail));
 
@@ -68,10 +71,13 @@ export function tiles(overview) {
   return div(
     "tiles",
     tile(
-      "Health",
+      div(
+        "detail",
+        "Health",
+        affected && div("tools", h("a", { href: link({ problems: "1" }) }, "Show files")),
+      ),
       span(`dot ${tone}`, word),
       cause,
-      affected && h("a", { href: link({ problems: "1" }) }, "Show files"),
     ),
     tile(
       "Chunk leases",

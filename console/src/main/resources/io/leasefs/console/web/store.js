@@ -66,6 +66,8 @@ const REQUESTS = {
   files: ({ files, cursor, filter, sort }) => ({ path: files ?? "/", cursor, filter, sort }),
   trash: ({ cursor, filter }) => ({ cursor, filter }),
   problems: ({ cursor }) => ({ cursor }),
+  snapshots: ({ snapshots, cursor }) => ({ path: snapshots, cursor }),
+  diff: ({ diff, from, to, cursor }) => ({ path: diff, from, to, cursor }),
   history: () => ({ seconds: state.chartSeconds }),
 };
 

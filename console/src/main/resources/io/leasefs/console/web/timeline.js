@@ -1,10 +1,11 @@
 /** The lease timeline card: a summary sentence, the chart and the failover buttons. */
 /** @import { ComponentChild } from "./preact.js" */
-/** @import { Lane, Overview, Server, Writer } from "./types.js" */
+/** @import { Bar, Lane, Overview, Server, Writer } from "./types.js" */
 import { h } from "./preact.js";
 import { Axis, compactRow, detailChart } from "./chart.js";
 import { count, duration, printable } from "./format.js";
-import { act, link, refresh, route, state, update } from "./store.js";
+import { takeSnapshot } from "./snapshots.js";
+import { act, link, mayChange, refresh, route, state, update } from "./store.js";
 import { alert, card, div, span } from "./widgets.js";
 
 const WINDOWS = { "30 s": 30, "3 min": 180, "1 h": 3600 };
@@ -28,10 +29,28 @@ function withSuspectedFailure(lane, servers, now) {
   return { ...lane, bars: lane.bars.with(-1, { ...last, lost }), gaps: [...lane.gaps, gap] };
 }
 
+/** @type {(bar: Bar, next: Bar | undefined) => string} */
+function revocationSummary({ holder, to, revoked }, next) {
+  if (!to) return `A ${revoked?.operation} is revoking the lease of ${holder}.`;
+  const cause = `A ${revoked?.operation} revoked the lease of ${holder}.`;
+  return next
+    ? `${cause} ${next.holder} got the next one after ${duration(next.from - (revoked?.millis ?? to), 2)}.`
+    : `${cause} The next write gets a new one.`;
+}
+
 /** @type {(lane: Lane, axis: Axis) => string} */
 function summary(lane, axis) {
   const bar = lane.bars.at(-1);
   const gap = lane.gaps.at(-1);
+  const revoked = lane.bars.findLast((one) => one.revoked);
+  const end = revoked?.to ?? axis.now;
+  if (
+    revoked &&
+    end >= axis.from &&
+    !(gap && (gap.failure || gap.from > end) && (gap.to ?? axis.now) >= end)
+  ) {
+    return revocationSummary(revoked, lane.bars[lane.bars.indexOf(revoked) + 1]);
+  }
   if (gap && (gap.to ?? axis.now) >= axis.from) {
     const cause = `${gap.before} ${gap.failure ? "stopped responding" : "gave up its lease"}.`;
     if (gap.to) {
@@ -84,6 +103,7 @@ function failoverControls(writer) {
       { class: name, disabled: !enabled || state.acting, onClick: () => act(name) },
       label,
     );
+  const snapshot = () => writer && takeSnapshot(writer.path.replace(/\/[^/]+$/, ""));
   const mode = h("input", {
     type: "checkbox",
     checked: state.newChunk,
@@ -97,6 +117,8 @@ function failoverControls(writer) {
       : button("start", "Start sample writer", true),
     button("kill", "Kill primary", ready),
     button("freeze", "Freeze primary", ready),
+    mayChange() &&
+      h("button", { disabled: !ready || state.acting, onClick: snapshot }, "Take snapshot"),
     h("label", null, mode, "Fail over to a new chunk, without waiting for the lease"),
     span("tools", writer && writerStatus(writer)),
   );

@@ -31,6 +31,29 @@ export interface Pages {
   trash: TrashPage;
   problems: Problems;
   history: History;
+  snapshots: Paged<Snapshot>;
+  diff: { names: string[]; differences: Paged<Difference> };
+}
+
+export interface Paged<T> {
+  entries: T[];
+  next?: string;
+  partial: boolean;
+}
+
+export interface Snapshot {
+  directory: string;
+  name: string;
+  createdMillis: number;
+  files: number;
+  lengthBytes: number;
+  storedBytes: number;
+}
+
+export interface Difference {
+  kind: "CREATED" | "DELETED" | "MODIFIED";
+  path: string;
+  directory: boolean;
 }
 
 export interface Space {
@@ -122,6 +145,7 @@ export interface Bar {
   to?: number;
   how: string;
   lost?: number;
+  revoked?: { millis: number; operation: string; path: string };
   expiry?: { holder: number; master: number };
 }
 
@@ -244,8 +268,9 @@ export interface Upload {
 export interface Dialog {
   title: string;
   text?: string;
-  /** The label of an input for a name. */
+  /** The label of a text input, which takes a name or, if its first value is one, a path. */
   input?: string;
+  value?: string;
   action: string;
   answer: (text: string | undefined) => void;
 }
