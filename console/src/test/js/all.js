@@ -100,6 +100,8 @@ describe("a mini-cluster", () => {
     await page.goto(origin);
     await page.getByRole("row", { name: /scheduler .* host-a:8080/ }).waitFor();
     await shown(/B moved/);
+    // The restored files share their chunks with the trash, which still owns them.
+    await shown(/^2\d\.\d MiB in all replicas/);
     await shown(/No client is caching/);
     assert.equal(await page.getByRole("cell", { name: "follower" }).count(), 2);
   });

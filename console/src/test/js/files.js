@@ -23,6 +23,7 @@ export async function uploadFiles() {
   await leasefs("put", "-r", data, "/data");
   await Promise.all([
     leasefs("quota", "set", "--bytes", "12MiB", "/data/logs"),
+    leasefs("ln", "-s", "data/logs/../part-11", "/latest"),
     // Cannot be repaired once one of the four chunkservers is dead.
     leasefs("put", "--replication", "4", `${data}/part-10`, "/data/everywhere"),
   ]);
@@ -53,7 +54,7 @@ export function fileTests() {
   it("shows the bytes that are stored, and a shared disk once", async () => {
     await page.goto(origin);
     await shown(/^2\.5 MiB$/);
-    await shown(/^7\.4 MiB with replicas/);
+    await shown(/^7\.4 MiB in all replicas/);
     const { space, nodes } = await (await fetch(`${origin}/console/overview`)).json();
     assert.equal(space.totalBytes, nodes[0].totalBytes);
   });
@@ -96,16 +97,9 @@ export function fileTests() {
   });
 
   it("leads from a symbolic link to its target", async () => {
-    // No command creates a link, so one is made of a file's answer. ConsolePagesTest has a real one.
-    const answer = await (await fetch(`${origin}/console/files?path=/data/part-10`)).json();
-    const json = {
-      ...answer,
-      chunks: [],
-      status: { ...answer.status, linkTarget: "./logs/../part-11" },
-    };
-    await page.route(/console.files/, (route) => route.fulfill({ json }), { times: 1 });
-    await page.goto(`${origin}/#files=/data/part-10`);
-    await follow("./logs/../part-11");
+    await page.goto(`${origin}/#files=/`);
+    await follow("latest → data/logs/../part-11");
+    await follow("data/logs/../part-11");
     await shown(/^part 11$/);
   });
 

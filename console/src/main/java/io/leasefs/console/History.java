@@ -32,13 +32,15 @@ final class History implements AutoCloseable {
 
   private final Leader leader;
   private final LongSupplier wallMillis;
+  private final LongSupplier replicaBytes;
   private final Samples samples = new Samples();
   private final TimerThread timer = new TimerThread("console-history");
   private volatile long intervalMillis = MIN_INTERVAL_MILLIS;
   private long watchedMillis; // guarded by this
   private boolean running; // guarded by this
 
-  History(Leader leader, LongSupplier wallMillis) {
+  History(Leader leader, LongSupplier wallMillis, LongSupplier replicaBytes) {
+    this.replicaBytes = replicaBytes;
     this.leader = leader;
     this.wallMillis = wallMillis;
   }
@@ -96,7 +98,11 @@ final class History implements AutoCloseable {
             .filter(node -> node.state() == NodeState.LIVE)
             .map(node -> read(node, cluster))
             .toList();
-    samples.add(now, usage, readings.stream().map(CompletableFuture::join).toList());
+    samples.add(
+        now,
+        usage,
+        replicaBytes.getAsLong(),
+        readings.stream().map(CompletableFuture::join).toList());
     intervalMillis =
         Math.clamp(nodes.size() * MILLIS_PER_SERVER, MIN_INTERVAL_MILLIS, MAX_INTERVAL_MILLIS);
   }

@@ -32,6 +32,7 @@ final class Samples {
 
   /**
    * @param lengthBytes of the files in the namespace, without the trash and snapshots
+   * @param replicaBytes with the trash and snapshots; a shared chunk counts once per replica
    * @param lengthIncomplete whether open files have more bytes than were counted
    * @param freeBytes on live servers; those with the same file systems count once
    * @param unmeasured live servers that are missing from the throughput
@@ -54,7 +55,7 @@ final class Samples {
   private final ArrayDeque<Point> points = new ArrayDeque<>();
   private Map<ServerId, Counters> previous = Map.of();
 
-  synchronized void add(long now, Usage usage, List<Reading> readings) {
+  synchronized void add(long now, Usage usage, long replicaBytes, List<Reading> readings) {
     Map<ServerId, Counters> current = new HashMap<>();
     List<Rates> rates = new ArrayList<>();
     for (Reading reading : readings) {
@@ -70,7 +71,7 @@ final class Samples {
     }
     previous = current;
     points.removeIf(point -> point.millis() < now - KEPT_MILLIS || point.millis() >= now);
-    points.add(new Point(now, space(usage, readings), sum(rates, 1)));
+    points.add(new Point(now, space(usage, replicaBytes, readings), sum(rates, 1)));
   }
 
   synchronized Optional<Point> latest() {
@@ -94,7 +95,7 @@ final class Samples {
     return new Point(step.getLast().millis(), step.getLast().space(), sum(rates, rates.size()));
   }
 
-  private Space space(Usage usage, List<Reading> readings) {
+  private Space space(Usage usage, long replicaBytes, List<Reading> readings) {
     Set<Set<String>> counted = new HashSet<>();
     long free = 0;
     long total = 0;
@@ -108,7 +109,7 @@ final class Samples {
     }
     return new Space(
         usage.lengthBytes(),
-        usage.storedBytes(),
+        replicaBytes,
         usage.lengthIncomplete(),
         free,
         total,

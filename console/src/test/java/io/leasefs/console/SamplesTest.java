@@ -14,7 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class SamplesTest {
-  private static final Usage USAGE = new Usage(1, 0, 70, 210, 1);
+  private static final Usage USAGE = new Usage(1, 0, 70, 0, 1);
 
   private final Samples samples = new Samples();
 
@@ -52,7 +52,7 @@ class SamplesTest {
   }
 
   private void add(long millis, Reading... readings) {
-    samples.add(millis, USAGE, List.of(readings));
+    samples.add(millis, USAGE, 210, List.of(readings));
   }
 
   private Samples.Point latest() {

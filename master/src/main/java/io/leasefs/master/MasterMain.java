@@ -118,7 +118,7 @@ public final class MasterMain {
     admin.beforeScrape(
         new ClusterMetrics(process.metrics(), master.operators(Endpoints::internal))::refresh);
     process.monitor(new EventMetrics(process.metrics(), events)::update);
-    installPlugins(process, mine, master, group, admin, clock);
+    installPlugins(process, mine, master, state, group, admin, clock);
     group.advertise(endpoints, config.find(MasterConfig.ADVERTISE_ADMIN).orElse(admin.address()));
     group.bindMetrics(process.metrics());
     process.onStop("leadership", group::resign);
@@ -250,6 +250,7 @@ public final class MasterMain {
       ServerProcess process,
       MasterConfig mine,
       Master master,
+      ReplicatedState state,
       MasterGroup group,
       AdminServer admin,
       Clock clock)
@@ -262,6 +263,10 @@ public final class MasterMain {
             master.clients(Endpoints::internal),
             () -> master.role().leading(),
             clock::wallMillis,
+            () ->
+                state.read(
+                    view ->
+                        view.servers().stream().mapToLong(one -> view.bytesAt(one.server())).sum()),
             mine.terms(),
             process.config().get(ServerKeys.ALLOW_FAULTS),
             ConsoleAccess.of(process.config(), admin));

@@ -23,7 +23,7 @@ const THROUGHPUT = [
 /** @type {Series[]} */
 const STORED = [
   ["File data", (point) => point.space.lengthBytes],
-  ["With replicas", (point) => point.space.replicaBytes],
+  ["All replicas", (point) => point.space.replicaBytes],
 ];
 /** @type {Series[]} */
 const CAPACITY = [
@@ -140,7 +140,7 @@ export function historyPage() {
           history,
           STORED,
           "",
-          "Without the trash, snapshots and chunks that are being written.",
+          "Replicas include the trash and snapshots. Open chunks count once they are sealed.",
         ),
         graph(
           "Disk space",

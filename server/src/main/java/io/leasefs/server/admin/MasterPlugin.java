@@ -17,6 +17,7 @@ public interface MasterPlugin {
    * The master that hosts the plugin.
    *
    * @param wallMillis the clock that its events are stamped with
+   * @param replicaBytes the size of all replicas of all sealed chunks, by this master's log
    */
   record Host(
       ServerId self,
@@ -25,6 +26,7 @@ public interface MasterPlugin {
       MasterApi files,
       BooleanSupplier leading,
       LongSupplier wallMillis,
+      LongSupplier replicaBytes,
       LeaseTerms terms,
       boolean allowFaults,
       ConsoleAccess access) {}
