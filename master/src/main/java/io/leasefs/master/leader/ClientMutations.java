@@ -1,5 +1,6 @@
 package io.leasefs.master.leader;
 
+import io.leasefs.master.log.Operation.CopyTree;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import io.leasefs.common.api.SmallFiles;
@@ -202,8 +203,7 @@ final class ClientMutations {
     if (operation instanceof Operation.CloseFile close) {
       edits.fileChanged(close.file());
     }
-    if (operation instanceof Operation.Concat
-        || (operation instanceof SetAttributes set && set.replication().isPresent())) {
+    if (operation instanceof Operation.Concat || (operation instanceof CopyTree copy && copy.kind() == CopyTree.Kind.CLONE_INTO_EMPTY) || (operation instanceof SetAttributes set && set.replication().isPresent())) {
       chunks.forEach(context::chunkChanged);
     }
   }

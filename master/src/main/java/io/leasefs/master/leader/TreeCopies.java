@@ -230,6 +230,7 @@ public final class TreeCopies {
 
   /** Whatever ends the slices, the last operation finds it again and has the log store it. */
   private void stage(Job job) {
+    try { context.requireHeapRoom(); } catch (LeaseFsException full) { fail(job, full); return; }
     context.propose(
         new StageCopy(operation(job, call(job))),
         (committed, _) -> {

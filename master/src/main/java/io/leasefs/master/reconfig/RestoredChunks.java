@@ -1,5 +1,6 @@
 package io.leasefs.master.reconfig;
 
+import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
@@ -164,10 +165,13 @@ public final class RestoredChunks {
     return true;
   }
 
-  /** Only the file that wrote a chunk can have changed it after the backup. */
+  /**
+   * Only the file that wrote a chunk can have changed it after the backup. A copy taken since the
+   * restore makes the content final, as a write does, unless no replica has that content.
+   */
   private boolean isReplaceable(ChunkEntry entry) {
-    return !entry.sealedForEver()
-        && context.read(view -> view.restores().isUnwritten(entry.spec().file()));
+    return !entry.sealedForEver() && context.read(view -> view.restores().isUnwritten(entry.spec().file()))
+      && (context.read(view -> view.references().of(entry).stream().allMatch(one -> view.restores().isUnwritten(one.file()))) || isMissing(entry));
   }
 
   private RestorePlanner.Facts facts(ChunkEntry entry, FileEntry file) {
@@ -209,11 +213,14 @@ public final class RestoredChunks {
   }
 
   private void propose(ChunkEntry entry, FileEntry file, RestoreOperation operation) {
+ChunkReference sharer = context.read(view -> view.references().of(entry)).getLast();
     proposals.propose(
         entry.handle(),
         operation,
         () -> {
           report(entry, file, operation);
+          // Other files with the chunk may have been given one without replicas.
+          context.read(view -> view.file(sharer.file())).flatMap(other -> other.chunks().stream().skip(sharer.index()).findFirst()).ifPresent(context::chunkChanged);
           List<ChunkHandle> chunks = file.chunks();
           int next = entry.index() + 1;
           if (next < chunks.size() && context.chunk(chunks.get(next)) == null) {

@@ -130,9 +130,7 @@ final class ChunkChanges {
             Optional.empty(),
             Optional.of(new Lease(first.session(), first.server(), 1, ordinal, false)),
             Optional.empty(),
-            false,
-            List.of(),
-            1));
+            false, List.of()));
     namespace.edit(file).addChunk(handle.value());
     return handle;
   }

@@ -87,6 +87,7 @@ final class World {
   static final long MILLIS = 1_000_000;
   static final long SECOND = 1_000_000_000;
   static final long QUARANTINE = 3600 * SECOND;
+static final int COPY_SLICE = 20;
 
   final LeaseTerms terms = LeaseTerms.ofTtl(10 * SECOND);
   final MetadataState state = new MetadataState();
@@ -132,8 +133,7 @@ final class World {
             64 << 20,
             3,
             6 * 3_600_000L,
-            QUARANTINE,
-            1000);
+            QUARANTINE, 1000).withCopySlice(COPY_SLICE);
     Clock clock =
         new Clock() {
           @Override
@@ -862,10 +862,10 @@ final class World {
     }
 
     private void learn(CopyCommand command) {
-      Copy source = server(command.source().server().name()).copy(command.chunk());
+      Copy source = server(command.source().server().name()).copy(command.original().orElse(command.chunk()));
       Copy copy = new Copy(command.spec());
       copy.replica = command.learner().replica();
-      copy.accepted = source.accepted;
+      copy.accepted = command.original().isPresent() ? command.version() : source.accepted;
       copy.lastSerial = source.committedSerial;
       copy.committedSerial = source.committedSerial;
       copy.length = source.length;

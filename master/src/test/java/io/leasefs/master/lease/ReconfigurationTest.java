@@ -172,8 +172,7 @@ class ReconfigurationTest {
             born.lease(),
             born.seal(),
             false,
-            List.of(new ChunkEntry.Learner(copy, 1, 1)),
-            1);
+            List.of(new ChunkEntry.Learner(copy, 1, 1)));
     sealed("x", 1, 9);
     Settings caughtUp = new Settings(2, 3, 0, Set.of(copy.replica()));
     Plan plan = change.plan(replacing, servers, caughtUp, 0);
@@ -323,8 +322,7 @@ class ReconfigurationTest {
         chunk.lease(),
         Optional.of(seal),
         chunk.sealedForEver(),
-        chunk.learners(),
-        chunk.references());
+        chunk.learners());
   }
 
   @Test
@@ -759,9 +757,7 @@ class ReconfigurationTest {
         later.pending(),
         Optional.empty(),
         Optional.empty(),
-        false,
-        List.of(),
-        1);
+        false, List.of());
   }
 
   private static ChunkEntry recovering(ChangeReason reason, String seed, String... targets) {
@@ -800,9 +796,7 @@ class ReconfigurationTest {
         Optional.of(pending),
         lease,
         Optional.empty(),
-        false,
-        List.of(),
-        1);
+        false, List.of());
   }
 
   private static ServerId id(String name) {

@@ -33,7 +33,6 @@ import java.util.OptionalLong;
  * @param sealedForEver it cannot be reopened, because the file that wrote it is being deleted or
  *     has left it to other files
  * @param learners new replicas that are not yet members
- * @param references the number of files that contain it; currently always 1
  * @param fixedLength the length while an inner chunk is reopened or a truncated one is not trimmed
  *     yet; otherwise 0
  */
@@ -48,7 +47,6 @@ public record ChunkEntry(
     Optional<ChunkSeal> seal,
     boolean sealedForEver,
     List<Learner> learners,
-    int references,
     long fixedLength) {
   /** Serials of mutations begin at 1, so no replica has a seal with this one. */
   private static final long LOST_SERIAL = 0;
@@ -69,8 +67,7 @@ public record ChunkEntry(
       Optional<Lease> lease,
       Optional<ChunkSeal> seal,
       boolean sealedForEver,
-      List<Learner> learners,
-      int references) {
+      List<Learner> learners) {
     this(
         spec,
         index,
@@ -82,7 +79,6 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references,
         0);
   }
 
@@ -142,9 +138,7 @@ public record ChunkEntry(
         Optional.empty(),
         Optional.empty(),
         Optional.of(seal),
-        false,
-        List.of(),
-        1);
+        false, List.of());
   }
 
   /** The position of the chunk in its owner. */
@@ -226,7 +220,6 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references,
         fixedLength);
   }
 
@@ -242,7 +235,6 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references,
         fixedLength);
   }
 
@@ -262,7 +254,6 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references,
         fixedLength);
   }
 
@@ -284,7 +275,6 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references,
         fixedLength);
   }
 
@@ -300,7 +290,6 @@ public record ChunkEntry(
         newSeal,
         forEver,
         learners,
-        references,
         fixedLength);
   }
 
@@ -329,7 +318,6 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         newLearners,
-        references,
         fixedLength);
   }
 
@@ -358,7 +346,6 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references,
         fixedLength);
   }
 
@@ -390,7 +377,6 @@ public record ChunkEntry(
         seal,
         sealedForEver,
         learners,
-        references,
         length);
   }
 }

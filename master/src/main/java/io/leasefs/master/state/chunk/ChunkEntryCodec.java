@@ -28,7 +28,10 @@ import java.util.function.Function;
 
 /** A chunk's entry in a checkpoint. Enums are written by name. */
 public final class ChunkEntryCodec {
-  private ChunkEntryCodec() {}
+  /** The value of a field that was set aside for a reference count. */
+static final int UNUSED = 1;
+
+private ChunkEntryCodec() {}
 
   static void write(StateSink sink, ChunkEntry entry) {
     sink.number(entry.handle().value());
@@ -87,7 +90,7 @@ public final class ChunkEntryCodec {
           sink.number(learner.incarnation());
           sink.number(learner.version());
         });
-    sink.number(entry.references());
+    sink.number(UNUSED);
     sink.number(entry.fixedLength());
   }
 
@@ -132,8 +135,11 @@ public final class ChunkEntryCodec {
             source, from -> new ChunkSeal(from.number(), from.number(), (int) from.number())),
         source.flag(),
         readList(source, from -> new Learner(readMember(from), from.number(), from.number())),
-        (int) source.number(),
-        source.format() >= 4 ? source.number() : 0);
+        readFixedLength(source)); }
+
+  private static long readFixedLength(StateSource source) {
+    var _ = source.number(); // UNUSED
+    return source.format() >= 4 ? source.number() : 0;
   }
 
   private static void write(StateSink sink, Member member) {

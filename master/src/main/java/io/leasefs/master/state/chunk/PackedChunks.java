@@ -123,7 +123,7 @@ final class PackedChunks {
     sink.number(entry.spec().capacityBytes());
     sink.number(entry.index());
     sink.number(entry.lastVersion() - entry.active().version());
-    sink.number(entry.references());
+    sink.number(ChunkEntryCodec.UNUSED);
     return sink.drain();
   }
 
@@ -166,8 +166,7 @@ final class PackedChunks {
             Optional.empty(),
             Optional.of(seal),
             (flags & SEALED_FOR_EVER) != 0,
-            List.of(),
-            (int) record.number());
+            List.of());
     cache[slot(handle)] = entry;
     return entry;
   }

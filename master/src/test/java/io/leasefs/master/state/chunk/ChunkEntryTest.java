@@ -23,9 +23,7 @@ class ChunkEntryTest {
         Optional.empty(),
         Optional.empty(),
         seal,
-        false,
-        List.of(),
-        1);
+        false, List.of());
   }
 
   @Test

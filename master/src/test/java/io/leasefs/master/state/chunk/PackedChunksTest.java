@@ -78,7 +78,6 @@ class PackedChunksTest {
         Optional.empty(),
         Optional.of(new ChunkSeal(number(), random.nextInt(1 << 20), random.nextInt())),
         random.nextBoolean(),
-        List.of(),
-        random.nextInt(1, 5));
+        List.of());
   }
 }

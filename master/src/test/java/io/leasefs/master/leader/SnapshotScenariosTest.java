@@ -1,0 +1,246 @@
+package io.leasefs.master.leader;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
+import java.util.concurrent.CompletableFuture;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.stream.IntStream;
+import java.util.List;
+import io.leasefs.master.log.Operation;
+import java.util.Optional;
+import io.leasefs.common.model.RequestId;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static io.leasefs.master.leader.World.SECOND;
+import static io.leasefs.master.leader.World.MILLIS;
+import io.leasefs.master.leader.World.FakeServer;
+import io.leasefs.common.api.Heartbeat.CopyCommand;
+import io.leasefs.common.api.MasterApi.OpenFile;
+import io.leasefs.common.api.MasterApi.AddedChunk;
+import io.leasefs.common.api.MasterApi.Attributes;
+import io.leasefs.common.api.AdminApi.Finding;
+import io.leasefs.common.api.AdminApi.Severity;
+
+/** How the leader takes snapshots, and keeps, copies and frees shared chunks. */
+class SnapshotScenariosTest {
+  private static final FilePath DIR = FilePath.parse("/d");
+  private static final FilePath FILE = FilePath.parse("/d/f");
+  private static final FilePath KEPT = FilePath.parse("/d/.snapshot/s/f");
+
+  private final World world = World.with("cs1", "cs2", "cs3", "cs4");
+
+  @Test
+  void writerWaitsForItsNextChunkUntilEveryChunkIsSealed() {
+    OpenFile fast = open("/d/f");
+    ChunkHandle slow = handle(open("/d/g"));
+    FakeServer frozen = primary(slow);
+    frozen.freeze();
+    CompletableFuture<FileStatus> snapshot = world.client.createSnapshot(world.request(), DIR, "s");
+    world.pass(10 * MILLIS);
+    CompletableFuture<AddedChunk> next = world.client.addChunk(new RequestId(world.clientId, 50, 1, 0), fast.status().id(), 0, Optional.empty());
+    world.pass(10 * MILLIS);
+    assertThat(next).isNotDone();
+
+    frozen.thaw();
+    world.get(snapshot);
+    assertThat(world.get(next).layout().index()).isEqualTo(1);
+    assertThat(chunks(KEPT)).containsExactly(handle(fast));
+  }
+
+  @Test
+  void deadPrimaryDoesNotDelayASnapshotUntilItsLeaseEnds() {
+    primary(handle(open("/d/f"))).kill();
+    long start = world.now;
+    snapshot();
+    assertThat(world.now - start).isLessThan(world.terms.ttlNanos() / 2);
+    assertThat(world.get(world.client.stat(KEPT)).lengthBytes()).isEqualTo(100);
+  }
+
+  @Test
+  void chunkThatCannotBeSealedFailsTheSnapshotAndReleasesTheTree() {
+    open("/d/f");
+    world.servers.values().forEach(FakeServer::kill);
+    CompletableFuture<FileStatus> snapshot = world.client.createSnapshot(world.request(), DIR, "s");
+    world.pass(15 * SECOND);
+    assertThat(world.refusal(snapshot)).isEqualTo(ErrorCode.TOO_FEW_SERVERS);
+    world.get(world.client.mkdir(world.request(), DIR.child("sub"), false, 0755));
+  }
+
+  @Test
+  void newLeaderDropsAnUnfinishedCopyAndTheRetryTakesItAgain() {
+    world.writeSmallFiles(IntStream.range(0, 2 * World.COPY_SLICE).mapToObj(i -> "/d/" + i).toList());
+    RequestId id = world.request();
+    world.log.loseQuorum();
+    CompletableFuture<FileStatus> first = world.client.createSnapshot(id, DIR, "s");
+    world.settle();
+    world.log.commitNext();
+    assertThat(world.state.snapshots().hasStagedCopy()).isTrue();
+    world.log.regainQuorum();
+    world.log.lead();
+    world.pass(SECOND);
+    assertThat(world.refusal(first).reaction()).isEqualTo(ErrorCode.Reaction.RETRY);
+    assertThat(world.state.snapshots().hasStagedCopy()).isFalse();
+
+    FileStatus taken = world.get(world.client.createSnapshot(id, DIR, "s"));
+    assertThat(world.get(world.client.createSnapshot(id, DIR, "s"))).isEqualTo(taken);
+    assertThat(world.state.usage(taken.path()).files()).isEqualTo(2 * World.COPY_SLICE);
+  }
+
+  @Test
+  void overwriteMakesEachMemberCopyItsOwnReplica() {
+    OpenFile open = open("/d/f");
+    snapshot();
+    ChunkLayout copy = overwrite(open);
+    assertThat(copy.handle()).isNotEqualTo(handle(open));
+    assertThat(copy.primary()).isPresent();
+    assertThat(chunks(KEPT)).containsExactly(handle(open));
+    assertThat(world.chunk(handle(open)).isSealed()).isTrue();
+    assertThat(copy.configuration().members()).hasSize(3).allSatisfy(member ->
+        assertThat(world.server(member.server().name()).commands).filteredOn(CopyCommand.class::isInstance).map(CopyCommand.class::cast).isNotEmpty()
+            .allMatch(command -> command.source().server().equals(member.server())));
+  }
+
+  @Test
+  void appendersSealOfAReplacedChunkDoesNotSealTheCopy() {
+    OpenFile open = open("/d/f");
+    snapshot();
+    ChunkHandle copy = overwrite(open).handle();
+    AddedChunk next = world.get(world.client.addChunk(world.request(), open.status().id(), 0, Optional.of(new ChunkSeal(99, 100, 5))));
+    assertThat(next.layout().handle()).isEqualTo(copy);
+    assertThat(world.chunk(copy).isSealed()).isFalse();
+  }
+
+  /** A client takes NOT_FOUND to mean that its write was applied before a truncation. */
+  @Test
+  void replacedChunkOutlivesItsSnapshotWhileAWriterAsksForIt() {
+    OpenFile open = open("/d/f");
+    snapshot();
+    overwrite(open);
+    world.get(world.client.deleteSnapshot(world.request(), DIR, "s"));
+    for (int i = 0; i < 24; i++) {
+      assertThat(world.get(world.client.chunkLayout(handle(open), 1, MILLIS)).spec().file()).isEqualTo(open.status().id());
+      world.get(world.client.renew(world.clientId, open.session()));
+      world.pass(30 * SECOND);
+    }
+    close(open);
+    world.pass(15 * SECOND);
+    assertThat(replicas(handle(open))).isEmpty();
+  }
+
+  @Test
+  void copyThatTooFewServersMakeIsAbandonedAndDeleted() {
+    OpenFile open = open("/d/f");
+    snapshot();
+    replicas(handle(open)).stream().skip(1).forEach(server -> server.makesCopies = false);
+    assertThat(overwrite(open).handle()).isEqualTo(handle(open));
+    world.pass(15 * SECOND);
+    assertThat(world.servers.values()).flatMap(server -> server.copies.keySet()).containsOnly(handle(open));
+  }
+
+  @Test
+  void sharedChunkIsRepairedToItsHighestGoalAfterItsSourceIsGone() {
+    OpenFile open = open("/d/f");
+    close(open);
+    snapshot();
+    FilePath clone = FilePath.parse("/clone");
+    world.get(world.client.cloneTree(world.request(), FILE, clone, CloneMode.CREATE));
+    world.get(world.client.setAttributes(world.request(), clone, new Attributes(Optional.of(1), Optional.empty(), Optional.empty())));
+    world.get(world.client.delete(world.request(), FILE, false, true));
+    replicas(handle(open)).getFirst().kill();
+    world.pass(400 * SECOND);
+    assertThat(replicas(handle(open))).hasSize(3);
+
+    world.get(world.client.deleteSnapshot(world.request(), DIR, "s"));
+    world.pass(10 * SECOND);
+    assertThat(replicas(handle(open))).hasSize(1);
+  }
+
+  @Test
+  void restoredSnapshotNeverShowsWhatWasWrittenAfterItsDeletion() {
+    OpenFile open = open("/d/f");
+    close(open);
+    snapshot();
+    replicas(handle(open)).forEach(server -> extend(server.copy(handle(open))));
+    restoreBackup();
+    assertThat(world.get(world.client.stat(FILE)).lengthBytes()).isEqualTo(150);
+    assertThat(world.get(world.client.stat(KEPT)).lengthBytes()).isEqualTo(100);
+    assertThat(world.get(world.operator.check(FilePath.ROOT, "", 10))).filteredOn(finding -> finding.severity() == Severity.UNAVAILABLE).extracting(Finding::path).containsExactly(KEPT);
+    world.get(world.client.deleteSnapshot(world.request(), DIR, "s"));
+    world.pass(5 * SECOND);
+    assertThat(world.state.chunkCount()).isEqualTo(1);
+  }
+
+  @Test
+  void lateReplicaDoesNotUndoASnapshotTakenAfterARestore() {
+    OpenFile open = open("/d/f");
+    close(open);
+    FakeServer late = replicas(handle(open)).getFirst();
+    extend(late.copy(handle(open)));
+    late.kill();
+    restoreBackup();
+    snapshot();
+    late.start();
+    world.pass(20 * SECOND);
+    assertThat(chunks(KEPT)).containsExactly(handle(open));
+    assertThat(world.chunk(handle(open)).loggedLength()).hasValue(100);
+  }
+
+  private OpenFile open(String path) {
+    OpenFile open = world.create(path, 3);
+    world.pass(SECOND);
+    replicas(handle(open)).forEach(server -> server.copy(handle(open)).length = 100);
+    return open;
+  }
+
+  private void close(OpenFile open) {
+    world.get(world.client.close(world.request(), open.status().id(), open.openNumber(), Optional.empty(), Optional.empty(), false));
+    world.pass(3 * SECOND);
+  }
+
+  private void snapshot() {
+    world.get(world.client.createSnapshot(world.request(), DIR, "s"));
+  }
+
+  private ChunkLayout overwrite(OpenFile open) {
+    return world.get(world.client.locateWrite(open.status().id(), open.openNumber(), 0)).chunks().getFirst();
+  }
+
+  /** What a reopening and an append after the backup leave at a replica. */
+  private static void extend(World.Copy replica) {
+    replica.promised = 2;
+    replica.accepted = 2;
+    replica.lastSerial += 5;
+    replica.committedSerial = replica.lastSerial;
+    replica.length = 150;
+    replica.seal = Optional.of(new ChunkSeal(replica.lastSerial, 150, 9));
+  }
+
+  private void restoreBackup() {
+    world.log.follow(new Operation.MarkRestored());
+    world.log.lead();
+    world.pass(world.terms.grantorValidityNanos());
+    world.get(world.operator.raiseGeneration());
+    world.pass(20 * SECOND);
+  }
+
+  private static ChunkHandle handle(OpenFile open) {
+    return open.last().orElseThrow().handle();
+  }
+
+  private FakeServer primary(ChunkHandle chunk) {
+    return world.server(world.chunk(chunk).active().primary().orElseThrow().name());
+  }
+
+  private List<FakeServer> replicas(ChunkHandle chunk) {
+    return world.servers.values().stream().filter(server -> !server.dead && server.copies.containsKey(chunk)).toList();
+  }
+
+  private List<ChunkHandle> chunks(FilePath file) {
+    return world.state.file(world.state.lookUp(file)).orElseThrow().chunks();
+  }
+}
