@@ -1,6 +1,5 @@
 package io.leasefs.master.leader;
 
-import io.leasefs.master.log.Operation.CopyTree;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import io.leasefs.common.api.SmallFiles;
@@ -13,6 +12,7 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.master.gc.ClientCollector;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.Operation.SetAttributes;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Added;
@@ -203,7 +203,9 @@ final class ClientMutations {
     if (operation instanceof Operation.CloseFile close) {
       edits.fileChanged(close.file());
     }
-    if (operation instanceof Operation.Concat || (operation instanceof CopyTree copy && copy.kind() == CopyTree.Kind.CLONE_INTO_EMPTY) || (operation instanceof SetAttributes set && set.replication().isPresent())) {
+    if (operation instanceof Operation.Concat
+        || (operation instanceof CopyTree copy && copy.kind() == CopyTree.Kind.CLONE_INTO_EMPTY)
+        || (operation instanceof SetAttributes set && set.replication().isPresent())) {
       chunks.forEach(context::chunkChanged);
     }
   }

@@ -230,7 +230,12 @@ public final class TreeCopies {
 
   /** Whatever ends the slices, the last operation finds it again and has the log store it. */
   private void stage(Job job) {
-    try { context.requireHeapRoom(); } catch (LeaseFsException full) { fail(job, full); return; }
+    try {
+      context.requireHeapRoom();
+    } catch (LeaseFsException full) {
+      fail(job, full);
+      return;
+    }
     context.propose(
         new StageCopy(operation(job, call(job))),
         (committed, _) -> {

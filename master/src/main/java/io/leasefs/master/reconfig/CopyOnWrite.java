@@ -15,6 +15,7 @@ import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.Operation.ReplaceChunk;
 import io.leasefs.master.log.Operation.ReserveCopy;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.Truncation;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
@@ -113,6 +114,12 @@ final class CopyOnWrite {
   /** Called once a second. */
   void tick() {
     List.copyOf(ordered.keySet()).forEach(this::advance);
+    for (ChunkHandle handle : context.read(StateView::reservedCopies)) {
+      // An earlier leader's copy would keep its replicas for as long as the writer's session lasts.
+      if (handle.value() <= context.startOrdinal) {
+        context.propose(new AbandonCopy(handle), (_, _) -> context.chunkChanged(handle));
+      }
+    }
   }
 
   private void start(ChunkEntry source) {

@@ -1,6 +1,5 @@
 package io.leasefs.master.reconfig;
 
-import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.common.api.Heartbeat.Certainty;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.SealAnswer;
@@ -16,6 +15,7 @@ import io.leasefs.master.log.Operation.AdoptReplicas;
 import io.leasefs.master.log.Operation.DisownReplicas;
 import io.leasefs.master.log.Operation.RestoreOperation;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
@@ -170,8 +170,13 @@ public final class RestoredChunks {
    * restore makes the content final, as a write does, unless no replica has that content.
    */
   private boolean isReplaceable(ChunkEntry entry) {
-    return !entry.sealedForEver() && context.read(view -> view.restores().isUnwritten(entry.spec().file()))
-      && (context.read(view -> view.references().of(entry).stream().allMatch(one -> view.restores().isUnwritten(one.file()))) || isMissing(entry));
+    return !entry.sealedForEver()
+        && context.read(view -> view.restores().isUnwritten(entry.spec().file()))
+        && (context.read(
+                view ->
+                    view.references().of(entry).stream()
+                        .allMatch(one -> view.restores().isUnwritten(one.file())))
+            || isMissing(entry));
   }
 
   private RestorePlanner.Facts facts(ChunkEntry entry, FileEntry file) {
@@ -213,14 +218,17 @@ public final class RestoredChunks {
   }
 
   private void propose(ChunkEntry entry, FileEntry file, RestoreOperation operation) {
-ChunkReference sharer = context.read(view -> view.references().of(entry)).getLast();
+    ChunkReference sharer = context.read(view -> view.references().of(entry)).getLast();
     proposals.propose(
         entry.handle(),
         operation,
         () -> {
           report(entry, file, operation);
           // Other files with the chunk may have been given one without replicas.
-          context.read(view -> view.file(sharer.file())).flatMap(other -> other.chunks().stream().skip(sharer.index()).findFirst()).ifPresent(context::chunkChanged);
+          context
+              .read(view -> view.file(sharer.file()))
+              .flatMap(other -> other.chunks().stream().skip(sharer.index()).findFirst())
+              .ifPresent(context::chunkChanged);
           List<ChunkHandle> chunks = file.chunks();
           int next = entry.index() + 1;
           if (next < chunks.size() && context.chunk(chunks.get(next)) == null) {

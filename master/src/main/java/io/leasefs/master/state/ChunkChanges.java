@@ -130,7 +130,8 @@ final class ChunkChanges {
             Optional.empty(),
             Optional.of(new Lease(first.session(), first.server(), 1, ordinal, false)),
             Optional.empty(),
-            false, List.of()));
+            false,
+            List.of()));
     namespace.edit(file).addChunk(handle.value());
     return handle;
   }

@@ -17,6 +17,7 @@ import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.session.Reservations;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.state.session.SessionTable;
 import java.util.ArrayList;
@@ -52,11 +53,7 @@ final class CopyOnWriteChanges {
     chunkChanges.checkPlacements(operation.placements());
     Reserved reservation =
         new Reserved(
-            operation.session(),
-            ordinal,
-            namespace.reserveIds(1, ordinal),
-            1,
-            operation.placements());
+            operation.session(), ordinal, Reservations.FOR_COPY, 1, operation.placements());
     sessions.reservations().add(reservation);
     return reservation;
   }

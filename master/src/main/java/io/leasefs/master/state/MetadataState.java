@@ -552,6 +552,11 @@ public final class MetadataState implements StateView {
   }
 
   @Override
+  public List<ChunkHandle> reservedCopies() {
+    return sessions.reservations().copies();
+  }
+
+  @Override
   public List<ChunkHandle> chunksAt(ServerId server) {
     List<ChunkHandle> found = new ArrayList<>();
     chunks.forEach(

@@ -92,6 +92,9 @@ public interface StateView {
 
   Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk);
 
+  /** The handles that are reserved for copies on write. */
+  List<ChunkHandle> reservedCopies();
+
   /**
    * Chunks with a member or learner on the server. Scans all chunks: not for a request or a tick.
    */

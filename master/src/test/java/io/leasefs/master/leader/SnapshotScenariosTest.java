@@ -1,30 +1,30 @@
 package io.leasefs.master.leader;
 
+import static io.leasefs.master.leader.World.MILLIS;
+import static io.leasefs.master.leader.World.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.api.AdminApi.Finding;
+import io.leasefs.common.api.AdminApi.Severity;
+import io.leasefs.common.api.Heartbeat.CopyCommand;
+import io.leasefs.common.api.MasterApi.AddedChunk;
+import io.leasefs.common.api.MasterApi.Attributes;
+import io.leasefs.common.api.MasterApi.OpenFile;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
-import io.leasefs.common.api.SnapshotApi.CloneMode;
-import java.util.concurrent.CompletableFuture;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import java.util.stream.IntStream;
-import java.util.List;
-import io.leasefs.master.log.Operation;
-import java.util.Optional;
 import io.leasefs.common.model.RequestId;
-import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.leasefs.master.leader.World.SECOND;
-import static io.leasefs.master.leader.World.MILLIS;
 import io.leasefs.master.leader.World.FakeServer;
-import io.leasefs.common.api.Heartbeat.CopyCommand;
-import io.leasefs.common.api.MasterApi.OpenFile;
-import io.leasefs.common.api.MasterApi.AddedChunk;
-import io.leasefs.common.api.MasterApi.Attributes;
-import io.leasefs.common.api.AdminApi.Finding;
-import io.leasefs.common.api.AdminApi.Severity;
+import io.leasefs.master.log.Operation;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 
 /** How the leader takes snapshots, and keeps, copies and frees shared chunks. */
 class SnapshotScenariosTest {
@@ -42,7 +42,9 @@ class SnapshotScenariosTest {
     frozen.freeze();
     CompletableFuture<FileStatus> snapshot = world.client.createSnapshot(world.request(), DIR, "s");
     world.pass(10 * MILLIS);
-    CompletableFuture<AddedChunk> next = world.client.addChunk(new RequestId(world.clientId, 50, 1, 0), fast.status().id(), 0, Optional.empty());
+    CompletableFuture<AddedChunk> next =
+        world.client.addChunk(
+            new RequestId(world.clientId, 50, 1, 0), fast.status().id(), 0, Optional.empty());
     world.pass(10 * MILLIS);
     assertThat(next).isNotDone();
 
@@ -73,7 +75,8 @@ class SnapshotScenariosTest {
 
   @Test
   void newLeaderDropsAnUnfinishedCopyAndTheRetryTakesItAgain() {
-    world.writeSmallFiles(IntStream.range(0, 2 * World.COPY_SLICE).mapToObj(i -> "/d/" + i).toList());
+    world.writeSmallFiles(
+        IntStream.range(0, 2 * World.COPY_SLICE).mapToObj(i -> "/d/" + i).toList());
     RequestId id = world.request();
     world.log.loseQuorum();
     CompletableFuture<FileStatus> first = world.client.createSnapshot(id, DIR, "s");
@@ -100,9 +103,15 @@ class SnapshotScenariosTest {
     assertThat(copy.primary()).isPresent();
     assertThat(chunks(KEPT)).containsExactly(handle(open));
     assertThat(world.chunk(handle(open)).isSealed()).isTrue();
-    assertThat(copy.configuration().members()).hasSize(3).allSatisfy(member ->
-        assertThat(world.server(member.server().name()).commands).filteredOn(CopyCommand.class::isInstance).map(CopyCommand.class::cast).isNotEmpty()
-            .allMatch(command -> command.source().server().equals(member.server())));
+    assertThat(copy.configuration().members())
+        .hasSize(3)
+        .allSatisfy(
+            member ->
+                assertThat(world.server(member.server().name()).commands)
+                    .filteredOn(CopyCommand.class::isInstance)
+                    .map(CopyCommand.class::cast)
+                    .isNotEmpty()
+                    .allMatch(command -> command.source().server().equals(member.server())));
   }
 
   @Test
@@ -110,7 +119,10 @@ class SnapshotScenariosTest {
     OpenFile open = open("/d/f");
     snapshot();
     ChunkHandle copy = overwrite(open).handle();
-    AddedChunk next = world.get(world.client.addChunk(world.request(), open.status().id(), 0, Optional.of(new ChunkSeal(99, 100, 5))));
+    AddedChunk next =
+        world.get(
+            world.client.addChunk(
+                world.request(), open.status().id(), 0, Optional.of(new ChunkSeal(99, 100, 5))));
     assertThat(next.layout().handle()).isEqualTo(copy);
     assertThat(world.chunk(copy).isSealed()).isFalse();
   }
@@ -123,7 +135,8 @@ class SnapshotScenariosTest {
     overwrite(open);
     world.get(world.client.deleteSnapshot(world.request(), DIR, "s"));
     for (int i = 0; i < 24; i++) {
-      assertThat(world.get(world.client.chunkLayout(handle(open), 1, MILLIS)).spec().file()).isEqualTo(open.status().id());
+      assertThat(world.get(world.client.chunkLayout(handle(open), 1, MILLIS)).spec().file())
+          .isEqualTo(open.status().id());
       world.get(world.client.renew(world.clientId, open.session()));
       world.pass(30 * SECOND);
     }
@@ -139,7 +152,23 @@ class SnapshotScenariosTest {
     replicas(handle(open)).stream().skip(1).forEach(server -> server.makesCopies = false);
     assertThat(overwrite(open).handle()).isEqualTo(handle(open));
     world.pass(15 * SECOND);
-    assertThat(world.servers.values()).flatMap(server -> server.copies.keySet()).containsOnly(handle(open));
+    assertThat(world.servers.values())
+        .flatMap(server -> server.copies.keySet())
+        .containsOnly(handle(open));
+  }
+
+  @Test
+  void newLeaderDeletesAnUnfinishedCopyOnWrite() {
+    OpenFile open = open("/d/f");
+    snapshot();
+    replicas(handle(open)).stream().skip(1).forEach(server -> server.makesCopies = false);
+    overwrite(open);
+    assertThat(world.state.reservedCopies()).hasSize(1);
+    world.log.lead();
+    world.pass(10 * SECOND);
+    assertThat(world.servers.values())
+        .flatMap(server -> server.copies.keySet())
+        .containsOnly(handle(open));
   }
 
   @Test
@@ -149,7 +178,11 @@ class SnapshotScenariosTest {
     snapshot();
     FilePath clone = FilePath.parse("/clone");
     world.get(world.client.cloneTree(world.request(), FILE, clone, CloneMode.CREATE));
-    world.get(world.client.setAttributes(world.request(), clone, new Attributes(Optional.of(1), Optional.empty(), Optional.empty())));
+    world.get(
+        world.client.setAttributes(
+            world.request(),
+            clone,
+            new Attributes(Optional.of(1), Optional.empty(), Optional.empty())));
     world.get(world.client.delete(world.request(), FILE, false, true));
     replicas(handle(open)).getFirst().kill();
     world.pass(400 * SECOND);
@@ -169,7 +202,10 @@ class SnapshotScenariosTest {
     restoreBackup();
     assertThat(world.get(world.client.stat(FILE)).lengthBytes()).isEqualTo(150);
     assertThat(world.get(world.client.stat(KEPT)).lengthBytes()).isEqualTo(100);
-    assertThat(world.get(world.operator.check(FilePath.ROOT, "", 10))).filteredOn(finding -> finding.severity() == Severity.UNAVAILABLE).extracting(Finding::path).containsExactly(KEPT);
+    assertThat(world.get(world.operator.check(FilePath.ROOT, "", 10)))
+        .filteredOn(finding -> finding.severity() == Severity.UNAVAILABLE)
+        .extracting(Finding::path)
+        .containsExactly(KEPT);
     world.get(world.client.deleteSnapshot(world.request(), DIR, "s"));
     world.pass(5 * SECOND);
     assertThat(world.state.chunkCount()).isEqualTo(1);
@@ -198,7 +234,14 @@ class SnapshotScenariosTest {
   }
 
   private void close(OpenFile open) {
-    world.get(world.client.close(world.request(), open.status().id(), open.openNumber(), Optional.empty(), Optional.empty(), false));
+    world.get(
+        world.client.close(
+            world.request(),
+            open.status().id(),
+            open.openNumber(),
+            Optional.empty(),
+            Optional.empty(),
+            false));
     world.pass(3 * SECOND);
   }
 
@@ -207,7 +250,10 @@ class SnapshotScenariosTest {
   }
 
   private ChunkLayout overwrite(OpenFile open) {
-    return world.get(world.client.locateWrite(open.status().id(), open.openNumber(), 0)).chunks().getFirst();
+    return world
+        .get(world.client.locateWrite(open.status().id(), open.openNumber(), 0))
+        .chunks()
+        .getFirst();
   }
 
   /** What a reopening and an append after the backup leave at a replica. */
@@ -237,7 +283,9 @@ class SnapshotScenariosTest {
   }
 
   private List<FakeServer> replicas(ChunkHandle chunk) {
-    return world.servers.values().stream().filter(server -> !server.dead && server.copies.containsKey(chunk)).toList();
+    return world.servers.values().stream()
+        .filter(server -> !server.dead && server.copies.containsKey(chunk))
+        .toList();
   }
 
   private List<ChunkHandle> chunks(FilePath file) {

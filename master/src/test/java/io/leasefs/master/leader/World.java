@@ -87,7 +87,7 @@ final class World {
   static final long MILLIS = 1_000_000;
   static final long SECOND = 1_000_000_000;
   static final long QUARANTINE = 3600 * SECOND;
-static final int COPY_SLICE = 20;
+  static final int COPY_SLICE = 20;
 
   final LeaseTerms terms = LeaseTerms.ofTtl(10 * SECOND);
   final MetadataState state = new MetadataState();
@@ -125,15 +125,17 @@ static final int COPY_SLICE = 20;
   World() {
     settings =
         new ControlSettings(
-            new ServerId("m1"),
-            "c1",
-            "test",
-            terms,
-            ControlSettings.CLIENT_TTL_NANOS,
-            64 << 20,
-            3,
-            6 * 3_600_000L,
-            QUARANTINE, 1000).withCopySlice(COPY_SLICE);
+                new ServerId("m1"),
+                "c1",
+                "test",
+                terms,
+                ControlSettings.CLIENT_TTL_NANOS,
+                64 << 20,
+                3,
+                6 * 3_600_000L,
+                QUARANTINE,
+                1000)
+            .withCopySlice(COPY_SLICE);
     Clock clock =
         new Clock() {
           @Override
@@ -862,7 +864,8 @@ static final int COPY_SLICE = 20;
     }
 
     private void learn(CopyCommand command) {
-      Copy source = server(command.source().server().name()).copy(command.original().orElse(command.chunk()));
+      Copy source =
+          server(command.source().server().name()).copy(command.original().orElse(command.chunk()));
       Copy copy = new Copy(command.spec());
       copy.replica = command.learner().replica();
       copy.accepted = command.original().isPresent() ? command.version() : source.accepted;

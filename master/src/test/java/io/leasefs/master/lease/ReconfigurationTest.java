@@ -757,7 +757,8 @@ class ReconfigurationTest {
         later.pending(),
         Optional.empty(),
         Optional.empty(),
-        false, List.of());
+        false,
+        List.of());
   }
 
   private static ChunkEntry recovering(ChangeReason reason, String seed, String... targets) {
@@ -796,7 +797,8 @@ class ReconfigurationTest {
         Optional.of(pending),
         lease,
         Optional.empty(),
-        false, List.of());
+        false,
+        List.of());
   }
 
   private static ServerId id(String name) {

@@ -1,33 +1,34 @@
 package io.leasefs.master.state;
 
-import java.util.ArrayList;
-import org.junit.jupiter.api.BeforeEach;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import io.leasefs.master.replicated.Checkpoint;
-import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.common.model.ClientId;
-import io.leasefs.master.log.Operation.CopyTree;
-import io.leasefs.master.log.Operation.DeleteSnapshot;
-import io.leasefs.common.api.SnapshotApi.DiffPage;
-import io.leasefs.master.log.Operation.DropStagedCopy;
-import io.leasefs.common.model.FilePath;
-import java.io.IOException;
-import java.util.List;
-import io.leasefs.master.log.Operation;
-import java.util.Optional;
-import io.leasefs.common.model.RequestId;
-import io.leasefs.common.api.SnapshotApi;
-import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
-import io.leasefs.master.log.Operation.StageCopy;
-import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static io.leasefs.master.state.StateClient.ok;
 import static io.leasefs.master.state.StateClient.path;
-import io.leasefs.master.log.Operation.CopyTree.Kind;
-import io.leasefs.master.log.Operation.ClientCall;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.DiffPage;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
+import io.leasefs.common.model.ClientId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.log.Operation.CopyTree.Kind;
+import io.leasefs.master.log.Operation.DeleteSnapshot;
+import io.leasefs.master.log.Operation.DropStagedCopy;
+import io.leasefs.master.log.Operation.StageCopy;
+import io.leasefs.master.replicated.Checkpoint;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** The logged rules for snapshots and clones. */
 class SnapshotStateTest {
@@ -38,7 +39,11 @@ class SnapshotStateTest {
 
   @BeforeEach
   void createTree() {
-    ok(admin.chmod("/", 0777), alice.mkdir("/a/sub", 0755), alice.put("/a/f", 0644, 10), alice.put("/a/sub/g", 0600, 20));
+    ok(
+        admin.chmod("/", 0777),
+        alice.mkdir("/a/sub", 0755),
+        alice.put("/a/f", 0644, 10),
+        alice.put("/a/sub/g", 0600, 20));
   }
 
   @Test
@@ -46,7 +51,9 @@ class SnapshotStateTest {
     Usage before = state.usage(FilePath.ROOT);
     ok(admin.setQuota("/a", 30, 3), snapshot(alice, "/a", "s"));
     assertThat(state.usage(FilePath.ROOT)).isEqualTo(before);
-    assertThat(state.list(path("/a"), "", 10)).extracting(one -> one.path().name()).containsExactly("f", "sub");
+    assertThat(state.list(path("/a"), "", 10))
+        .extracting(one -> one.path().name())
+        .containsExactly("f", "sub");
     assertThat(state.usage(path("/a/.snapshot/s"))).isEqualTo(new Usage(2, 2, 30, 0, 2));
     assertThat(copy(alice, Kind.CLONE, "/a/f", "/a/h")).isEqualTo("QUOTA_EXCEEDED");
   }
@@ -55,10 +62,24 @@ class SnapshotStateTest {
   void nothingInASnapshotCanBeChanged() {
     ok(alice.put("/a/empty", 0644, 0), snapshot(alice, "/a", "s"));
     String file = "/a/.snapshot/s/f";
-    assertThat(List.of(admin.open(file), admin.open(FilePath.ofId(admin.stat(file).id()).text()), admin.delete(file), admin.delete("/a/.snapshot"), admin.chmod(file, 0),
-        admin.put(file, 0644, 1), admin.mkdir("/a/.snapshot/t/u", 0755), admin.rename(file, "/x"), admin.rename("/a/f", file), admin.rename("/a/.snapshot", "/x"),
-        admin.concat("/a/f", file), admin.closeLate(admin.stat("/a/.snapshot/s/empty").id(), 5), copy(admin, Kind.CLONE, "/a/f", file + "2"),
-        copy(admin, Kind.CLONE_INTO_EMPTY, "/a/f", "/a/.snapshot/s/empty"), snapshot(admin, "/a/.snapshot/s", "t"))).containsOnly("PERMISSION");
+    assertThat(
+            List.of(
+                admin.open(file),
+                admin.open(FilePath.ofId(admin.stat(file).id()).text()),
+                admin.delete(file),
+                admin.delete("/a/.snapshot"),
+                admin.chmod(file, 0),
+                admin.put(file, 0644, 1),
+                admin.mkdir("/a/.snapshot/t/u", 0755),
+                admin.rename(file, "/x"),
+                admin.rename("/a/f", file),
+                admin.rename("/a/.snapshot", "/x"),
+                admin.concat("/a/f", file),
+                admin.closeLate(admin.stat("/a/.snapshot/s/empty").id(), 5),
+                copy(admin, Kind.CLONE, "/a/f", file + "2"),
+                copy(admin, Kind.CLONE_INTO_EMPTY, "/a/f", "/a/.snapshot/s/empty"),
+                snapshot(admin, "/a/.snapshot/s", "t")))
+        .containsOnly("PERMISSION");
   }
 
   @Test
@@ -83,12 +104,41 @@ class SnapshotStateTest {
     ok(alice.delete("/a/sub/.snapshot/s/x"));
   }
 
+  /** Written by c0b36ec after creating {@code /old/.snapshot/s}. */
+  @Test
+  void releasedDirectoryNamedSnapshotStaysWritable() throws IOException {
+    String written =
+        "4c45415345465343000000050000008d4f8d326002000000000202d00f0000020202000000020202"
+            + "020200000202020a060608000100000a02da0700000000000200080000002001010202066f6c640a"
+            + "00000200060000001801010202122e736e617073686f740000000200040000000401010202027300"
+            + "0000020002000000000101000000000000000000000000feffffffffffffffff0100000000000000"
+            + "0000000000b1f6c521000000000000008d";
+    MetadataState old = Checkpoint.read(new ByteArrayInputStream(HexFormat.of().parseHex(written)));
+    ClientCall call = new ClientCall(new RequestId(new ClientId(9, 9), 1, 1, 0), 1000);
+    old.apply(
+            old.nextOrdinal(1),
+            1,
+            new Operation.Mkdir(call, path("/old/.snapshot/s/new"), false, 0755, 0))
+        .valueOrThrow();
+    old.invariant();
+    assertThat(old.list(path("/old"), "", 10))
+        .extracting(one -> one.path().name())
+        .containsExactly(".snapshot");
+    assertThat(old.usage(path("/old")).folders()).isEqualTo(4);
+  }
+
   @Test
   void copiesGiveNoNewAccess() {
     assertThat(snapshot(bob, "/a", "s")).isEqualTo("PERMISSION");
     ok(snapshot(alice, "/a", "s"));
-    assertThat(List.of(delete(bob, "/a/.snapshot/s"), copy(bob, Kind.RESTORE, "/a/.snapshot/s", "/a"), copy(bob, Kind.CLONE, "/a", "/mine"), copy(bob, Kind.CLONE, "/a/.snapshot/s/sub/g", "/mine"),
-        copy(bob, Kind.CLONE, "/a/f", "/a/mine"))).containsOnly("PERMISSION");
+    assertThat(
+            List.of(
+                delete(bob, "/a/.snapshot/s"),
+                copy(bob, Kind.RESTORE, "/a/.snapshot/s", "/a"),
+                copy(bob, Kind.CLONE, "/a", "/mine"),
+                copy(bob, Kind.CLONE, "/a/.snapshot/s/sub/g", "/mine"),
+                copy(bob, Kind.CLONE, "/a/f", "/a/mine")))
+        .containsOnly("PERMISSION");
     assertThat(bob.access().mayRead(admin.stat("/a/.snapshot/s/sub/g").id())).isFalse();
     ok(copy(bob, Kind.CLONE, "/a/f", "/mine"));
     assertThat(admin.stat("/mine").owner()).isEqualTo("bob");
@@ -101,7 +151,10 @@ class SnapshotStateTest {
       ok(snapshot(admin, "/empty", "s" + i));
     }
     assertThat(snapshot(admin, "/empty", "more")).isEqualTo("QUOTA_EXCEEDED");
-    assertThat(state.snapshots().list(admin.access(), FilePath.ROOT, true, "/empty/.snapshot/s1", 2)).extracting(SnapshotStatus::name).containsExactly("s10", "s100");
+    assertThat(
+            state.snapshots().list(admin.access(), FilePath.ROOT, true, "/empty/.snapshot/s1", 2))
+        .extracting(SnapshotStatus::name)
+        .containsExactly("s10", "s100");
   }
 
   @Test
@@ -113,7 +166,13 @@ class SnapshotStateTest {
 
   @Test
   void chunkIsFreedWithItsLastReference() {
-    ok(snapshot(alice, "/a", "s"), copy(alice, Kind.CLONE, "/a/f", "/b"), copy(alice, Kind.CLONE, "/a/f", "/c"), alice.concat("/b", "/c"), alice.delete("/a/f"), alice.delete("/a/sub"));
+    ok(
+        snapshot(alice, "/a", "s"),
+        copy(alice, Kind.CLONE, "/a/f", "/b"),
+        copy(alice, Kind.CLONE, "/a/f", "/c"),
+        alice.concat("/b", "/c"),
+        alice.delete("/a/f"),
+        alice.delete("/a/sub"));
     purge();
     assertThat(state.usage(path("/a/.snapshot")).storedBytes()).isEqualTo(20);
     assertThat(state.usage(path("/b"))).isEqualTo(new Usage(1, 0, 20, 10, 2));
@@ -134,33 +193,73 @@ class SnapshotStateTest {
     assertThat(alice.delete("/a/sub/g")).isEqualTo("TIMED_OUT");
     assertThat(admin.run(_ -> copy)).isEqualTo("BUSY");
     ChunkEntry chunk = state.chunkAt(admin.stat("/a/sub/g").id(), 0).orElseThrow();
-    assertThat(admin.run(_ -> new Operation.BeginChange(chunk.handle(), 2, Operation.ChangeReason.OVERWRITE, false, false, Optional.empty()))).isEqualTo("STALE_VERSION");
+    assertThat(
+            admin.run(
+                _ ->
+                    new Operation.BeginChange(
+                        chunk.handle(),
+                        2,
+                        Operation.ChangeReason.OVERWRITE,
+                        false,
+                        false,
+                        Optional.empty())))
+        .isEqualTo("STALE_VERSION");
     ok(alice.put("/elsewhere", 0644, 1));
 
     MetadataState loaded = reloaded();
     loaded.apply(loaded.nextOrdinal(1), 1, new StageCopy(copy)).valueOrThrow();
-loaded.apply(loaded.nextOrdinal(1), 1, new StageCopy(copy)).valueOrThrow();
+    loaded.apply(loaded.nextOrdinal(1), 1, new StageCopy(copy)).valueOrThrow();
     loaded.apply(loaded.nextOrdinal(1), 1, copy).valueOrThrow();
     loaded.invariant();
-    assertThat(loaded.snapshots().diff(loaded.access(Optional.empty()), path("/a"), "s", Optional.empty(), Optional.empty()).entries()).isEmpty();
+    assertThat(
+            loaded
+                .snapshots()
+                .diff(
+                    loaded.access(Optional.empty()),
+                    path("/a"),
+                    "s",
+                    Optional.empty(),
+                    Optional.empty())
+                .entries())
+        .isEmpty();
 
     ok(admin.run(_ -> new DropStagedCopy()), alice.delete("/a/sub/g"));
   }
 
   @Test
   void diffNamesEachKindOfChange() {
-    ok(alice.put("/a/same", 0644, 1), alice.put("/a/type", 0644, 1), snapshot(alice, "/a", "s"), alice.put("/a/f", 0644, 10), alice.rename("/a/sub/g", "/a/sub/h"),
-        alice.delete("/a/type"), alice.mkdir("/a/type/below", 0755), alice.chmod("/a", 0700));
-    assertThat(state.snapshots().diff(alice.access(), path("/a"), "s", Optional.empty(), Optional.empty()).entries()).extracting(one -> one.kind() + " " + one.path())
-        .containsExactly("MODIFIED ", "MODIFIED f", "DELETED sub/g", "CREATED sub/h", "DELETED type", "CREATED type");
+    ok(
+        alice.put("/a/same", 0644, 1),
+        alice.put("/a/type", 0644, 1),
+        snapshot(alice, "/a", "s"),
+        alice.put("/a/f", 0644, 10),
+        alice.rename("/a/sub/g", "/a/sub/h"),
+        alice.delete("/a/type"),
+        alice.mkdir("/a/type/below", 0755),
+        alice.chmod("/a", 0700));
+    assertThat(
+            state
+                .snapshots()
+                .diff(alice.access(), path("/a"), "s", Optional.empty(), Optional.empty())
+                .entries())
+        .extracting(one -> one.kind() + " " + one.path())
+        .containsExactly(
+            "MODIFIED ",
+            "MODIFIED f",
+            "DELETED sub/g",
+            "CREATED sub/h",
+            "DELETED type",
+            "CREATED type");
   }
 
   @Test
   void diffPagesListEachDifferenceOnce() {
     MetadataState large = new MetadataState();
-    SmallFileLoad load = new SmallFileLoad(operation -> large.apply(large.nextOrdinal(0), 1, operation));
+    SmallFileLoad load =
+        new SmallFileLoad(operation -> large.apply(large.nextOrdinal(0), 1, operation));
     load.fill(6000);
-    load.apply(new CopyTree(load.call(), Kind.SNAPSHOT, FilePath.ROOT, path("/.snapshot/s"), 100_000, 0));
+    load.apply(
+        new CopyTree(load.call(), Kind.SNAPSHOT, FilePath.ROOT, path("/.snapshot/s"), 100_000, 0));
     List<String> deleted = new ArrayList<>();
     for (int file = 0; file < 6000; file += 3) {
       load.apply(new Operation.Delete(load.call(), SmallFileLoad.path(file), false, true, 0));
@@ -171,7 +270,10 @@ loaded.apply(loaded.nextOrdinal(1), 1, new StageCopy(copy)).valueOrThrow();
     List<String> found = new ArrayList<>();
     Optional<String> cursor = Optional.empty();
     do {
-      DiffPage page = large.snapshots().diff(large.access(Optional.empty()), FilePath.ROOT, "s", Optional.empty(), cursor);
+      DiffPage page =
+          large
+              .snapshots()
+              .diff(large.access(Optional.empty()), FilePath.ROOT, "s", Optional.empty(), cursor);
       assertThat(page.entries()).hasSizeLessThan(deleted.size());
       page.entries().forEach(one -> found.add(one.path()));
       cursor = page.next();
@@ -182,10 +284,17 @@ loaded.apply(loaded.nextOrdinal(1), 1, new StageCopy(copy)).valueOrThrow();
   @Test
   void rootCanBeRestored() {
     Usage before = state.usage(FilePath.ROOT);
-    ok(snapshot(admin, "/", "s"), alice.delete("/a/sub"), alice.put("/new", 0644, 5), copy(admin, Kind.RESTORE, "/.snapshot/s", "/"));
+    ok(
+        snapshot(admin, "/", "s"),
+        alice.delete("/a/sub"),
+        alice.put("/new", 0644, 5),
+        copy(admin, Kind.RESTORE, "/.snapshot/s", "/"));
     assertThat(state.usage(FilePath.ROOT).lengthBytes()).isEqualTo(before.lengthBytes());
     assertThat(admin.stat("/a/sub/g").owner()).isEqualTo("alice");
-    ok(admin.restore("/.before-restore"), alice.open("/.before-restore/new"), alice.open("/a/sub/g"));
+    ok(
+        admin.restore("/.before-restore"),
+        alice.open("/.before-restore/new"),
+        alice.open("/a/sub/g"));
   }
 
   private static String snapshot(StateClient client, String directory, String name) {

@@ -68,18 +68,7 @@ public record ChunkEntry(
       Optional<ChunkSeal> seal,
       boolean sealedForEver,
       List<Learner> learners) {
-    this(
-        spec,
-        index,
-        lastVersion,
-        active,
-        birth,
-        pending,
-        lease,
-        seal,
-        sealedForEver,
-        learners,
-        0);
+    this(spec, index, lastVersion, active, birth, pending, lease, seal, sealedForEver, learners, 0);
   }
 
   /** The phase of a change. */
@@ -138,7 +127,8 @@ public record ChunkEntry(
         Optional.empty(),
         Optional.empty(),
         Optional.of(seal),
-        false, List.of());
+        false,
+        List.of());
   }
 
   /** The position of the chunk in its owner. */

@@ -29,9 +29,9 @@ import java.util.function.Function;
 /** A chunk's entry in a checkpoint. Enums are written by name. */
 public final class ChunkEntryCodec {
   /** The value of a field that was set aside for a reference count. */
-static final int UNUSED = 1;
+  static final int UNUSED = 1;
 
-private ChunkEntryCodec() {}
+  private ChunkEntryCodec() {}
 
   static void write(StateSink sink, ChunkEntry entry) {
     sink.number(entry.handle().value());
@@ -135,7 +135,8 @@ private ChunkEntryCodec() {}
             source, from -> new ChunkSeal(from.number(), from.number(), (int) from.number())),
         source.flag(),
         readList(source, from -> new Learner(readMember(from), from.number(), from.number())),
-        readFixedLength(source)); }
+        readFixedLength(source));
+  }
 
   private static long readFixedLength(StateSource source) {
     var _ = source.number(); // UNUSED

@@ -21,6 +21,12 @@ import java.util.TreeSet;
 
 /** The ranges of chunk handles that client sessions have reserved for small files. */
 public final class Reservations {
+  /**
+   * The first file id of a reservation for a copy on write. It is the root's, so no client can
+   * commit that handle as a small file.
+   */
+  public static final long FOR_COPY = 0;
+
   /** A session that reserves more loses its oldest reservation. */
   public static final int MAX_PER_SESSION = 64;
 
@@ -82,6 +88,14 @@ public final class Reservations {
     active.clear();
     ended.clear();
     bySession.clear();
+  }
+
+  /** The handles that are reserved for copies on write. */
+  public List<ChunkHandle> copies() {
+    return active.values().stream()
+        .filter(one -> one.firstFile() == FOR_COPY)
+        .map(one -> new ChunkHandle(one.firstChunk()))
+        .toList();
   }
 
   public Optional<Reserved> findActive(ChunkHandle chunk) {

@@ -23,7 +23,8 @@ class ChunkEntryTest {
         Optional.empty(),
         Optional.empty(),
         seal,
-        false, List.of());
+        false,
+        List.of());
   }
 
   @Test
