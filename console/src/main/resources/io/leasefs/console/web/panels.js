@@ -55,7 +55,11 @@ function spaceTiles(space) {
   const { lengthBytes, replicaBytes, freeBytes, totalBytes } = space;
   const least = space.lengthIncomplete ? "≥ " : "";
   return [
-    tile("Stored data", least + bytes(lengthBytes), `${least}${bytes(replicaBytes)} in all replicas`),
+    tile(
+      "Stored data",
+      least + bytes(lengthBytes),
+      `${least}${bytes(replicaBytes)} in all replicas`,
+    ),
     tile("Free disk space", bytes(freeBytes), `of ${bytes(totalBytes)}`),
   ];
 }
