@@ -3,6 +3,7 @@ package io.leasefs.tools.torture;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.Xattrs;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -94,7 +95,62 @@ sealed interface Change {
   record SetQuota(Quota quota) implements Change {
     @Override
     public Tree apply(Tree tree) {
-      return new Tree(tree.files(), tree.trash(), quota);
+      return tree.withQuota(quota);
+    }
+  }
+
+  record SetXattrs(String name, Xattrs added) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      Content content = require(tree.files(), name);
+      return tree.with(name, content.withXattrs(content.xattrs().withAll(added)));
+    }
+  }
+
+  record RemoveXattr(String name, String key) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      Content content = require(tree.files(), name);
+      if (!content.xattrs().names().contains(key)) {
+        throw new LeaseFsException(ErrorCode.NOT_FOUND, key);
+      }
+      return tree.with(name, content.withXattrs(content.xattrs().without(key)));
+    }
+  }
+
+  record Clone(String source, String target) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return clear(tree, target, IfExists.FAIL).with(target, require(tree.files(), source));
+    }
+  }
+
+  record CreateSnapshot(String name) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return tree.withSnapshot(name, tree.files());
+    }
+  }
+
+  record DeleteSnapshot(String name) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return tree.withoutSnapshot(name);
+    }
+  }
+
+  record RenameSnapshot(String from, String to) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return tree.withoutSnapshot(from).withSnapshot(to, tree.snapshot(from));
+    }
+  }
+
+  /** The model leaves out the former entries, which go to the trash. */
+  record RestoreSnapshot(String name) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      return tree.withFiles(tree.snapshot(name));
     }
   }
 

@@ -4,8 +4,11 @@ import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsChannel;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.PublishOptions;
 import io.leasefs.tools.torture.Change.IfExists;
 import io.leasefs.tools.torture.Reply.Outcome;
 import java.io.IOException;
@@ -54,6 +57,10 @@ final class CheckedDirectory {
     return random;
   }
 
+  String root() {
+    return root;
+  }
+
   String path(String name) {
     return root + "/" + name;
   }
@@ -98,19 +105,42 @@ final class CheckedDirectory {
 
   /** Sends a put without recording it. Any thread may call this. */
   Reply sendPut(LeaseFs sender, Change.Put put) {
-    return send(
-        put,
-        () -> {
-          try (AtomicPut upload =
-              sender.put(path(put.name()), OPTIONS, put.ifExists() != IfExists.FAIL)) {
-            try {
-              upload.writer().write(put.content().buffer());
-            } catch (LeaseFsException e) {
-              throw upload.notPut(e);
-            }
-            var _ = upload.commit();
-          }
-        });
+    return send(put, () -> upload(sender, put, PublishOptions.NONE));
+  }
+
+  /** The request of a put. */
+  void upload(LeaseFs sender, Change.Put put, PublishOptions options) {
+    try (AtomicPut upload =
+        sender.put(path(put.name()), OPTIONS, put.ifExists() != IfExists.FAIL)) {
+      try {
+        upload.writer().write(put.content().buffer());
+      } catch (LeaseFsException e) {
+        throw upload.notPut(e);
+      }
+      var _ = upload.commit(Optional.empty(), options);
+    }
+  }
+
+  /** Writes up to {@code maxBytes} at a random offset. */
+  void overwrite(String name, int maxBytes) throws IOException {
+    int offset = random.nextInt(length(name) + 1);
+    Content data = randomContent(maxBytes);
+    try (LeaseFsChannel channel = client.newByteChannel(path(name))) {
+      change(new Change.Write(name, offset, data), () -> channel.write(data.buffer(), offset));
+    }
+  }
+
+  /** Truncates to a random length. */
+  void truncate(String name) {
+    int length = random.nextInt(length(name) + 1);
+    change(new Change.Truncate(name, length), () -> client.truncate(path(name), length));
+  }
+
+  /** Takes a snapshot of the directory and returns its name. */
+  String snapshot() {
+    String name = newName();
+    change(new Change.CreateSnapshot(name), () -> client.snapshots().create(root, name));
+    return name;
   }
 
   /** Appends and flushes. */
@@ -189,7 +219,7 @@ final class CheckedDirectory {
     return new Observer(reader, root);
   }
 
-  /** Checks names, bytes, lengths, totals and the trash. */
+  /** Checks names, bytes, attributes, lengths, totals, snapshots and the trash. */
   void verify() throws InterruptedException {
     verifyWith(client);
   }
@@ -238,19 +268,42 @@ final class CheckedDirectory {
 
   /** Deletes the directory permanently. */
   void remove() throws InterruptedException {
-    var _ =
-        Waiting.retry(
-            () -> {
-              try {
-                client.delete(root, true, true);
-              } catch (LeaseFsException e) {
-                // An earlier attempt with an unknown outcome may have deleted it.
-                if (e.code() != ErrorCode.NOT_FOUND) {
-                  throw e;
-                }
-              }
-              return root;
-            });
+    // A request with an unknown outcome may add a snapshot between the two steps.
+    do {
+      deleteSnapshots(client, root);
+    } while (Waiting.retry(
+        () ->
+            failsWith(
+                ErrorCode.NOT_EMPTY, () -> deleteIfExists(() -> client.delete(root, true, true)))));
+  }
+
+  static void deleteSnapshots(LeaseFs client, String directory) throws InterruptedException {
+    for (SnapshotStatus snapshot : Waiting.retry(() -> client.snapshots().list(directory))) {
+      var _ =
+          Waiting.retry(
+              () ->
+                  failsWith(
+                      ErrorCode.NOT_FOUND,
+                      () -> client.snapshots().delete(directory, snapshot.name())));
+    }
+  }
+
+  /** An earlier attempt with an unknown outcome may have deleted it. */
+  private static void deleteIfExists(Runnable deletion) {
+    var _ = failsWith(ErrorCode.NOT_FOUND, deletion);
+  }
+
+  /** Runs a request, and throws any other error. */
+  private static boolean failsWith(ErrorCode code, Runnable request) {
+    try {
+      request.run();
+      return false;
+    } catch (LeaseFsException e) {
+      if (e.code() != code) {
+        throw e;
+      }
+      return true;
+    }
   }
 
   @Override

@@ -1,18 +1,32 @@
 package io.leasefs.tools.torture;
 
+import io.leasefs.common.model.Xattrs;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 
-/** The immutable bytes of a file. */
+/** The bytes and extended attributes of a file, or a symbolic link. Immutable. */
 final class Content {
   static final Content EMPTY = new Content(new byte[0]);
 
   private final byte[] bytes;
+  private final Xattrs xattrs;
+  private final Optional<String> linkTarget;
 
   /** Takes ownership of the array. */
   Content(byte[] bytes) {
+    this(bytes, Xattrs.NONE, Optional.empty());
+  }
+
+  private Content(byte[] bytes, Xattrs xattrs, Optional<String> linkTarget) {
     this.bytes = bytes;
+    this.xattrs = xattrs;
+    this.linkTarget = linkTarget;
+  }
+
+  static Content link(String target) {
+    return new Content(new byte[0], Xattrs.NONE, Optional.of(target));
   }
 
   static Content random(RandomGenerator random, int length) {
@@ -25,6 +39,14 @@ final class Content {
     return bytes.length;
   }
 
+  Xattrs xattrs() {
+    return xattrs;
+  }
+
+  Content withXattrs(Xattrs all) {
+    return new Content(bytes, all, linkTarget);
+  }
+
   ByteBuffer buffer() {
     return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
   }
@@ -33,11 +55,11 @@ final class Content {
   Content write(int offset, Content data) {
     byte[] result = Arrays.copyOf(bytes, Math.max(length(), offset + data.length()));
     System.arraycopy(data.bytes, 0, result, offset, data.length());
-    return new Content(result);
+    return new Content(result, xattrs, linkTarget);
   }
 
   Content truncate(int length) {
-    return new Content(Arrays.copyOf(bytes, length));
+    return new Content(Arrays.copyOf(bytes, length), xattrs, linkTarget);
   }
 
   /** The length of the longest prefix of {@code data} that this content has at the offset. */
@@ -51,7 +73,10 @@ final class Content {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof Content content && Arrays.equals(bytes, content.bytes);
+    return other instanceof Content content
+        && Arrays.equals(bytes, content.bytes)
+        && xattrs.equals(content.xattrs)
+        && linkTarget.equals(content.linkTarget);
   }
 
   /** Only the length, because hashing megabytes for every candidate state would be slow. */
@@ -62,6 +87,7 @@ final class Content {
 
   @Override
   public String toString() {
-    return bytes.length + " bytes";
+    return linkTarget.map(target -> "a link to " + target).orElse(bytes.length + " bytes")
+        + (xattrs.isEmpty() ? "" : " with " + xattrs);
   }
 }

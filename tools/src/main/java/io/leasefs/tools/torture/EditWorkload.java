@@ -3,10 +3,9 @@ package io.leasefs.tools.torture;
 import static io.leasefs.tools.torture.CheckedDirectory.MIB;
 
 import io.leasefs.client.FileWriter;
-import io.leasefs.client.LeaseFsChannel;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import java.io.IOException;
+import io.leasefs.tools.torture.Workload.Step;
 import java.time.Duration;
 import java.util.List;
 
@@ -22,28 +21,10 @@ final class EditWorkload implements Workload {
   @Override
   public List<Step> steps() {
     return List.of(
-        new Step("overwrite", this::overwrite),
-        new Step("truncate", this::truncate),
+        new Step("overwrite", directory -> directory.overwrite(file(directory), MIB)),
+        new Step("truncate", directory -> directory.truncate(file(directory))),
         new Step("append", this::append),
         new Step("concat", this::concat));
-  }
-
-  private void overwrite(CheckedDirectory directory) throws IOException {
-    String name = file(directory);
-    int offset = directory.random().nextInt(directory.length(name) + 1);
-    Content data = directory.randomContent(MIB);
-    try (LeaseFsChannel channel = directory.client().newByteChannel(directory.path(name))) {
-      directory.change(
-          new Change.Write(name, offset, data), () -> channel.write(data.buffer(), offset));
-    }
-  }
-
-  private void truncate(CheckedDirectory directory) {
-    String name = file(directory);
-    int length = directory.random().nextInt(directory.length(name) + 1);
-    directory.change(
-        new Change.Truncate(name, length),
-        () -> directory.client().truncate(directory.path(name), length));
   }
 
   private void append(CheckedDirectory directory) {

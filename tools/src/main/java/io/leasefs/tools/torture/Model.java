@@ -123,10 +123,36 @@ final class Model {
   }
 
   private static List<String> differences(Tree expected, Observation observed) {
+    List<String> found = differences(expected.files(), observed.contents());
+    if (!expected.snapshots().keySet().equals(observed.snapshots().keySet())) {
+      found.add(
+          "the snapshots are "
+              + observed.snapshots().keySet()
+              + ", expected "
+              + expected.snapshots().keySet());
+    } else {
+      observed
+          .snapshots()
+          .forEach(
+              (name, files) ->
+                  differences(expected.snapshot(name), files)
+                      .forEach(each -> found.add("in snapshot " + name + ", " + each)));
+    }
+    Map<String, Long> trash = Maps.transformValues(expected.trash(), c -> (long) c.length());
+    if (!trash.equals(observed.trash())) {
+      found.add("the trash has " + observed.trash() + ", expected " + trash);
+    }
+    if (!expected.quota().equals(observed.quota())) {
+      found.add("the quota is " + observed.quota() + ", expected " + expected.quota());
+    }
+    return found;
+  }
+
+  private static List<String> differences(
+      Map<String, Content> expected, Map<String, Content> contents) {
     List<String> found = new ArrayList<>();
-    Map<String, Content> contents = observed.contents();
-    for (String name : new TreeSet<>(Sets.union(expected.files().keySet(), contents.keySet()))) {
-      Content wanted = expected.files().get(name);
+    for (String name : new TreeSet<>(Sets.union(expected.keySet(), contents.keySet()))) {
+      Content wanted = expected.get(name);
       Content actual = contents.get(name);
       if (wanted == null) {
         found.add(name + " exists but should not");
@@ -137,13 +163,6 @@ final class Model {
             "%s has %s, expected %s, and differs from byte %d on"
                 .formatted(name, actual, wanted, actual.matchingPrefix(0, wanted)));
       }
-    }
-    Map<String, Long> trash = Maps.transformValues(expected.trash(), c -> (long) c.length());
-    if (!trash.equals(observed.trash())) {
-      found.add("the trash has " + observed.trash() + ", expected " + trash);
-    }
-    if (!expected.quota().equals(observed.quota())) {
-      found.add("the quota is " + observed.quota() + ", expected " + expected.quota());
     }
     return found;
   }

@@ -13,6 +13,7 @@ import java.util.Map;
  * @param listedLengths the lengths according to listings
  * @param trash the lengths of the directory's entries in the trash
  * @param quota that of the subdirectory
+ * @param snapshots the files of each snapshot, by its name
  */
 record Observation(
     Map<String, Content> contents,
@@ -20,7 +21,8 @@ record Observation(
     Map<String, Long> listedLengths,
     Map<String, Long> trash,
     Quota quota,
-    List<Totals> totals) {
+    List<Totals> totals,
+    Map<String, Map<String, Content>> snapshots) {
 
   /**
    * What the master has added up for the files whose path starts with a prefix.

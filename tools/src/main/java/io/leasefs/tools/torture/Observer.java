@@ -4,8 +4,10 @@ import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.tools.torture.Observation.Totals;
@@ -20,6 +22,9 @@ import java.util.TreeSet;
 /** Reads a workload's directory in every way that a client can. */
 final class Observer {
   private static final int READ_BYTES = 256 << 10;
+
+  /** What restoring a snapshot moves to the trash, which another workload empties at any time. */
+  private static final String BEFORE_RESTORE = ".before-restore";
 
   private final LeaseFs client;
   private final String root;
@@ -36,13 +41,7 @@ final class Observer {
    */
   Observation observe(Set<String> knownNames) {
     Map<String, Long> listed = new TreeMap<>();
-    for (String directory : List.of(root, path(Tree.SUBDIRECTORY))) {
-      for (FileStatus entry : client.entries(directory)) {
-        if (!entry.folder()) {
-          listed.put(name(entry.path().text()), completeLength(entry));
-        }
-      }
-    }
+    list().forEach((name, entry) -> listed.put(name, completeLength(entry)));
     Set<String> names = new TreeSet<>(knownNames);
     names.addAll(listed.keySet());
     Map<String, Long> stats = new TreeMap<>();
@@ -52,8 +51,9 @@ final class Observer {
       Optional<FileStatus> status = client.find(path(name));
       if (status.isPresent()) {
         stats.put(name, completeLength(status.get()));
-        contents.put(name, read(name));
-        openChunkBytes += isSealed(name) ? 0 : status.get().chunkBytes();
+        contents.put(name, read(client, status.get()));
+        openChunkBytes +=
+            status.get().chunkCount() == 0 || isSealed(name) ? 0 : status.get().chunkBytes();
       }
     }
     QuotaUsage all = client.quota(root);
@@ -62,22 +62,59 @@ final class Observer {
         List.of(
             totals("", all.usedBytes(), all.usedFiles() - 1, openChunkBytes),
             totals(Tree.SUBDIRECTORY + "/", sub.usedBytes(), sub.usedFiles(), openChunkBytes));
-    return new Observation(contents, stats, listed, trash(), sub.quota(), totals);
+    return new Observation(contents, stats, listed, trash(), sub.quota(), totals, snapshots());
   }
 
-  boolean isSealed(String name) {
-    return client.layout(path(name)).chunks().stream().allMatch(chunk -> chunk.seal().isPresent());
+  private Map<String, FileStatus> list() {
+    Map<String, FileStatus> files = new TreeMap<>();
+    for (String directory : List.of(root, path(Tree.SUBDIRECTORY))) {
+      for (FileStatus entry : client.entries(directory)) {
+        if (!entry.isDirectory()) {
+          files.put(name(entry.path().text()), entry);
+        }
+      }
+    }
+    return files;
   }
 
-  Content read(String name) {
+  private Map<String, Map<String, Content>> snapshots() {
+    Map<String, Map<String, Content>> snapshots = new TreeMap<>();
+    for (SnapshotStatus snapshot : client.snapshots().list(root)) {
+      Map<String, Content> files = new TreeMap<>();
+      new Observer(client, snapshot.path().text())
+          .list()
+          .forEach((name, file) -> files.put(name, read(client, file)));
+      long bytes = files.values().stream().mapToLong(Content::length).sum();
+      Violation.unless(
+          snapshot.files() == files.size() && snapshot.lengthBytes() == bytes,
+          snapshot + " has the files " + files);
+      snapshots.put(snapshot.name(), files);
+    }
+    return snapshots;
+  }
+
+  static Content read(LeaseFs client, FileStatus file) {
+    FileDetails details = file.details();
+    return details
+        .linkTarget()
+        .map(Content::link)
+        .orElseGet(() -> readBytes(client, file.path().text()))
+        .withXattrs(details.xattrs());
+  }
+
+  static Content readBytes(LeaseFs client, String path) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     byte[] buffer = new byte[READ_BYTES];
-    try (FileReader reader = client.open(path(name))) {
+    try (FileReader reader = client.open(path)) {
       for (int count; (count = reader.read(buffer, 0, buffer.length)) >= 0; ) {
         bytes.write(buffer, 0, count);
       }
     }
     return new Content(bytes.toByteArray());
+  }
+
+  boolean isSealed(String name) {
+    return client.layout(path(name)).chunks().stream().allMatch(chunk -> chunk.seal().isPresent());
   }
 
   private Totals totals(String prefix, long quotaBytes, long quotaFiles, long openChunkBytes) {
@@ -90,7 +127,7 @@ final class Observer {
     Map<String, Long> lengths = new TreeMap<>();
     for (Trashed entry : client.trash()) {
       String path = entry.path().text();
-      if (path.startsWith(path(""))) {
+      if (path.startsWith(path("")) && !path.equals(path(BEFORE_RESTORE))) {
         Violation.unless(
             lengths.put(name(path), entry.lengthBytes()) == null, path + " is in the trash twice");
       }

@@ -5,6 +5,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Quota;
 import io.leasefs.tools.torture.CheckedDirectory.Request;
+import io.leasefs.tools.torture.Workload.Step;
 import java.util.List;
 
 /** Checks that a second user can do exactly what a file's mode allows. Needs secure mode. */
@@ -52,7 +53,7 @@ final class PermissionWorkload implements Workload {
     deny(directory, "read before chown", () -> guest.open(path).close());
     var _ = admin.setOwner(path, null, GUEST);
     Violation.unless(
-        directory.observer(guest).read(name).equals(directory.content(name)),
+        Observer.readBytes(guest, directory.path(name)).equals(directory.content(name)),
         "a group member read other bytes from " + path);
     deny(directory, "truncate", () -> guest.truncate(path, 0));
   }

@@ -8,6 +8,7 @@ import com.google.common.collect.Maps;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.Xattrs;
 import io.leasefs.tools.torture.Change.IfExists;
 import java.util.List;
 import java.util.Map;
@@ -129,6 +130,37 @@ class ModelTest {
     assertThat(model.tree().files()).containsOnlyKeys("a", "b", "sub/c", "sub/d");
   }
 
+  @Test
+  void snapshotKeepsItsFilesUntilItIsDeleted() {
+    applied(new Change.CreateSnapshot("s"));
+    impossible(ok(new Change.CreateSnapshot("s")));
+    applied(new Change.Clone("a", "c"));
+    applied(new Change.Write("a", 0, content("X")));
+    Map<String, Content> now = contents(Map.of("a", "Xbcd", "b", "xy", "c", "abcd"));
+    sees(now, Map.of("s", contents(INITIAL)));
+    assertThatThrownBy(() -> sees(now, Map.of("s", now)))
+        .hasMessageContaining("in snapshot s, a has");
+    assertThatThrownBy(() -> sees(now, Map.of())).hasMessageContaining("the snapshots are []");
+    applied(new Change.RenameSnapshot("s", "t"));
+    failed(new Change.RestoreSnapshot("s"), ErrorCode.NOT_FOUND);
+    applied(new Change.RestoreSnapshot("t"));
+    applied(new Change.DeleteSnapshot("t"));
+    sees(INITIAL);
+  }
+
+  @Test
+  void attributesAndLinkTargetsArePartOfAFile() {
+    Xattrs tag = Xattrs.NONE.with("user.tag", new byte[] {1});
+    applied(new Change.SetXattrs("a", tag));
+    cannotSee(INITIAL, "expected 4 bytes with [user.tag]");
+    applied(new Change.Truncate("a", 1));
+    applied(new Change.Put("b", Content.link("a"), IfExists.DELETE));
+    sees(Map.of("a", content("a").withXattrs(tag), "b", Content.link("a")), Map.of());
+    applied(new Change.RemoveXattr("a", "user.tag"));
+    impossible(ok(new Change.RemoveXattr("a", "user.tag")));
+    cannotSee(Map.of("a", "a", "b", ""), "b has 0 bytes, expected a link to a");
+  }
+
   private void applied(Change change) {
     model.record(List.of(ok(change)));
   }
@@ -142,8 +174,16 @@ class ModelTest {
   }
 
   private void sees(Map<String, String> files) {
-    Map<String, Content> contents = Maps.transformValues(files, ModelTest::content);
-    model.check(new Observation(contents, Map.of(), Map.of(), Map.of(), Quota.NONE, List.of()));
+    sees(contents(files), Map.of());
+  }
+
+  private void sees(Map<String, Content> files, Map<String, Map<String, Content>> snapshots) {
+    model.check(
+        new Observation(files, Map.of(), Map.of(), Map.of(), Quota.NONE, List.of(), snapshots));
+  }
+
+  private static Map<String, Content> contents(Map<String, String> files) {
+    return Maps.transformValues(files, ModelTest::content);
   }
 
   private void cannotSee(Map<String, String> files, String message) {

@@ -50,6 +50,6 @@ class ObservationTest {
 
   private static Observation observation(
       Map<String, Long> stat, Map<String, Long> listed, Totals... totals) {
-    return new Observation(FILES, stat, listed, Map.of(), Quota.NONE, List.of(totals));
+    return new Observation(FILES, stat, listed, Map.of(), Quota.NONE, List.of(totals), Map.of());
   }
 }

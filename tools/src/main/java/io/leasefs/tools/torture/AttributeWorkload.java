@@ -1,0 +1,114 @@
+package io.leasefs.tools.torture;
+
+import static io.leasefs.tools.torture.CheckedDirectory.MIB;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.Xattrs;
+import io.leasefs.tools.torture.Change.IfExists;
+import io.leasefs.tools.torture.Workload.Step;
+import java.io.IOException;
+import java.util.List;
+
+/** Uses extended attributes, symbolic links, conditional puts and growing files. */
+final class AttributeWorkload implements Workload {
+  private static final int FILE_BYTES = 32 << 10;
+  private static final int VALUE_BYTES = 200;
+
+  @Override
+  public String name() {
+    return "attributes";
+  }
+
+  @Override
+  public List<Step> steps() {
+    return List.of(
+        new Step("xattr", this::setAndRemove),
+        new Step("symlink", this::link),
+        new Step("conditional-put", this::putIfUnchanged),
+        new Step("extend", this::extend));
+  }
+
+  private void setAndRemove(CheckedDirectory directory) throws IOException {
+    String name = directory.newFile(FILE_BYTES);
+    setXattr(directory, name, "user.kept");
+    setXattr(directory, name, "user.removed");
+    var _ = directory.snapshot();
+    setXattr(directory, name, "user.kept");
+    directory.overwrite(name, FILE_BYTES);
+    removeXattr(directory, name, "user.removed");
+    removeXattr(directory, name, "user.removed");
+  }
+
+  private static void setXattr(CheckedDirectory directory, String name, String key) {
+    byte[] value = randomValue(directory);
+    directory.change(
+        new Change.SetXattrs(name, Xattrs.NONE.with(key, value)),
+        () -> directory.client().setXattr(directory.path(name), key, value));
+  }
+
+  private static void removeXattr(CheckedDirectory directory, String name, String key) {
+    directory.change(
+        new Change.RemoveXattr(name, key),
+        () -> directory.client().removeXattr(directory.path(name), key));
+  }
+
+  private void link(CheckedDirectory directory) {
+    String name = directory.newName();
+    String moved = directory.newSubdirectoryName();
+    createLink(directory, name);
+    createLink(directory, name);
+    directory.change(
+        new Change.Rename(name, moved, IfExists.FAIL),
+        () -> directory.client().rename(directory.path(name), directory.path(moved), false));
+  }
+
+  private static void createLink(CheckedDirectory directory, String name) {
+    String target = "../" + directory.newName();
+    directory.change(
+        new Change.Put(name, Content.link(target), IfExists.FAIL),
+        () -> directory.client().createSymlink(directory.path(name), target));
+  }
+
+  /** Only the first put that names a version succeeds, and none after an overwrite. */
+  private void putIfUnchanged(CheckedDirectory directory) throws IOException {
+    String name = directory.newFile(FILE_BYTES);
+    FileStatus first = directory.client().stat(directory.path(name));
+    Xattrs tag = Xattrs.NONE.with("user.tag", randomValue(directory));
+    Change.Put put =
+        new Change.Put(name, directory.randomContent(FILE_BYTES).withXattrs(tag), IfExists.DELETE);
+    directory.change(put, ifUnchanged(directory, put, first));
+    directory.expectRefusal(
+        "second put", ErrorCode.ALREADY_EXISTS, ifUnchanged(directory, put, first));
+    FileStatus second = directory.client().stat(directory.path(name));
+    directory.overwrite(name, 1);
+    directory.expectRefusal(
+        "put after an overwrite", ErrorCode.ALREADY_EXISTS, ifUnchanged(directory, put, second));
+  }
+
+  private static CheckedDirectory.Request ifUnchanged(
+      CheckedDirectory directory, Change.Put put, FileStatus expected) {
+    PublishOptions options =
+        PublishOptions.NONE
+            .ifUnchanged(expected)
+            .withSkipTrash(true)
+            .withXattrs(put.content().xattrs());
+    return () -> directory.upload(directory.client(), put, options);
+  }
+
+  private void extend(CheckedDirectory directory) {
+    String name = directory.newFile(FILE_BYTES);
+    int length = directory.length(name);
+    Content zeros = new Content(new byte[1 + directory.random().nextInt(3 * MIB / 2)]);
+    directory.change(
+        new Change.Write(name, length, zeros),
+        () -> directory.client().extend(directory.path(name), (long) length + zeros.length()));
+  }
+
+  private static byte[] randomValue(CheckedDirectory directory) {
+    byte[] value = new byte[directory.random().nextInt(VALUE_BYTES)];
+    directory.random().nextBytes(value);
+    return value;
+  }
+}

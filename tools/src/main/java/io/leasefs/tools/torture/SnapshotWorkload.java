@@ -1,0 +1,112 @@
+package io.leasefs.tools.torture;
+
+import static io.leasefs.tools.torture.CheckedDirectory.MIB;
+
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.MapDifference;
+import com.google.common.collect.Maps;
+import com.google.common.collect.SetMultimap;
+import io.leasefs.client.FileWriter;
+import io.leasefs.client.Snapshots;
+import io.leasefs.common.api.SnapshotApi;
+import io.leasefs.common.api.SnapshotApi.Difference;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.tools.torture.Workload.Step;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Takes, restores and deletes snapshots, and changes files that share chunks. */
+final class SnapshotWorkload implements Workload {
+  private static final int FILE_BYTES = 2 * MIB;
+  private static final int SMALL_FILE_BYTES = 16 << 10;
+
+  @Override
+  public String name() {
+    return "snapshots";
+  }
+
+  @Override
+  public List<Step> steps() {
+    return List.of(
+        new Step("snapshot-append", this::whileAppending),
+        new Step("snapshot-overwrite", this::overwriteAndDiff),
+        new Step("snapshot-restore", this::deleteAndRestore),
+        new Step("clone", this::cloneAndChange));
+  }
+
+  private void whileAppending(CheckedDirectory directory) {
+    String name = directory.newFile(SMALL_FILE_BYTES);
+    try (FileWriter writer = directory.client().append(directory.path(name))) {
+      directory.append(name, writer, directory.randomContent(MIB / 4));
+      var _ = directory.snapshot();
+      directory.append(name, writer, directory.randomContent(MIB / 4));
+    }
+  }
+
+  private void overwriteAndDiff(CheckedDirectory directory)
+      throws IOException, InterruptedException {
+    String name = directory.newFile(FILE_BYTES);
+    String snapshot = directory.snapshot();
+    directory.overwrite(name, MIB / 4);
+    directory.truncate(name);
+    var _ = directory.newFile(SMALL_FILE_BYTES);
+    checkDiff(directory, snapshot);
+    directory.verify();
+    directory.change(
+        new Change.DeleteSnapshot(snapshot),
+        () -> directory.client().snapshots().delete(directory.root(), snapshot));
+  }
+
+  /** A file whose content is the same may still count as modified, by its time or its chunks. */
+  private static void checkDiff(CheckedDirectory directory, String snapshot) {
+    Tree tree = directory.expected();
+    MapDifference<String, Content> expected =
+        Maps.difference(tree.snapshot(snapshot), tree.files());
+    SetMultimap<Difference.Kind, String> actual = HashMultimap.create();
+    try (Stream<Difference> diff =
+        directory.client().snapshots().diff(directory.root(), snapshot)) {
+      diff.filter(each -> !each.directory()).forEach(each -> actual.put(each.kind(), each.path()));
+    }
+    Violation.unless(
+        actual.get(Difference.Kind.CREATED).equals(expected.entriesOnlyOnRight().keySet())
+            && actual.get(Difference.Kind.DELETED).equals(expected.entriesOnlyOnLeft().keySet())
+            && actual
+                .get(Difference.Kind.MODIFIED)
+                .containsAll(expected.entriesDiffering().keySet()),
+        "the diff is " + actual + ", expected " + expected);
+  }
+
+  private void deleteAndRestore(CheckedDirectory directory) throws InterruptedException {
+    Snapshots snapshots = directory.client().snapshots();
+    String name = directory.newFile(MIB / 2);
+    String snapshot = directory.snapshot();
+    String renamed = directory.newName();
+    directory.delete(name, true);
+    checkDiff(directory, snapshot);
+    directory.change(
+        new Change.RenameSnapshot(snapshot, renamed),
+        () -> snapshots.rename(directory.root(), snapshot, renamed));
+    String saved = directory.path(SnapshotApi.DIRECTORY_NAME + "/" + renamed + "/" + name);
+    directory.expectRefusal(
+        "truncate " + saved, ErrorCode.PERMISSION, () -> directory.client().truncate(saved, 0));
+    directory.verify();
+    directory.change(
+        new Change.RestoreSnapshot(renamed), () -> snapshots.restore(directory.root(), renamed));
+  }
+
+  private void cloneAndChange(CheckedDirectory directory) throws IOException, InterruptedException {
+    String source =
+        directory.newFile(directory.random().nextBoolean() ? FILE_BYTES : SMALL_FILE_BYTES);
+    String target = directory.newSubdirectoryName();
+    directory.change(
+        new Change.Clone(source, target),
+        () -> directory.client().clone(directory.path(source), directory.path(target)));
+    directory.overwrite(target, MIB / 4);
+    directory.verify();
+    directory.overwrite(source, MIB / 4);
+    directory.truncate(target);
+    directory.verify();
+    directory.delete(directory.random().nextBoolean() ? source : target, true);
+  }
+}
