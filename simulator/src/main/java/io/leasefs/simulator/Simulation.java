@@ -20,9 +20,11 @@ import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.SplitMixRandom;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.runtime.Violation;
+import io.leasefs.simulator.workload.AttributeWorkload;
 import io.leasefs.simulator.workload.CacheRules;
 import io.leasefs.simulator.workload.CacheWorkload;
 import io.leasefs.simulator.workload.CellLedger;
+import io.leasefs.simulator.workload.CloneWorkload;
 import io.leasefs.simulator.workload.ConcatWorkload;
 import io.leasefs.simulator.workload.DeletionWorkload;
 import io.leasefs.simulator.workload.EditWorkload;
@@ -34,10 +36,14 @@ import io.leasefs.simulator.workload.RawFile;
 import io.leasefs.simulator.workload.RecordLedger;
 import io.leasefs.simulator.workload.RestoreWorkload;
 import io.leasefs.simulator.workload.SimulatedClient;
+import io.leasefs.simulator.workload.SnapshotAudit;
+import io.leasefs.simulator.workload.SnapshotRules;
+import io.leasefs.simulator.workload.SnapshotWorkload;
 import io.leasefs.simulator.workload.Workload;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +107,9 @@ public final class Simulation {
   private static final long CONCAT = 0x636f6e6361740000L;
   private static final long RESTORE = 0x726573746f726500L;
   private static final long QUOTAS = 0x71756f7461730000L;
+  private static final long SNAPSHOTS = 0x736e617073000000L;
+  private static final long CLONES = 0x636c6f6e65730000L;
+  private static final long ATTRIBUTES = 0x7861747472730000L;
 
   /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
   private static final FilePath TAKEN_OVER = FilePath.parse("/taken-over");
@@ -142,6 +151,8 @@ public final class Simulation {
   /** For the workloads of this run that move data between files. */
   private final Map<Workload, CellLedger> ledgers = new EnumMap<>(Workload.class);
 
+  private final Set<FileId> conditionallyReplaced = new HashSet<>();
+  private final @Nullable SnapshotRules snapshots;
   private final @Nullable RestoreWorkload restore;
   private int writers;
   private boolean finishing;
@@ -159,13 +170,18 @@ public final class Simulation {
   /** The server for the next crash check, or null for a random one. */
   private @Nullable ServerId nextCrashed;
 
-  private Simulation(long seed, @Nullable Consumer<String> trace, int maxFaults, long maxEvents) {
+  private Simulation(
+      long seed,
+      Set<Workload> workloads,
+      @Nullable Consumer<String> trace,
+      int maxFaults,
+      long maxEvents) {
     this.seed = seed;
     this.maxFaults = maxFaults;
     this.loop = new EventLoop(seed, trace);
     loop.cutAfter(maxEvents);
     this.swarm = drawSwarm(seed, loop.random());
-    this.workloads = Workload.draw(seed);
+    this.workloads = workloads;
     this.masters = SimulatedGroup.size(seed);
     this.world = new SimulatedWorld(loop, swarm, masters);
     this.records = new RecordLedger(loop);
@@ -188,7 +204,9 @@ public final class Simulation {
     this.deleting = new SplitMixRandom(seed ^ DELETIONS);
     this.spares = runs(Workload.DELETIONS) ? new ArrayList<>() : null;
     this.edited =
-        runs(Workload.EDITS) ? new EditWorkload.Shared(new SplitMixRandom(seed ^ EDITS)) : null;
+        runs(Workload.EDITS)
+            ? new EditWorkload.Shared(loop, new SplitMixRandom(seed ^ EDITS))
+            : null;
     this.raw = new SplitMixRandom(seed ^ RAW);
     if (!swarm.clocksInBound() && raw.nextBoolean()) {
       workloads.add(Workload.RAW_FRAMES); // most useful with two primaries
@@ -206,6 +224,12 @@ public final class Simulation {
       ledgers.put(Workload.QUOTAS, QuotaWorkload.newLedger(loop));
       world.checks().observe(new QuotaRules(loop));
     }
+    this.snapshots = runs(Workload.SNAPSHOTS) ? new SnapshotRules(loop, records, edited) : null;
+    if (snapshots != null) {
+      world.checks().observe(snapshots);
+      Random slicing = streamOf(SNAPSHOTS);
+      world.masters().setCopySlice(slicing.nextBoolean() ? 0 : 2 + slicing.nextInt(30));
+    }
     this.restore =
         runs(Workload.RESTORE)
             ? new RestoreWorkload(
@@ -214,6 +238,7 @@ public final class Simulation {
                 swarm,
                 records,
                 ledgers.values(),
+                snapshots,
                 streamOf(RESTORE),
                 new RestoreDriver())
             : null;
@@ -269,7 +294,22 @@ public final class Simulation {
    */
   public static Outcome run(
       long seed, @Nullable Consumer<String> trace, int maxFaults, long maxEvents) {
-    Simulation simulation = new Simulation(seed, trace, maxFaults, maxEvents);
+    return runAndClose(new Simulation(seed, Workload.draw(seed), trace, maxFaults, maxEvents));
+  }
+
+  /**
+   * Runs one seed without some of the workloads that it draws. That is the run which the seed had
+   * before those workloads existed.
+   *
+   * @param omitted names of {@link Workload}s
+   */
+  public static Outcome runWithout(long seed, Set<String> omitted) {
+    Set<Workload> workloads = Workload.draw(seed);
+    omitted.forEach(name -> workloads.remove(Workload.valueOf(name)));
+    return runAndClose(new Simulation(seed, workloads, null, Integer.MAX_VALUE, Long.MAX_VALUE));
+  }
+
+  private static Outcome runAndClose(Simulation simulation) {
     try {
       return simulation.run();
     } finally {
@@ -592,6 +632,16 @@ public final class Simulation {
       client.run(
           new QuotaWorkload(client.stack(), quotas, streamOf(QUOTAS), client::gaveUpOpening));
     }
+    if (runs(Workload.ATTRIBUTES) && position < 2) {
+      client.run(
+          new AttributeWorkload(client.stack(), conditionallyReplaced, streamOf(ATTRIBUTES)));
+    }
+    if (snapshots != null && position < 2) {
+      client.run(new SnapshotWorkload(client.stack(), snapshots, streamOf(SNAPSHOTS)));
+      client.run(
+          new CloneWorkload(
+              world, client.stack(), snapshots, streamOf(CLONES), client::gaveUpOpening));
+    }
   }
 
   /** A random source for one workload of the newest client. */
@@ -670,6 +720,9 @@ public final class Simulation {
     for (RawFile file : rawFiles.values()) {
       audit(reader, file);
     }
+    if (snapshots != null && !auditCopies(new SnapshotAudit(world, snapshots, reader.stack()))) {
+      return;
+    }
     // A chunk that a killed client created but never wrote exists only at its primary until that
     // client's session expires.
     long most = swarm.clientTtlNanos() + 20 * SECOND;
@@ -686,6 +739,13 @@ public final class Simulation {
       check();
       linearizable();
     }
+  }
+
+  /** Half of the runs delete the copies, and the others must bring them to their goal. */
+  private boolean auditCopies(SnapshotAudit audit) {
+    return awaitRead("the snapshots and clones", audit::read)
+        && (streamOf(SNAPSHOTS).nextBoolean()
+            || awaitRead("the deleted copies", audit::deleteCopies));
   }
 
   private final class RestoreDriver implements RestoreWorkload.Driver {
@@ -780,6 +840,11 @@ public final class Simulation {
       if (difference != null) {
         return difference;
       }
+    }
+    String unrepaired =
+        snapshots == null ? null : world.state().read(SnapshotAudit::difference).orElse(null);
+    if (unrepaired != null) {
+      return unrepaired;
     }
     if (swarm.scrubs()) {
       for (ChunkEntry entry : entries) {

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
@@ -53,6 +54,9 @@ record PlantedBug(
           "master", List.of("simulator"),
           "chunkserver", List.of("simulator"),
           "simulator", List.of());
+
+  /** These run only for bugs that name them, so the seeds that find the others stay valid. */
+  private static final Set<Workload> ON_REQUEST = Set.of(Workload.SNAPSHOTS, Workload.ATTRIBUTES);
 
   /** All that there are, by name: the project's own, or those of {@code -Dplanted.folder}. */
   static List<PlantedBug> all() {
@@ -136,6 +140,13 @@ record PlantedBug(
     return Workload.draw(seed).containsAll(workloads);
   }
 
+  private Set<String> omitted() {
+    return ON_REQUEST.stream()
+        .filter(workload -> !workloads.contains(workload))
+        .map(Workload::name)
+        .collect(Collectors.toSet());
+  }
+
   /** What the simulator of a world with this bug says of a seed; empty where it finds nothing. */
   LongFunction<Optional<String>> plant(Path folder) {
     Path classes = folder.resolve(name);
@@ -146,7 +157,10 @@ record PlantedBug(
               Simulation.class.getName(), true, new Planted(classes, locations(), touched()));
       return seed -> {
         try {
-          Object outcome = simulation.getMethod("run", long.class).invoke(null, seed);
+          Object outcome =
+              simulation
+                  .getMethod("runWithout", long.class, Set.class)
+                  .invoke(null, seed, omitted());
           Optional<?> violation =
               (Optional<?>) outcome.getClass().getMethod("violation").invoke(outcome);
           return violation.map(Object::toString);

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
  * The writes, appends, truncates, fences and reads of one file, and a check that they are
@@ -32,28 +33,51 @@ public final class EditHistory {
     /** The file has {@code at} cells. */
     LENGTH,
     /** The file has fewer than {@code at} cells. */
-    SHORTER
+    SHORTER,
+    /** A snapshot holds the whole file. */
+    SNAPSHOT
   }
 
   /** An operation, with positions in cells. */
   public record Call(Kind kind, int at, int count, int value, long token) {
     boolean observes() {
-      return kind == Kind.READ || kind == Kind.LENGTH || kind == Kind.SHORTER;
+      return kind == Kind.READ
+          || kind == Kind.LENGTH
+          || kind == Kind.SHORTER
+          || kind == Kind.SNAPSHOT;
     }
   }
 
-  private record Timed(Call call, long start, long end) {}
+  /**
+   * @param cells what a snapshot holds
+   */
+  private record Timed(Call call, long start, long end, List<Integer> cells) {
+    Timed(Call call, long start, long end) {
+      this(call, start, end, List.of());
+    }
+  }
 
   private record State(List<Integer> cells, long fence) {}
 
   private record Visit(BitSet done, State state) {}
 
   private final List<Timed> operations = new ArrayList<>();
+  private final LongSupplier clock;
   private long instant;
 
-  /** The current logical time. */
+  public EditHistory(LongSupplier clock) {
+    this.clock = clock;
+  }
+
+  /** The clock's time, advanced if necessary so that no two calls return the same. */
   public long now() {
-    return ++instant;
+    instant = Math.max(instant + 1, clock.getAsLong());
+    return instant;
+  }
+
+  /** Records that the file had exactly these cells at some time between the two. */
+  public void snapshot(long start, long end, List<Integer> cells) {
+    operations.add(new Timed(new Call(Kind.SNAPSHOT, 0, cells.size(), 0, 0), start, end, cells));
   }
 
   /** Records a change that may take effect at any later time, or never; returns its start. */
@@ -132,6 +156,7 @@ public final class EditHistory {
           case READ -> call.at < size && state.cells.get(call.at) == call.value;
           case LENGTH -> call.at == size;
           case SHORTER -> size < call.at;
+          case SNAPSHOT -> state.cells.equals(operation.cells);
         };
     if (!possible) {
       return List.of();
@@ -149,7 +174,7 @@ public final class EditHistory {
       case TRUNCATE ->
           List.of(new State(List.copyOf(state.cells.subList(0, call.at)), state.fence));
       case FENCE -> List.of(new State(state.cells, Math.max(state.fence, call.token)));
-      case READ, LENGTH, SHORTER -> List.of(state);
+      case READ, LENGTH, SHORTER, SNAPSHOT -> List.of(state);
     };
   }
 
@@ -169,7 +194,8 @@ public final class EditHistory {
           .append("..")
           .append(one.end == NEVER ? "?" : one.end)
           .append(' ')
-          .append(one.call);
+          .append(one.call)
+          .append(one.cells.isEmpty() ? "" : one.cells);
     }
     return text.toString();
   }

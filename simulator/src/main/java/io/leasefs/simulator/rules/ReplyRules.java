@@ -42,7 +42,7 @@ public final class ReplyRules implements Checks.LogObserver {
   public void applied(Operation operation, OperationResult result, StateView view) {
     Operation.ClientCall call =
         switch (operation) {
-          case Operation.FileOperation change -> change.call();
+          case Operation.NamespaceOperation change -> change.call();
           case Operation.WriteFiles write -> write.call();
           case Operation.ReserveChunks reserve -> reserve.call();
           case Operation.EmptyTrash empty -> empty.call().orElse(null);

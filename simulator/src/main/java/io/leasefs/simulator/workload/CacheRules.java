@@ -38,7 +38,9 @@ public final class CacheRules {
     newestOrdinal = view.lastApplied();
     for (FilePath path : CacheWorkload.READ) {
       Optional<FileStatus> status =
-          view.exists(path) ? Optional.of(view.stat(path)) : Optional.empty();
+          view.exists(path)
+              ? Optional.of(Trees.withXattrs(view, view.stat(path)))
+              : Optional.empty();
       if (!status.equals(logged.put(path, status))) {
         clients.forEach(client -> client.verify(path));
       }

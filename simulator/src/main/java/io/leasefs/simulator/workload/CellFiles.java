@@ -1,17 +1,14 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.client.data.AsyncAppender;
-import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.data.WriteCore;
 import io.leasefs.client.data.Written;
 import io.leasefs.client.edge.Futures;
-import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.MasterApi.Publication;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -60,7 +57,8 @@ final class CellFiles {
         switch (random.nextInt(4)) {
           case 0 -> putStream(write, publication);
           case 1 -> putOnClose(write, publication);
-          default -> smallFiles.put(create(path), write.bytes(), deletable, Optional.empty());
+          default ->
+              smallFiles.put(client.smallFile(path), write.bytes(), deletable, Optional.empty());
         };
     return refusedIf(stored, write, code -> code.reaction() == ErrorCode.Reaction.TELL)
         .thenApply(
@@ -82,7 +80,7 @@ final class CellFiles {
 
   private CompletableFuture<?> putOnClose(Write write, Publication publication) {
     return publish(
-        smallFiles.create(create(hiddenName(publication))),
+        smallFiles.create(client.smallFile(hiddenName(publication))),
         appender ->
             smallFiles
                 .close(appender, write.bytes(), Optional.of(publication), false, () -> {})
@@ -133,7 +131,7 @@ final class CellFiles {
               if (random.nextBoolean()) {
                 appended = appended.thenCompose(_ -> append(appender, deletable));
               }
-              return andFinally(
+              return ClientStack.andFinally(
                   appended,
                   written -> opening(appender.close(written.flatMap(Written::seal), false)));
             });
@@ -154,7 +152,7 @@ final class CellFiles {
 
   /** Overwrites a cell of a file whose cells never move. */
   CompletableFuture<?> overwrite(FilePath path, int index, Write cell) {
-    return edit(
+    return client.edit(
         path,
         editor -> {
           Write write = ledger.overwrite(editor.file(), cell);
@@ -167,25 +165,13 @@ final class CellFiles {
   }
 
   CompletableFuture<?> truncate(FilePath path, int cells) {
-    return edit(path, editor -> editor.truncate((long) cells * ledger.cellBytes()));
-  }
-
-  private CompletableFuture<?> edit(
-      FilePath path, Function<AsyncEditor, CompletableFuture<Void>> change) {
-    MasterRouter own = client.router.forSpareClient();
-    return AsyncEditor.open(client.edges, own, path, 0, ClientStack.TIMEOUT_NANOS)
-        .thenCompose(editor -> andFinally(change.apply(editor), _ -> editor.close()));
+    return client.edit(path, editor -> editor.truncate((long) cells * ledger.cellBytes()));
   }
 
   CompletableFuture<List<Write>> read(FilePath path) {
     return AsyncReader.open(path, client.source, client.safeReadMode())
         .thenCompose(ClientStack::readAll)
         .thenApply(content -> ledger.read(path, content));
-  }
-
-  CompletableFuture<?> mkdir(FilePath path) {
-    return client.router.change(
-        "mkdir " + path, (master, id) -> master.mkdir(id, path, true, 0755));
   }
 
   CompletableFuture<?> rename(FilePath from, FilePath to, boolean replace) {
@@ -202,12 +188,6 @@ final class CellFiles {
       AsyncAppender appender, Write write, boolean endsChunk) {
     ByteBuffer bytes = write.bytes();
     return appender.append(bytes, Checksums.of(bytes, Frame.PIECE), endsChunk);
-  }
-
-  private SmallFiles.Create create(FilePath path) {
-    Swarm swarm = client.swarm;
-    return new SmallFiles.Create(
-        path, false, swarm.replication(), CHUNK_BYTES, swarm.durability(), 0644);
   }
 
   private FilePath hiddenName(Publication publication) {
@@ -227,14 +207,5 @@ final class CellFiles {
             write.refused();
           }
         });
-  }
-
-  /** Runs {@code last} with the result of {@code first}, if any, and fails if either does. */
-  private static <T> CompletableFuture<T> andFinally(
-      CompletableFuture<T> first, Function<Optional<T>, CompletableFuture<?>> last) {
-    return first
-        .handle((value, _) -> Optional.ofNullable(value))
-        .thenCompose(last::apply)
-        .thenCompose(_ -> first);
   }
 }

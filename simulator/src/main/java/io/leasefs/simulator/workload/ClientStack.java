@@ -1,16 +1,19 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.data.ChunkReads;
 import io.leasefs.client.data.OpenFiles;
 import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.edge.Network;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -20,8 +23,10 @@ import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import io.leasefs.simulator.world.SimulatedWorld;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** The production client's parts, wired together for one simulated process. */
 public final class ClientStack {
@@ -37,13 +42,15 @@ public final class ClientStack {
   private final WriteLimits limits;
 
   public ClientStack(SimulatedWorld world, SimulatedProcess process, Swarm swarm) {
+    this(world, process, swarm, world.clientNetwork(process));
+  }
+
+  ClientStack(SimulatedWorld world, SimulatedProcess process, Swarm swarm, Network network) {
     this.process = process;
     this.swarm = swarm;
     EventLoop loop = process.host().loop();
     Random random = loop.random();
-    edges =
-        new ClientEdges(
-            process, process, process, new SmallFileRules(loop, world.clientNetwork(process)));
+    edges = new ClientEdges(process, process, process, new SmallFileRules(loop, network));
     ClientId id = new ClientId(random.nextLong(), random.nextLong());
     router =
         new MasterRouter(
@@ -89,5 +96,41 @@ public final class ClientStack {
               ByteBuffer content = ByteBuffer.allocate(Math.toIntExact(length));
               return reader.read(0, content).thenApply(_ -> content.flip());
             });
+  }
+
+  CompletableFuture<?> mkdirs(FilePath path) {
+    return router.change("mkdir " + path, (master, id) -> master.mkdir(id, path, true, 0755));
+  }
+
+  /** Permanently deletes a file, a directory tree or a snapshot. */
+  CompletableFuture<?> deleteTree(FilePath path) {
+    FilePath parent = path.parent();
+    return router.change(
+        "delete " + path,
+        (master, id) ->
+            Trees.isSnapshot(path)
+                ? master.deleteSnapshot(id, parent.parent(), path.name())
+                : master.delete(id, path, true, true));
+  }
+
+  /** The request to create a file with the run's settings. */
+  SmallFiles.Create smallFile(FilePath path) {
+    return new SmallFiles.Create(
+        path, false, swarm.replication(), CellFiles.CHUNK_BYTES, swarm.durability(), 0644);
+  }
+
+  /** Opens an editor, runs the change, and closes the editor even if the change fails. */
+  CompletableFuture<?> edit(FilePath path, Function<AsyncEditor, CompletableFuture<?>> change) {
+    return AsyncEditor.open(edges, router.forSpareClient(), path, 0, TIMEOUT_NANOS)
+        .thenCompose(editor -> andFinally(change.apply(editor), _ -> editor.close()));
+  }
+
+  /** Runs {@code last} with the result of {@code first}, if any, and fails if either does. */
+  static <T> CompletableFuture<T> andFinally(
+      CompletableFuture<T> first, Function<Optional<T>, CompletableFuture<?>> last) {
+    return first
+        .handle((value, _) -> Optional.ofNullable(value))
+        .thenCompose(last::apply)
+        .thenCompose(_ -> first);
   }
 }

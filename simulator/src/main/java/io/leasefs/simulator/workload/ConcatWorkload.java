@@ -19,7 +19,7 @@ public final class ConcatWorkload extends SteppedWorkload {
   private static final String NAME = "CONCAT";
   private static final int STEPS = 10;
   private static final int CELL_BYTES = 256;
-  private static final FilePath ROOT = new FilePath("/concat");
+  static final FilePath ROOT = new FilePath("/concat");
 
   /** Never a source, so its cells keep their offsets. */
   private static final FilePath ALL = ROOT.child("all");
@@ -50,7 +50,7 @@ public final class ConcatWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> prepare() {
-    return files.mkdir(ROOT).thenCompose(_ -> files.put(ALL, false));
+    return client.mkdirs(ROOT).thenCompose(_ -> files.put(ALL, false));
   }
 
   @Override
@@ -112,6 +112,6 @@ public final class ConcatWorkload extends SteppedWorkload {
   }
 
   private FilePath ownName() {
-    return ROOT.child("own-" + random.nextLong(1L << 62));
+    return ROOT.child("own-" + newName());
   }
 }

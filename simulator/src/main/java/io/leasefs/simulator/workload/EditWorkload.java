@@ -15,6 +15,7 @@ import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.simulator.history.EditHistory;
 import io.leasefs.simulator.history.EditHistory.Call;
 import io.leasefs.simulator.history.EditHistory.Kind;
@@ -37,13 +38,13 @@ import org.jspecify.annotations.Nullable;
  * chunks.
  */
 public final class EditWorkload {
-  private static final FilePath PATH = FilePath.parse("/edited");
+  static final FilePath PATH = FilePath.parse("/edited");
   private static final int MAX_STEPS = 70;
   private static final int MAX_CELLS = 3;
 
   /** What the clients of one run share. */
   public static final class Shared {
-    public final EditHistory history = new EditHistory();
+    public final EditHistory history;
 
     /** A divisor of the checksum block size, so that a cell is read atomically. */
     private final int cellBytes;
@@ -55,9 +56,35 @@ public final class EditWorkload {
     private long token;
     private boolean exists;
 
-    public Shared(Random random) {
+    public Shared(EventLoop loop, Random random) {
+      history = new EditHistory(loop::now);
       cellBytes = random.nextInt(4) == 0 ? 32 << 10 : 64;
       fences = random.nextInt(3) == 0;
+    }
+
+    /** As {@link FileModel#whenHeld}. The order of the writes is checked with the whole history. */
+    Interval whenHeld(FileStatus file, ByteBuffer content, Interval possible) {
+      if (!file.path().equals(PATH)) {
+        return possible;
+      }
+      List<Integer> cells = new ArrayList<>();
+      for (int at = 0; at < content.limit(); at += cellBytes) {
+        if (content.limit() - at < cellBytes
+            || !content.slice(at, cellBytes).equals(bytes(content.getInt(at), 1))) {
+          return Interval.EMPTY;
+        }
+        cells.add(content.getInt(at));
+      }
+      history.snapshot(possible.from(), possible.to(), cells);
+      return possible;
+    }
+
+    private ByteBuffer bytes(int value, int cells) {
+      ByteBuffer bytes = ByteBuffer.allocate(cells * cellBytes);
+      while (bytes.hasRemaining()) {
+        bytes.putInt(value);
+      }
+      return bytes.flip();
     }
   }
 
@@ -335,10 +362,6 @@ public final class EditWorkload {
   }
 
   private ByteBuffer bytes(Call call) {
-    ByteBuffer bytes = ByteBuffer.allocate(call.count() * shared.cellBytes);
-    while (bytes.hasRemaining()) {
-      bytes.putInt(call.value());
-    }
-    return bytes.flip();
+    return shared.bytes(call.value(), call.count());
   }
 }

@@ -59,8 +59,8 @@ public final class QuotaWorkload extends SteppedWorkload {
 
   @Override
   protected CompletableFuture<?> prepare() {
-    return files
-        .mkdir(INNER)
+    return client
+        .mkdirs(INNER)
         .thenCompose(_ -> setQuota(pick(List.of(OUTER, INNER))))
         .thenCompose(
             _ ->
@@ -86,7 +86,7 @@ public final class QuotaWorkload extends SteppedWorkload {
       case 9, 10 -> files.concat(path, List.of(other));
       case 11 -> files.truncate(directory.child(SCRATCH), random.nextInt(2));
       case 12 -> deleteAndRestore(directory.child(SCRATCH));
-      case 13 -> files.mkdir(directory.child("x").child("y"));
+      case 13 -> client.mkdirs(directory.child("x").child("y"));
       case 14 -> moveInnerOutAndBack();
       default -> setQuota(pick(List.of(OUTER, INNER)));
     };

@@ -4,6 +4,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.AppendResult;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.simulator.history.FileHistory;
 import io.leasefs.simulator.history.OrderCertificate;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -12,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -85,6 +87,10 @@ public final class RecordLedger {
 
     boolean isAcknowledged() {
       return offset >= 0;
+    }
+
+    private boolean mayBeAt(long at) {
+      return !absent && (!isAcknowledged() || offset == at) && (seen < 0 || seen == at);
     }
 
     @Override
@@ -360,14 +366,34 @@ public final class RecordLedger {
     history(file).saw(read, found.stream().map(record -> record.append).toList());
   }
 
+  /** As {@link FileModel#whenHeld}. The file must keep the records at these offsets. */
+  Interval whenHeld(FileStatus file, ByteBuffer content, Interval possible) {
+    List<Entry> all = records.get(file.path());
+    if (all == null) {
+      return possible;
+    }
+    Set<Entry> missing = new HashSet<>(all);
+    Interval held = possible;
+    for (int at = 0; at < content.limit(); ) {
+      Entry record = recordAt(file.path(), content, at);
+      if (record == null || !missing.remove(record) || !record.mayBeAt(at)) {
+        return Interval.EMPTY;
+      }
+      record.seen = at;
+      held = held.intersect(new Interval(record.submitted, Interval.OPEN));
+      at += record.length();
+    }
+    for (Entry record : missing) {
+      held = held.intersect(new Interval(0, record.acknowledged));
+    }
+    return held;
+  }
+
   /** A restored file holds only its own records, each where it was acknowledged or read. */
   void checkRestored(FilePath file, ByteBuffer content) {
     for (int at = 0; records.containsKey(file) && at < content.limit(); ) {
       Entry record = recordAt(file, content, at);
-      if (record == null
-          || record.absent
-          || (record.isAcknowledged() && record.offset != at)
-          || (record.seen >= 0 && record.seen != at)) {
+      if (record == null || !record.mayBeAt(at)) {
         loop.violated(RestoreRules.NAME, file + " has at " + at + " a wrong record: " + record);
         return;
       }

@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares a restored cluster with the history that the restore has discarded: nothing is logged
@@ -23,6 +24,7 @@ final class RestoreRules implements Checks.LogObserver {
   private final EventLoop loop;
   private final RecordLedger records;
   private final Collection<CellLedger> ledgers;
+  private final @Nullable SnapshotRules snapshots;
 
   /** The ordinal of each file's last truncation. */
   private final Map<FileId, Long> truncations = new HashMap<>();
@@ -30,12 +32,22 @@ final class RestoreRules implements Checks.LogObserver {
   /** The content of the backup's surviving files just before an idle cluster is restored. */
   private final Map<FileId, ByteBuffer> lastContents = new HashMap<>();
 
+  /**
+   * For files whose chunks have been replaced or removed since the backup, the bytes before those.
+   */
+  private final Map<FileId, Long> commonBytes = new HashMap<>();
+
   private long backupOrdinal;
   private long backupStep;
   private long lastLostOrdinal;
   private boolean awaitsGeneration;
 
-  RestoreRules(EventLoop loop, RecordLedger records, Collection<CellLedger> ledgers) {
+  RestoreRules(
+      EventLoop loop,
+      RecordLedger records,
+      Collection<CellLedger> ledgers,
+      @Nullable SnapshotRules snapshots) {
+    this.snapshots = snapshots;
     this.loop = loop;
     this.records = records;
     this.ledgers = ledgers;
@@ -43,6 +55,14 @@ final class RestoreRules implements Checks.LogObserver {
 
   void heldBeforeRestore(FileId file, ByteBuffer content) {
     lastContents.put(file, content);
+  }
+
+  /**
+   * Records that the file has since dropped the backup's chunk at this offset, which a snapshot or
+   * clone may have kept. The restored file then has that chunk's earlier content.
+   */
+  void divergesAt(FileId file, long offset) {
+    commonBytes.put(file, offset);
   }
 
   /** Called when the log is replaced by a backup. */
@@ -83,9 +103,10 @@ final class RestoreRules implements Checks.LogObserver {
     }
   }
 
-  /** Whether the lost history has neither removed nor shortened the file, so it must survive. */
+  /** Whether the lost history has removed or replaced no part of the file, so it must survive. */
   boolean isIntact(FileStatus file) {
     return lastContents.containsKey(file.id())
+        && !commonBytes.containsKey(file.id())
         && truncations.getOrDefault(file.id(), 0L) <= backupOrdinal;
   }
 
@@ -106,10 +127,15 @@ final class RestoreRules implements Checks.LogObserver {
       }
     }
     records.checkRestored(file.path(), content);
+    if (snapshots != null) {
+      snapshots.readRestored(file, content, complete);
+    }
     // After an idle cluster is restored, each surviving chunk has its last content.
     ByteBuffer last = lastContents.get(file.id());
     int mismatch = last == null ? -1 : content.mismatch(last);
-    if (mismatch >= 0 && mismatch < content.limit()) {
+    if (mismatch >= 0
+        && mismatch < content.limit()
+        && mismatch < commonBytes.getOrDefault(file.id(), Long.MAX_VALUE)) {
       violated(file.path() + " differs from its last content at byte " + mismatch);
     }
     if (complete && isIntact(file) && content.limit() < file.lengthBytes()) {

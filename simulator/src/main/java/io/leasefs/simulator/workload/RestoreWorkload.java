@@ -9,6 +9,7 @@ import io.leasefs.client.meta.LocationCache;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -32,6 +33,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +64,7 @@ public final class RestoreWorkload {
   private final RestoreRules rules;
   private final Driver driver;
   private final boolean interruptsLoad;
+  private final boolean sharesChunks;
 
   /** Replicas keep refusing smaller tokens than the lost log had for their file. */
   private final Map<FileId, Long> fencingTokens = new HashMap<>();
@@ -74,6 +77,7 @@ public final class RestoreWorkload {
       Swarm swarm,
       RecordLedger records,
       Collection<CellLedger> ledgers,
+      @Nullable SnapshotRules snapshots,
       Random random,
       Driver driver) {
     this.loop = loop;
@@ -81,7 +85,8 @@ public final class RestoreWorkload {
     this.swarm = swarm;
     this.random = random;
     this.driver = driver;
-    this.rules = new RestoreRules(loop, records, ledgers);
+    this.rules = new RestoreRules(loop, records, ledgers, snapshots);
+    this.sharesChunks = snapshots != null;
     this.interruptsLoad = !swarm.losesAcknowledged() && random.nextBoolean();
     world.checks().observe(rules);
   }
@@ -110,15 +115,15 @@ public final class RestoreWorkload {
     MasterBackup restored = requireNonNull(backup);
     ReplicatedState saved = new ReplicatedState();
     restored.loadInto(saved);
-    List<FileStatus> files =
-        saved.read(view -> Trees.below(view, FilePath.ROOT)).stream()
-            .filter(status -> !status.folder())
-            .toList();
+    List<FileStatus> files = saved.read(Trees::everything).stream().filter(Trees::isFile).toList();
     files.forEach(
         file ->
             entry(file.id()).ifPresent(last -> fencingTokens.put(file.id(), last.fenceFloor())));
     if (!interruptsLoad) {
       recordLastContents(newClient(), files);
+      if (sharesChunks) {
+        files.forEach(file -> findDroppedChunk(saved, file));
+      }
     }
     if (loop.isOver()) {
       return;
@@ -143,9 +148,14 @@ public final class RestoreWorkload {
     Collections.shuffle(readable, random);
     readable.stream()
         .filter(file -> !file.path().isWithin(QuotaWorkload.ROOT))
+        .filter(file -> Trees.snapshotOf(file.path()).isEmpty())
         .limit(APPENDED_FILES)
         .forEach(file -> append(client, file));
     awaitRest(client, readable);
+    world.state().read(Trees::everything).stream()
+        .map(FileStatus::path)
+        .filter(Trees::isSnapshot)
+        .forEach(snapshot -> delete(client, snapshot));
     world
         .state()
         .read(view -> view.list(FilePath.ROOT, "", Integer.MAX_VALUE))
@@ -171,6 +181,17 @@ public final class RestoreWorkload {
             .ifPresent(content -> rules.heldBeforeRestore(file.id(), content));
       }
     }
+  }
+
+  private void findDroppedChunk(ReplicatedState saved, FileStatus file) {
+    List<ChunkHandle> then = saved.read(view -> Trees.chunks(view, file));
+    List<ChunkHandle> now = world.state().read(view -> Trees.chunks(view, file));
+    IntStream.range(0, then.size())
+        .filter(index -> index >= now.size() || !now.get(index).equals(then.get(index)))
+        .findFirst()
+        .ifPresent(
+            index ->
+                rules.divergesAt(file.id(), saved.read(view -> view.fileOffset(file.id(), index))));
   }
 
   /** Sends client requests to the restored master, possibly before any chunkserver registers. */
@@ -318,11 +339,12 @@ public final class RestoreWorkload {
             });
   }
 
+  /** A file in a snapshot is deleted with that snapshot, unless another file was before. */
   private void delete(ClientStack client, FilePath path) {
-    await(
-        "deleting " + path,
-        client.router.change(
-            "delete " + path, (master, id) -> master.delete(id, path, true, true)));
+    Optional<FilePath> snapshot = Trees.snapshotOf(path);
+    if (snapshot.isEmpty() || world.state().read(view -> view.exists(snapshot.get()))) {
+      await("deleting " + path, client.deleteTree(snapshot.orElse(path)));
+    }
   }
 
   private void emptyTrash(ClientStack client) {

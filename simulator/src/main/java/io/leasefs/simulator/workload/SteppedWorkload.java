@@ -53,6 +53,11 @@ abstract class SteppedWorkload {
     return choices.get(random.nextInt(choices.size()));
   }
 
+  /** A file name that no other workload or process uses. */
+  protected final String newName() {
+    return Long.toString(random.nextLong(1L << 62));
+  }
+
   private void await(CompletableFuture<?> step) {
     Futures.onDone(step, _ -> pause(), this::failed);
   }

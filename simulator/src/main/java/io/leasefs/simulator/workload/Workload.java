@@ -25,7 +25,11 @@ public enum Workload {
   CONCAT(4),
   QUOTAS(4),
   /** A backup from the middle of the run is restored at its end. */
-  RESTORE(4);
+  RESTORE(4),
+  /** Snapshots and clones of all files, and writes to files that share chunks. */
+  SNAPSHOTS(3),
+  /** Extended attributes, symbolic links and conditional puts. */
+  ATTRIBUTES(4);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 

@@ -66,6 +66,9 @@ public final class SimulatedMasters {
   /** The log of several masters, or null if there is only one. */
   private @Nullable SimulatedGroup group;
 
+  /** 0 for the default. */
+  private int copySlice;
+
   private SimulatedLog.Kept kept = new SimulatedLog.Kept();
   private @Nullable SimulatedLog log;
   private @Nullable ReplicatedState state;
@@ -106,6 +109,11 @@ public final class SimulatedMasters {
     if (log != null) {
       log.died();
     }
+  }
+
+  /** Makes masters that start from now on copy trees in slices of this many entries. */
+  public void setCopySlice(int entries) {
+    copySlice = entries;
   }
 
   /** Allows proposals with an unknown outcome to commit in a later term. */
@@ -261,6 +269,9 @@ public final class SimulatedMasters {
             6 * 3_600_000L,
             10_000_000_000L,
             10_000);
+    if (copySlice > 0) {
+      settings = settings.withCopySlice(copySlice);
+    }
     Master master =
         new Master(
             settings,

@@ -1,0 +1,86 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkReference;
+import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.simulator.world.SimulatedWorld;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** The checks of snapshots and clones at the end of a run, when nothing is written any more. */
+public final class SnapshotAudit {
+  private static final long RETRY_NANOS = 200_000_000;
+
+  private final SimulatedWorld world;
+  private final SnapshotRules rules;
+  private final ClientStack client;
+  private final Copies copies;
+
+  public SnapshotAudit(SimulatedWorld world, SnapshotRules rules, ClientStack client) {
+    this.world = world;
+    this.rules = rules;
+    this.client = client;
+    this.copies = new Copies(client, rules);
+  }
+
+  /** Reads every file of every copy and of the {@link CloneWorkload}s, until that succeeds. */
+  public void read(Runnable done) {
+    CompletableFuture<?> reads =
+        copies.read(rules.kept().stream().flatMap(copy -> copy.files().stream()).toList());
+    for (FileStatus file : world.state().read(view -> Trees.below(view, CloneWorkload.ROOT))) {
+      if (!file.isDirectory()) {
+        reads = reads.thenCompose(_ -> copies.readWritable(file));
+      }
+    }
+    Futures.onDone(reads, _ -> done.run(), _ -> retry(() -> read(done)));
+  }
+
+  /** Deletes all copies that must still exist, so that their chunks have to be freed. */
+  public void deleteCopies(Runnable done) {
+    CompletableFuture<?>[] deletions =
+        rules.kept().stream().map(copies::delete).toArray(CompletableFuture<?>[]::new);
+    Futures.onDone(CompletableFuture.allOf(deletions), _ -> done.run(), _ -> done.run());
+  }
+
+  private void retry(Runnable task) {
+    var _ = client.process.after(RETRY_NANOS, task);
+  }
+
+  /**
+   * I17: describes a chunk that is below the replication goal of a file that has it, or whose
+   * references differ from those files. A chunk must be freed with its last reference.
+   */
+  public static Optional<String> difference(StateView view) {
+    for (FileStatus file : Trees.everything(view)) {
+      List<ChunkHandle> handles = Trees.chunks(view, file);
+      for (int i = 0; i < handles.size(); i++) {
+        ChunkEntry chunk = view.chunk(handles.get(i)).orElse(null);
+        String name = "chunk " + handles.get(i) + " of " + file.path();
+        if (chunk == null
+            || !view.references().of(chunk).contains(new ChunkReference(file.id(), i))) {
+          return Optional.of(name + " lacks that reference: " + chunk);
+        }
+        if (chunk.isSealed() && chunk.active().members().size() < file.replication()) {
+          return Optional.of(name + " is not repaired: " + chunk);
+        }
+      }
+    }
+    return view.chunksAfter(new ChunkHandle(0), Integer.MAX_VALUE).stream()
+        .filter(
+            chunk -> !view.references().of(chunk).stream().allMatch(one -> holds(view, one, chunk)))
+        .map(chunk -> chunk + " has stale references: " + view.references().of(chunk))
+        .findFirst();
+  }
+
+  private static boolean holds(StateView view, ChunkReference reference, ChunkEntry chunk) {
+    List<ChunkHandle> handles =
+        view.file(reference.file()).map(FileEntry::chunks).orElse(List.of());
+    return reference.index() < handles.size()
+        && handles.get(reference.index()).equals(chunk.handle());
+  }
+}

@@ -1,0 +1,82 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** One client that takes, reads and deletes snapshots and clones of all other workloads' files. */
+public final class SnapshotWorkload extends SteppedWorkload {
+  private static final int STEPS = 9;
+  private static final int FILES_READ = 4;
+  private static final FilePath CLONES = new FilePath("/clones");
+
+  /** Most of these exist only in some runs. */
+  private static final List<FilePath> CLONED =
+      List.of(
+          new FilePath("/shared"),
+          EditWorkload.PATH,
+          CloneWorkload.ROOT,
+          ConcatWorkload.ROOT,
+          QuotaWorkload.ROOT);
+
+  private final Copies requests;
+  private final List<SnapshotRules.Copy> own = new ArrayList<>();
+
+  public SnapshotWorkload(ClientStack client, SnapshotRules rules, Random random) {
+    super(SnapshotRules.NAME, client, random, STEPS, Set.of());
+    this.requests = new Copies(client, rules);
+  }
+
+  @Override
+  protected CompletableFuture<?> prepare() {
+    return snapshotRoot();
+  }
+
+  @Override
+  protected CompletableFuture<?> step() {
+    return switch (random.nextInt(own.isEmpty() ? 4 : 10)) {
+      case 0, 1 -> snapshotRoot();
+      case 2, 3 -> cloneIfExists(pick(CLONED));
+      case 4 -> clone(pick(own).target);
+      case 5, 6 -> readSome(pick(own));
+      default -> readAndDelete(own.remove(random.nextInt(own.size())));
+    };
+  }
+
+  private CompletableFuture<?> snapshotRoot() {
+    return requests.snapshot(FilePath.ROOT, newName()).thenAccept(own::add);
+  }
+
+  private CompletableFuture<?> cloneIfExists(FilePath source) {
+    return client
+        .router
+        .ask("list", master -> master.list(FilePath.ROOT, "", 1_000))
+        .thenCompose(
+            entries ->
+                entries.stream().anyMatch(entry -> entry.path().equals(source))
+                    ? clone(source)
+                    : CompletableFuture.completedFuture(true));
+  }
+
+  private CompletableFuture<Boolean> clone(FilePath source) {
+    return client
+        .mkdirs(CLONES)
+        .thenCompose(_ -> requests.clone(source, CLONES.child(newName())))
+        .thenApply(own::add);
+  }
+
+  private CompletableFuture<?> readSome(SnapshotRules.Copy copy) {
+    List<FileStatus> files = new ArrayList<>(copy.files());
+    Collections.shuffle(files, random);
+    return requests.read(files.subList(0, Math.min(FILES_READ, files.size())));
+  }
+
+  private CompletableFuture<?> readAndDelete(SnapshotRules.Copy copy) {
+    return readSome(copy).thenCompose(_ -> requests.delete(copy));
+  }
+}
