@@ -714,8 +714,11 @@ public final class Namespace {
     for (long id : writers.endSession(session)) {
       Inode inode = known(id);
       if (inode.parent != null && placeOf(inode) != Place.DOOMED) {
-        // The put was never visible, so its directory keeps its time.
-        deletePermanently(inode, inode.parent.modifiedMillis);
+        // The put was never visible, so its directory keeps its times.
+        Inode.Directory directory = inode.parent;
+        long changedMillis = directory.changedMillis;
+        deletePermanently(inode, directory.modifiedMillis);
+        edit(directory).changedMillis = changedMillis;
       }
     }
   }
