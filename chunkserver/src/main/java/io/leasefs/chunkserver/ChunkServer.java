@@ -165,7 +165,7 @@ public final class ChunkServer implements ChunkApi {
         new ReplicaLoop.Context(
             config.name(),
             this::sendToPeer,
-            this::tellMaster,
+            this::reportToMaster,
             events,
             edges.clock,
             edges.scheduler,
@@ -184,12 +184,12 @@ public final class ChunkServer implements ChunkApi {
             forwards,
             payloads,
             config.peerQueueBytes());
-    peerService.answersGoTo(peers);
+    peerService.replyThrough(peers);
     ChunkCopier copier =
         new ChunkCopier(
             toPeers,
             this::copy,
-            new CopyReceiver(table, volumes, this::tellMaster),
+            new CopyReceiver(table, volumes, this::reportToMaster),
             table::stripe,
             edges.scheduler,
             edges.clock,
@@ -198,7 +198,7 @@ public final class ChunkServer implements ChunkApi {
     ReplicaRepair repair =
         new ReplicaRepair(
             context, table, new BlockRepairer(toPeers, edges.disk, edges.scheduler, edges.clock));
-    MasterCommands orders =
+    MasterCommands commands =
         new MasterCommands(
             table,
             peers,
@@ -232,9 +232,9 @@ public final class ChunkServer implements ChunkApi {
             edges.clock,
             edges.random,
             faults.isPresent() ? new FaultyMasters(edges.masters, network) : edges.masters,
-            orders,
+            commands,
             events);
-    orders.newsGoTo(session);
+    commands.reportTo(session);
     BoundedExecutor readers = new BoundedExecutor(edges.disk, config.readThreads());
     BufferPool buffers = new BufferPool(ReadService.BUFFER_BYTES, config.readThreads());
     reads = new ReadService(table, volumes, readers, buffers, config.openReads());
@@ -245,8 +245,8 @@ public final class ChunkServer implements ChunkApi {
             edges.disk,
             edges.clock,
             session::leaseEndNanos);
-    smallChunks = new SmallChunkReceiver(table, volumes, frames, edges.clock, this::tellMaster);
-    retirer = new ReplicaRetirer(table, edges.disk, this::tellMaster);
+    smallChunks = new SmallChunkReceiver(table, volumes, frames, edges.clock, this::reportToMaster);
+    retirer = new ReplicaRetirer(table, edges.disk, this::reportToMaster);
     monitors =
         volumes.all().stream()
             .map(volume -> new VolumeMonitor(context, volume, table, repair, edges.disk))
@@ -254,7 +254,7 @@ public final class ChunkServer implements ChunkApi {
   }
 
   /**
-   * Starts registering with the master, and serves once that succeeds. Does not block.
+   * Starts registering with the master, and serves requests once that succeeds. Does not block.
    *
    * @param endpoints the addresses to advertise
    */
@@ -288,8 +288,8 @@ public final class ChunkServer implements ChunkApi {
     }
   }
 
-  private void tellMaster(HeartbeatUpdate news) {
-    session.post(new SessionEvent.Told(news));
+  private void reportToMaster(HeartbeatUpdate update) {
+    session.post(new SessionEvent.Told(update));
   }
 
   private void sendToPeer(ServerId peer, PeerMessage message) {
@@ -444,7 +444,7 @@ public final class ChunkServer implements ChunkApi {
         .toList();
   }
 
-  /** Visits the state machines in memory. For tests; see {@link #copies}. */
+  /** Visits the state machine of each replica that is in memory. For tests; see {@link #copies}. */
   public void eachCore(Consumer<ReplicaCore> visitor) {
     table.all().forEach(loop -> visitor.accept(loop.core()));
   }
@@ -473,7 +473,10 @@ public final class ChunkServer implements ChunkApi {
     return session.leasesValidAgo(nanos);
   }
 
-  /** Returns when the server's leases expire on its own clock, even if it holds none. */
+  /**
+   * Returns the time, on this server's clock, at which all leases of its session expire. It is
+   * defined even if the server holds no lease.
+   */
   public long leaseEndNanos() {
     return session.leaseEndNanos();
   }

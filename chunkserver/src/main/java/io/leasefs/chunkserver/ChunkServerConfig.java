@@ -39,7 +39,10 @@ public record ChunkServerConfig(
     long scrubRoundNanos,
     long forgetNanos,
     boolean acceptsOldImage) {
-  /** Long enough that no client still asks for the outcome of an ended session's frames. */
+  /**
+   * How long the results of an ended client session's writes are kept. By then no client is still
+   * retrying them.
+   */
   private static final long FORGET_NANOS = 600_000_000_000L;
 
   public ChunkServerConfig {
@@ -86,7 +89,7 @@ public record ChunkServerConfig(
   }
 
   /** Returns a copy that keeps the results of ended sessions for this long. */
-  public ChunkServerConfig withForgetting(long nanos) {
+  public ChunkServerConfig withResultRetention(long nanos) {
     return new ChunkServerConfig(
         name,
         rack,
@@ -104,7 +107,7 @@ public record ChunkServerConfig(
         acceptsOldImage);
   }
 
-  /** Returns a copy with a different {@link #acceptsOldImage}. */
+  /** Returns a copy that does or does not start from a disk that was restored from an old image. */
   public ChunkServerConfig acceptingOldImage(boolean accepts) {
     return new ChunkServerConfig(
         name,

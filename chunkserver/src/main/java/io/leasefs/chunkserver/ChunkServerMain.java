@@ -275,10 +275,10 @@ public final class ChunkServerMain {
     return new Storage(record, volumes, List.copyOf(stores.keySet()));
   }
 
-  private static ChunkStore.Surroundings surroundings(
+  private static ChunkStore.Dependencies surroundings(
       Host host, Directory directory, int openFiles) {
     ThreadPool threads = host.threads().disk();
-    return new ChunkStore.Surroundings(
+    return new ChunkStore.Dependencies(
         directory.disk(),
         host.name(),
         threads,
@@ -401,7 +401,7 @@ public final class ChunkServerMain {
     ChunkServerEndpoint endpoint = new ChunkServerEndpoint(server, tokens);
     ChunkServerMetrics.register(process.metrics(), endpoint);
     Config config = process.config();
-    // A connection takes two descriptors, and half of the descriptor budget is left for gRPC.
+    // A direct read takes two file descriptors, and half of all descriptors are left for gRPC.
     int connections =
         Math.min(config.get(DIRECT_READ_CONNECTIONS).intValue(), DescriptorBudget.openFiles() / 4);
     if (connections == 0) {
@@ -514,7 +514,7 @@ public final class ChunkServerMain {
         lock, local, faults.isEmpty() ? local : new FaultyDisk(local, faults.get(), new Pause()));
   }
 
-  private static ChunkStore openStore(ServerProcess process, ChunkStore.Surroundings with)
+  private static ChunkStore openStore(ServerProcess process, ChunkStore.Dependencies with)
       throws IOException {
     ChunkStore store = ChunkStore.open(with);
     process.onStop("store", store::stopClean);
@@ -522,7 +522,10 @@ public final class ChunkServerMain {
     return store;
   }
 
-  /** Reserves the space that a start on a full disk needs. A failure is only logged. */
+  /**
+   * Creates the spare file whose space lets the server start on a full disk. A failure is only
+   * logged.
+   */
   private static void keepSpare(Disk disk) {
     try {
       WholeFile.keepSpare(disk);
@@ -531,7 +534,10 @@ public final class ChunkServerMain {
     }
   }
 
-  /** Loads the server's persistent record. A new one gets the configured cluster id, if any. */
+  /**
+   * Loads the server's stored term and cluster id. A new server takes the configured cluster id, if
+   * any.
+   */
   private static ServerRecord serverRecord(Collection<Directory> directories) throws IOException {
     ServerRecord record = ServerRecord.open(directories.stream().map(Directory::disk).toList());
     for (Directory directory : directories) {

@@ -19,8 +19,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's stream of frames. Above its limit of unanswered frames or bytes it reports that it
- * is not ready. If the client keeps sending, further frames are eventually refused. Thread-safe.
+ * One client's stream of write requests (frames). Above its limit of unanswered frames or bytes it
+ * reports that it is not ready. If the client keeps sending, further frames are eventually refused.
+ * Thread-safe.
  */
 final class ClientStream implements FrameStream {
   /** At this many unanswered frames, the stream is not ready. */
@@ -30,10 +31,10 @@ final class ClientStream implements FrameStream {
   static final long MAX_BYTES = 16L << 20;
 
   /** At this many unanswered frames, new ones are refused. */
-  static final int MOST_FRAMES = 4 * MAX_FRAMES;
+  static final int REFUSAL_FRAMES = 4 * MAX_FRAMES;
 
   /**
-   * An unanswered frame. Compared by identity, because a retry may be in flight with the original.
+   * An unanswered frame. Compared by identity, because a frame and its retry may both be in flight.
    */
   private static final class Pending {
     final Frame frame;
@@ -54,8 +55,8 @@ final class ClientStream implements FrameStream {
   /** Delivers answers one at a time, as the consumer requires. */
   private final Executor oneAtATime = new SerialExecutor(Runnable::run);
 
-  /** Frames that are waiting for a replica's decision. Guarded by this. */
-  private final Set<Pending> atCores = new LinkedHashSet<>();
+  /** Frames that have been passed to a replica and await its answer. Guarded by this. */
+  private final Set<Pending> awaitingReplica = new LinkedHashSet<>();
 
   /** Guarded by this. */
   private int frames;
@@ -85,7 +86,7 @@ final class ClientStream implements FrameStream {
   public void send(Frame frame) {
     boolean refused;
     synchronized (this) {
-      refused = over || frames >= MOST_FRAMES || budget.isOverrun();
+      refused = over || frames >= REFUSAL_FRAMES || budget.isOverrun();
       if (!refused) {
         frames++;
         bytes += frame.payload().remaining();
@@ -117,11 +118,11 @@ final class ClientStream implements FrameStream {
       settle(pending, refusal(ErrorCode.NOT_FOUND, "chunk " + frame.chunk() + " is not here"));
       return;
     }
-    loop.whenRoom(() -> takeIn(pending, loop));
+    loop.whenBelowLimits(() -> submitFrame(pending, loop));
   }
 
   /** Passes the frame to its replica. Runs on the chunk's executor. */
-  private void takeIn(Pending pending, ReplicaLoop loop) {
+  private void submitFrame(Pending pending, ReplicaLoop loop) {
     if (loop.isClosed()) {
       settle(pending, refusal(ErrorCode.NOT_PRIMARY, "the chunk is not here any more"));
       return;
@@ -133,7 +134,7 @@ final class ClientStream implements FrameStream {
     synchronized (this) {
       gone = over;
       if (!gone) {
-        atCores.add(pending);
+        awaitingReplica.add(pending);
       }
     }
     if (gone) {
@@ -148,7 +149,7 @@ final class ClientStream implements FrameStream {
   private void decided(Pending pending, ReplicaAction decision) {
     boolean mine;
     synchronized (this) {
-      mine = atCores.remove(pending);
+      mine = awaitingReplica.remove(pending);
     }
     if (mine) {
       settle(
@@ -238,8 +239,8 @@ final class ClientStream implements FrameStream {
         return;
       }
       over = true;
-      left = List.copyOf(atCores);
-      atCores.clear();
+      left = List.copyOf(awaitingReplica);
+      awaitingReplica.clear();
     }
     Runnable task = listener;
     if (task != null) {

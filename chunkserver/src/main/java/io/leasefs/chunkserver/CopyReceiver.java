@@ -27,12 +27,12 @@ import java.util.function.Consumer;
 final class CopyReceiver implements CopyTarget.Factory {
   private final ReplicaTable table;
   private final VolumeSet volumes;
-  private final Consumer<HeartbeatUpdate> news;
+  private final Consumer<HeartbeatUpdate> updates;
 
-  CopyReceiver(ReplicaTable table, VolumeSet volumes, Consumer<HeartbeatUpdate> news) {
+  CopyReceiver(ReplicaTable table, VolumeSet volumes, Consumer<HeartbeatUpdate> updates) {
     this.table = table;
     this.volumes = volumes;
-    this.news = news;
+    this.updates = updates;
   }
 
   @Override
@@ -47,10 +47,11 @@ final class CopyReceiver implements CopyTarget.Factory {
     }
     ReplicaReport report = table.report(chunk);
     if (report != null) {
-      // Later commands name higher replica ids.
+      // Replica ids increase, so a command for an id that is not higher than the local one is
+      // stale.
       boolean late = report.replica().value() >= replica.value();
       if (late || report.accepted() >= command.version()) {
-        news.accept(new HeartbeatUpdate.Changed(report));
+        updates.accept(new HeartbeatUpdate.Changed(report));
         throw new LeaseFsException(
             ErrorCode.ALREADY_EXISTS,
             "replica " + report.replica() + " of chunk " + chunk + " already exists");
@@ -150,7 +151,7 @@ final class CopyReceiver implements CopyTarget.Factory {
               () ->
                   Optional.ofNullable(table.report(command.chunk()))
                       .map(HeartbeatUpdate.Changed::new)
-                      .ifPresent(news),
+                      .ifPresent(updates),
               table.stripe(command.chunk()));
     }
 

@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * Tells primaries which client sessions have ended, and later that their results may be dropped.
- * Only a primary acts on that, so only chunks with a lease are notified; any other chunk learns
- * both with its next grant. Thread-safe.
+ * Tells primaries which client sessions have ended, and later that they may drop the deduplication
+ * entries of those sessions. Only a primary acts on that, so only chunks with a lease are notified;
+ * any other chunk learns both with its next lease grant. Thread-safe.
  */
 final class EndedSessionNotifier {
   private final Scheduler scheduler;
@@ -33,7 +33,10 @@ final class EndedSessionNotifier {
     this.deliver = deliver;
   }
 
-  /** Returns the events that the replica must see before the grant. */
+  /**
+   * Records a new lease. Returns the events about ended sessions, which the replica must receive
+   * before the grant.
+   */
   synchronized List<ReplicaEvent> leaseGranted(LeaseGrant grant) {
     leasedVersions.put(grant.handle(), grant.version());
     return List.of(newest, forgettable);

@@ -29,9 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Dispatches lease grants and master commands to the replicas they name, and answers for replicas
- * that this server does not have. Called on the session's executor; the work runs on the chunks'
- * executors.
+ * Passes lease grants and master commands to the replicas that they name. If this server has no
+ * such replica, it releases the lease or answers the seal command itself. Called on the session's
+ * executor; the work runs on the chunks' executors.
  */
 final class MasterCommands implements SessionListener {
   private static final Logger logger = LoggerFactory.getLogger(MasterCommands.class);
@@ -77,12 +77,12 @@ final class MasterCommands implements SessionListener {
   /**
    * Sets the session that carries reports to the master. Called once, before the session starts.
    */
-  void newsGoTo(MasterSession newsTo) {
-    this.session = newsTo;
+  void reportTo(MasterSession target) {
+    this.session = target;
   }
 
-  private void report(HeartbeatUpdate news) {
-    post(new SessionEvent.Told(news));
+  private void report(HeartbeatUpdate update) {
+    post(new SessionEvent.Told(update));
   }
 
   private void post(SessionEvent event) {

@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
 /**
- * Retains the payloads that one replica may still have to forward. Confined to the chunk's
- * executor.
+ * Keeps the payload buffers of one replica's mutations from being recycled while the replica may
+ * still have to forward them. Confined to the chunk's executor.
  */
 final class PayloadLedger {
   private record Row(long serial, ByteBuffer payload) {}

@@ -39,7 +39,7 @@ final class PeerService implements PeerInbox {
   }
 
   /** Sets the streams on which replies are sent. Call it once, before the first message. */
-  void answersGoTo(Peers streams) {
+  void replyThrough(Peers streams) {
     this.peers = streams;
   }
 
@@ -65,7 +65,7 @@ final class PeerService implements PeerInbox {
 
   private void arrived(ServerId from, PeerMessage message, @Nullable Mutation mutation) {
     if (mutation != null && !mutation.checksums().match(mutation.payload(), Frame.PIECE)) {
-      // Drop the message like one lost with its stream; the chain detects the gap.
+      // Drop the message. The sender sees no progress and resends it, as after a broken stream.
       logger.warn(
           "payload of a peer does not match peer={} chunk={} serial={}",
           from,
@@ -80,12 +80,12 @@ final class PeerService implements PeerInbox {
     if (loop != null) {
       loop.step(new ReplicaEvent.PeerArrived(from, message));
     } else {
-      answerForNobody(from, message);
+      answerForMissingReplica(from, message);
     }
   }
 
   /** Replies negatively to a request about a chunk that is not here. Other messages are dropped. */
-  private void answerForNobody(ServerId from, PeerMessage message) {
+  private void answerForMissingReplica(ServerId from, PeerMessage message) {
     Peers streams = peers;
     if (streams == null) {
       return;

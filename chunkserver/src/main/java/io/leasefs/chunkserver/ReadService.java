@@ -28,10 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves reads. The replica's core decides whether a read is allowed and up to which length, and a
- * {@link Pump} moves the bytes. A read that names the seal of a replica in the pack store needs no
- * core. A corrupt block is never sent: the read fails there with CORRUPT and the replica is
- * reported for repair. Thread-safe.
+ * Serves reads. The replica's state machine decides whether a read is allowed and up to which
+ * length, and a {@link Pump} moves the bytes. The state machine is not loaded if the replica is in
+ * the pack store and the read names its seal (final length and checksum). A corrupt block is never
+ * sent: the read fails there with CORRUPT and the replica is reported for repair. Thread-safe.
  */
 final class ReadService {
   private static final Logger logger = LoggerFactory.getLogger(ReadService.class);
@@ -95,7 +95,10 @@ final class ReadService {
     return counted;
   }
 
-  /** Serves a direct read on the calling thread if a healthy replica has the requested seal. */
+  /**
+   * Serves a read from the direct port on the calling thread, if a healthy replica is sealed with
+   * the length and checksum that the client expects.
+   */
   boolean readDirect(DirectReads.ChunkRange range, DirectReads.RangeReply reply)
       throws IOException {
     ReplicaReport report = sealedReport(range);
@@ -147,7 +150,8 @@ final class ReadService {
   }
 
   /**
-   * Runs the task once the store has applied the commit, which the core decides slightly earlier.
+   * Runs the task once the store has made the committed bytes readable. The state machine commits
+   * slightly before the store does.
    */
   private static void whenPublished(
       ReplicaLoop loop, ReplicaAction.ServeRead serve, Runnable task) {
@@ -238,7 +242,7 @@ final class ReadService {
         }
         return error;
       }
-      if (content.isLeft()) {
+      if (content.isMovedOrDeleted()) {
         return new LeaseFsException(
             ErrorCode.UNREACHABLE,
             "chunk " + content.handle() + " was reopened or deleted while it was read");

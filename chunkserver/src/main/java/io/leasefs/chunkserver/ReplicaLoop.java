@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
 final class ReplicaLoop {
   private static final Logger logger = LoggerFactory.getLogger(ReplicaLoop.class);
 
-  /** A frame or read that is waiting for the core's decision. */
+  /** A write or read that is waiting for the state machine's decision. */
   @FunctionalInterface
   interface Waiting {
     /** Receives the decision, on the loop's executor. */
@@ -67,7 +67,7 @@ final class ReplicaLoop {
       PayloadReferences payloads) {}
 
   /** The maximum number of corruption events recorded for one replica. */
-  private static final int MOST_DAMAGES = 64;
+  private static final int MAX_CORRUPTION_EVENTS = 64;
 
   private record AppendInFlight(long id, long bytes) {}
 
@@ -83,18 +83,21 @@ final class ReplicaLoop {
   private final Map<Long, Waiting> waiting = new HashMap<>();
 
   /**
-   * Frames that wait until the core's uncommitted data and the disk queue are below their limits.
-   * They count against the flight budget, which bounds this queue.
+   * Write frames that wait until the replica's uncommitted data and its disk queue are below their
+   * limits. They count against the {@link FlightBudget}, which bounds this queue.
    */
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
 
   private final ArrayDeque<AppendInFlight> appends = new ArrayDeque<>();
 
-  /** The peers that have exchanged messages about this chunk. Other broken streams are ignored. */
-  private final Set<ServerId> talkedTo = new HashSet<>();
+  /**
+   * The peers that have exchanged messages about this chunk. A broken stream to any other peer does
+   * not concern this replica.
+   */
+  private final Set<ServerId> contactedPeers = new HashSet<>();
 
-  /** The corruption already recorded as events, by description. */
-  private final Set<String> damages = new HashSet<>();
+  /** The descriptions of the corruption that is already in the event log. */
+  private final Set<String> recordedCorruption = new HashSet<>();
 
   private long lastTicket;
   private long wakeAt = Long.MAX_VALUE;
@@ -102,16 +105,19 @@ final class ReplicaLoop {
   private final ArrayDeque<AfterDisk> afterDisk = new ArrayDeque<>();
   private long lastDiskAction;
   private long lastDiskActionDone;
-  private boolean takingIn;
+  private boolean submitting;
   private boolean closed;
   private volatile ReplicaReport report;
 
-  /** A sealed replica stays in the pack store until the core's first disk action. */
+  /**
+   * Where the content is. A sealed replica stays in the pack store until it next needs to write to
+   * the disk.
+   */
   private volatile ReplicaContent storage;
 
   /**
-   * The time of the last write, or of the last protocol step whose effect would be lost if the core
-   * were restored from disk.
+   * The time of the last write, or of the last protocol message whose effect is only in memory. The
+   * replica is unloaded only when this is old enough.
    */
   private volatile long activeAt = Long.MIN_VALUE;
 
@@ -140,7 +146,10 @@ final class ReplicaLoop {
     executor.execute(() -> step(event));
   }
 
-  /** Runs the task on the chunk's executor, between steps of the core. Any thread. */
+  /**
+   * Runs the task on the chunk's executor, while the state machine is not handling an event. May be
+   * called from any thread.
+   */
   void between(Runnable task) {
     executor.execute(task);
   }
@@ -159,7 +168,10 @@ final class ReplicaLoop {
     return volume.follow(storage);
   }
 
-  /** Returns the replica's own files, creating them if necessary. May block on the disk. */
+  /**
+   * Returns the replica's own data and journal files, first moving it out of the pack store if
+   * necessary. May block on the disk.
+   */
   StoredChunk activate() throws IOException {
     if (storage instanceof SealedReplica sealed) {
       StoredChunk stored = volume.activate(sealed);
@@ -177,7 +189,7 @@ final class ReplicaLoop {
             String.valueOf(cause.getMessage()), cause instanceof TransientDiskException));
   }
 
-  /** Restarts the idle time. Any thread. */
+  /** Records activity, which postpones unloading the replica. May be called from any thread. */
   void markActive() {
     activeAt = context.clock().nanos();
   }
@@ -191,7 +203,10 @@ final class ReplicaLoop {
         && activeAt <= context.clock().nanos() - idleNanos;
   }
 
-  /** Whether the core can be discarded and later restored from {@link #committedImage}. */
+  /**
+   * Whether the replica is sealed, idle and has no work outstanding, so that its state machine can
+   * be discarded and later restored from {@link #committedImage}.
+   */
   boolean isAtRest(long idleNanos) {
     return !closed
         && isSealedAndIdle(idleNanos)
@@ -213,22 +228,25 @@ final class ReplicaLoop {
         List.of());
   }
 
-  /** Returns the replica's state after its last step. Any thread. */
+  /** Returns the replica's state as of the last event. May be called from any thread. */
   ReplicaReport report() {
     return report;
   }
 
-  /** Returns the core, which may be used only between steps. */
+  /** Returns the replica's state machine. Do not use it while {@link #step} is running. */
   ReplicaCore core() {
     return core;
   }
 
-  /** Runs a frame's task once there is room for its payload. Preserves the order of frames. */
-  void whenRoom(Runnable takeIn) {
+  /**
+   * Runs the task that submits a write frame, once the replica's uncommitted data and disk queue
+   * are below their limits. Tasks run in the order of the calls.
+   */
+  void whenBelowLimits(Runnable submitFrame) {
     if (held.isEmpty() && hasRoom()) {
-      takeIn.run();
+      submitFrame.run();
     } else {
-      held.addLast(takeIn);
+      held.addLast(submitFrame);
     }
   }
 
@@ -238,20 +256,23 @@ final class ReplicaLoop {
             && !(storage instanceof StoredChunk stored && stored.queue().isFull()));
   }
 
-  private void takeInHeld() {
+  private void submitHeld() {
     // Each task calls step(), which re-enters this method. Only the outermost call drains the
     // queue.
-    if (takingIn) {
+    if (submitting) {
       return;
     }
-    takingIn = true;
+    submitting = true;
     while (!held.isEmpty() && hasRoom()) {
       held.removeFirst().run();
     }
-    takingIn = false;
+    submitting = false;
   }
 
-  /** Registers a frame or read, and returns the ticket that its event must carry. */
+  /**
+   * Registers a write or read that awaits a decision. Returns the id (ticket) to put in its event,
+   * by which the decision finds it.
+   */
   long admit(Waiting waiter) {
     lastTicket++;
     waiting.put(lastTicket, waiter);
@@ -265,14 +286,14 @@ final class ReplicaLoop {
     }
   }
 
-  /** Passes one event to the core and executes the resulting actions. */
+  /** Passes one event to the state machine and executes the resulting actions. */
   void step(ReplicaEvent event) {
     if (closed) {
       return;
     }
     long now = context.clock().nanos();
     if (event instanceof ReplicaEvent.DamageFound found) {
-      noteDamage(found);
+      recordCorruption(found);
     }
     if (event instanceof ReplicaEvent.DiskDone done) {
       lastDiskActionDone = done.throughId();
@@ -281,10 +302,10 @@ final class ReplicaLoop {
       lastDiskActionDone = Long.MAX_VALUE;
       releaseAppends(Long.MAX_VALUE);
     } else if (event instanceof ReplicaEvent.PeerBroken broken
-        && !talkedTo.contains(broken.peer())) {
+        && !contactedPeers.contains(broken.peer())) {
       return;
     } else if (event instanceof ReplicaEvent.PeerArrived arrived) {
-      talkedTo.add(arrived.from());
+      contactedPeers.add(arrived.from());
     }
     List<ReplicaAction.DiskAction> toDisk = new ArrayList<>();
     List<ReplicaAction> actions = core.step(event, now);
@@ -298,8 +319,8 @@ final class ReplicaLoop {
     submit(toDisk);
     payloads.releaseBelow(core.firstForwardableSerial());
     rearm(now);
-    takeInHeld();
-    tellAfterDisk();
+    submitHeld();
+    runAfterDiskTasks();
   }
 
   private static boolean mayStartRole(ReplicaEvent event) {
@@ -327,7 +348,7 @@ final class ReplicaLoop {
     }
   }
 
-  private void tellAfterDisk() {
+  private void runAfterDiskTasks() {
     while (!afterDisk.isEmpty() && (closed || afterDisk.getFirst().id <= lastDiskActionDone)) {
       afterDisk.removeFirst().task.run();
     }
@@ -372,7 +393,7 @@ final class ReplicaLoop {
   }
 
   private void send(ReplicaAction.Send send) {
-    talkedTo.add(send.to());
+    contactedPeers.add(send.to());
     context.peers().accept(send.to(), send.message());
   }
 
@@ -391,8 +412,8 @@ final class ReplicaLoop {
    * Records each distinct corruption once in the event log, so that operators can see which block
    * is affected.
    */
-  private void noteDamage(ReplicaEvent.DamageFound found) {
-    if (damages.size() < MOST_DAMAGES && damages.add(found.why())) {
+  private void recordCorruption(ReplicaEvent.DamageFound found) {
+    if (recordedCorruption.size() < MAX_CORRUPTION_EVENTS && recordedCorruption.add(found.why())) {
       context
           .events()
           .record(
@@ -415,7 +436,10 @@ final class ReplicaLoop {
             Map.of("agoNanos", String.valueOf(now - note.atNanos())));
   }
 
-  /** Only moves the timer earlier. Postponing it on every write would wake the timer thread. */
+  /**
+   * Sets the timer for the state machine's next deadline, but only ever moves it earlier.
+   * Postponing it on every write would wake the timer thread.
+   */
   private void rearm(long now) {
     long wanted = core.wakeAt();
     if (wanted >= wakeAt) {
@@ -452,8 +476,8 @@ final class ReplicaLoop {
           new ReplicaAction.RefuseRead(
               ticket, ErrorCode.NOT_FOUND, "chunk " + chunk + " was deleted here"));
     }
-    takeInHeld();
-    tellAfterDisk();
+    submitHeld();
+    runAfterDiskTasks();
   }
 
   boolean isClosed() {

@@ -155,8 +155,9 @@ final class ReplicaQueries {
           new LeaseFsException(ErrorCode.CORRUPT, "chunk " + chunk + " is corrupt on this server"));
       return;
     }
-    // The request names the active version, so everything up to its start is committed even if this
-    // replica has not learned that yet. A copy without it would be older than the other replicas.
+    // The master has activated the version in the request, so all mutations up to that version's
+    // start are committed, even if this replica has not learned that yet. Without them the copy
+    // would be older than the other replicas.
     OptionalLong start = loop.core().startOf(request.version());
     if (start.isPresent()) {
       loop.step(

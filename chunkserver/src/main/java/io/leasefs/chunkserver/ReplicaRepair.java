@@ -34,7 +34,7 @@ final class ReplicaRepair {
 
   /** Fetches a replica's corrupt blocks from other replicas. Runs on the chunk's executor. */
   void repairBlocks(Heartbeat.MendCommand command, ReplicaLoop loop) {
-    if (!loop.core().isMendable() || !loop.core().self().equals(command.member())) {
+    if (!loop.core().isRepairable() || !loop.core().self().equals(command.member())) {
       return;
     }
     try {
@@ -55,7 +55,7 @@ final class ReplicaRepair {
 
   private void blocksRepaired(
       ReplicaLoop loop, StoredChunk stored, List<Long> repaired, Consumer<Boolean> done) {
-    if (loop.isClosed() || !loop.core().isMendable()) {
+    if (loop.isClosed() || !loop.core().isRepairable()) {
       done.accept(false);
       return;
     }

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Moves sealed replicas into the pack store, and out of memory, once they have been idle for one
- * lease period. This also migrates data directories that were written before there were packs.
+ * lease period. This also migrates data directories of releases that had no pack store.
  * Thread-safe.
  */
 final class ReplicaRetirer {
@@ -33,16 +33,16 @@ final class ReplicaRetirer {
 
   private final ReplicaTable table;
   private final Executor disk;
-  private final Consumer<HeartbeatUpdate> news;
+  private final Consumer<HeartbeatUpdate> updates;
 
   // Guarded by this.
   private final Set<ReplicaLoop> waiting = new LinkedHashSet<>();
   private final Set<ReplicaLoop> running = new HashSet<>();
 
-  ReplicaRetirer(ReplicaTable table, Executor disk, Consumer<HeartbeatUpdate> news) {
+  ReplicaRetirer(ReplicaTable table, Executor disk, Consumer<HeartbeatUpdate> updates) {
     this.table = table;
     this.disk = disk;
-    this.news = news;
+    this.updates = updates;
   }
 
   /** Looks for candidates among the replicas in memory. To be called about every second. */
@@ -65,7 +65,10 @@ final class ReplicaRetirer {
     return table.terms().ttlNanos();
   }
 
-  /** Whether a transient error prevented loading or activation. The pack record is intact. */
+  /**
+   * Whether a transient disk error kept the replica from being loaded or moved out of its pack. Its
+   * data in the pack is intact.
+   */
   private static boolean isUnavailable(ReplicaLoop loop) {
     ReplicaReport report = loop.report();
     return loop.stored() == null
@@ -102,7 +105,7 @@ final class ReplicaRetirer {
       table.unload(loop);
       Optional.ofNullable(table.report(loop.handle()))
           .map(HeartbeatUpdate.Changed::new)
-          .ifPresent(news);
+          .ifPresent(updates);
     }
     done(loop);
   }

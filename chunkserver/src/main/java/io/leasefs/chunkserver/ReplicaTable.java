@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds this server's replicas by chunk, and decides when a message may create one.
  *
- * <p>Only open, damaged and recently changed replicas have a {@link ReplicaLoop}. For any other,
- * {@link #find} restores one from the pack store, as a restart would.
+ * <p>Only open, damaged and recently changed replicas have a {@link ReplicaLoop} in memory. For any
+ * other, {@link #find} loads one from the pack store, as a restart would.
  *
  * <p>Each chunk belongs to one of a fixed number of serial executors, its {@link #stripe}. Methods
  * that find, create or delete a replica run there and may block on the disk.
@@ -61,14 +61,15 @@ final class ReplicaTable {
   private final Tombstones tombstones = new Tombstones();
 
   /**
-   * Changed under this object's lock, so that {@link #reports} misses no replica that is moving.
+   * Changed under this object's lock, so that {@link #reports} does not miss a replica while it is
+   * being loaded or unloaded.
    */
   private final ConcurrentSkipListMap<ChunkHandle, ReplicaLoop> loops =
       new ConcurrentSkipListMap<>();
 
   /**
-   * The first session of this process. No earlier process can have held a chunk with a higher
-   * handle.
+   * The id of this process's first session with the master. Session ids and chunk handles are both
+   * positions in the master's log, so a higher handle was allocated after this process registered.
    */
   private volatile long firstSession = Long.MAX_VALUE;
 
@@ -88,7 +89,10 @@ final class ReplicaTable {
     return stripes.get((int) (mixed >>> 56) % STRIPES);
   }
 
-  /** Called after each registration. The first call starts the replicas that have a journal. */
+  /**
+   * Called after each registration with the master. The first call loads the replicas that are not
+   * in the pack store.
+   */
   void registered(SessionId session, LeaseTerms newTerms) {
     terms = newTerms;
     if (isServing()) {
@@ -97,7 +101,7 @@ final class ReplicaTable {
     for (ChunkStore volume : volumes.all()) {
       for (StoredChunk stored : volume.chunks()) {
         ReplicaCore core =
-            stored.queue().waitsForRoom()
+            stored.queue().waitsForSpace()
                 ? ReplicaCore.withoutRoom(stored.image(), newTerms)
                 : ReplicaCore.restarted(stored.image(), newTerms);
         ReplicaLoop loop = new ReplicaLoop(context, core, volume, stored, stripe(stored.handle()));
@@ -164,7 +168,10 @@ final class ReplicaTable {
     return loop;
   }
 
-  /** Builds the core of a sealed replica; a damaged one if its record cannot be read. */
+  /**
+   * Builds the state machine of a replica in the pack store. It is marked as damaged if its record
+   * cannot be read.
+   */
   ReplicaCore restore(SealedReplica sealed) {
     try {
       return ReplicaCore.restarted(sealed.image(), terms);
@@ -203,8 +210,8 @@ final class ReplicaTable {
   }
 
   /**
-   * Lists up to {@code limit} replicas of all kinds above a handle, in order, from memory.
-   * Thread-safe.
+   * Lists up to {@code limit} replicas with higher handles, in order, whether they are open, sealed
+   * or unreadable. Does not read the disk. Thread-safe.
    */
   synchronized List<ReplicaReport> reports(long afterHandle, int limit) {
     ChunkHandle after = new ChunkHandle(afterHandle);
@@ -247,7 +254,7 @@ final class ReplicaTable {
     stripe(content.handle())
         .execute(
             () -> {
-              ReplicaLoop loop = content.isLeft() ? null : find(content.handle());
+              ReplicaLoop loop = content.isMovedOrDeleted() ? null : find(content.handle());
               if (loop != null) {
                 loop.step(new ReplicaEvent.DamageFound(reason));
               }
@@ -269,7 +276,10 @@ final class ReplicaTable {
     return allocatedSinceStartup(chunk) && !tombstones.contains(chunk);
   }
 
-  /** The first frame of a chunk carries its configuration, and may come before the grant. */
+  /**
+   * Finds the replica for a client's write. A chunk's first write carries a copy of the lease
+   * grant, so it can create the replica before the master's grant arrives.
+   */
   @Nullable ReplicaLoop forFrame(Frame frame) {
     ReplicaLoop loop = find(frame.chunk());
     if (loop != null || frame.birth().isEmpty()) {
@@ -299,9 +309,10 @@ final class ReplicaTable {
   }
 
   /**
-   * A member that never received the first frame promises an empty replica. That replica is
-   * uncertain if the server has restarted since the chunk was allocated, because files may have
-   * been lost.
+   * Finds the replica for a seal command. If this server is one of the chunk's original replicas
+   * but never received the first write, it creates an empty replica to answer with. That replica is
+   * marked as uncertain if the server has restarted since the chunk was allocated, because files
+   * may have been lost.
    */
   @Nullable ReplicaLoop forSeal(Heartbeat.SealCommand seal) {
     ReplicaLoop loop = find(seal.chunk());
@@ -393,7 +404,10 @@ final class ReplicaTable {
     }
   }
 
-  /** Deletes any replica of the chunk. Afterwards only a higher replica id can be copied here. */
+  /**
+   * Deletes the local replica of the chunk, whatever its id. Afterwards only a replica with a
+   * higher id than the given one can be copied here.
+   */
   void delete(ChunkHandle chunk, ReplicaId replica) {
     tombstones.add(chunk, replica);
     ReplicaLoop loop = loops.get(chunk);

@@ -35,7 +35,7 @@ final class SmallChunkReceiver {
   private final ReplicaTable table;
   private final VolumeSet volumes;
   private final FlightBudget budget;
-  private final Consumer<HeartbeatUpdate> news;
+  private final Consumer<HeartbeatUpdate> updates;
   private final Clock clock;
 
   // Guarded by this.
@@ -47,12 +47,12 @@ final class SmallChunkReceiver {
       VolumeSet volumes,
       FlightBudget budget,
       Clock clock,
-      Consumer<HeartbeatUpdate> news) {
+      Consumer<HeartbeatUpdate> updates) {
     this.clock = clock;
     this.table = table;
     this.volumes = volumes;
     this.budget = budget;
-    this.news = news;
+    this.updates = updates;
   }
 
   CompletableFuture<Void> store(DiskId disk, List<SmallFiles.Chunk> chunks) {
@@ -97,8 +97,8 @@ final class SmallChunkReceiver {
   private void report(List<ReplicaReport> reports) {
     boolean urgent = isUrgent(TimeUnit.NANOSECONDS.toSeconds(clock.nanos()));
     for (int i = 0; i < reports.size(); i++) {
-      // Marking the last report as urgent sends the others too.
-      news.accept(
+      // Changed is an urgent update, and the heartbeat that it triggers carries the others too.
+      updates.accept(
           urgent && i == reports.size() - 1
               ? new HeartbeatUpdate.Changed(reports.get(i))
               : new HeartbeatUpdate.Born(reports.get(i)));

@@ -5,7 +5,8 @@ import io.leasefs.common.model.ReplicaId;
 import java.util.LinkedHashMap;
 
 /**
- * The chunks most recently deleted here, which a late message must not create again. Thread-safe.
+ * The chunks whose replicas were most recently deleted here. A late message must not create them
+ * again. Thread-safe.
  */
 final class Tombstones {
   private static final int CAPACITY = 65_536;
@@ -24,7 +25,10 @@ final class Tombstones {
     return deleted.containsKey(chunk);
   }
 
-  /** Whether this replica or a later one was deleted. Recreating it would lose its promises. */
+  /**
+   * Whether this replica or a later one was deleted. It must not be created again, because it would
+   * have forgotten which versions it promised to reject.
+   */
   synchronized boolean covers(ChunkHandle chunk, ReplicaId replica) {
     return deleted.getOrDefault(chunk, 0L) >= replica.value();
   }

@@ -32,7 +32,7 @@ final class VolumeMonitor {
   private volatile DiskReport report;
   private volatile boolean stopped;
 
-  // Used by one check at a time.
+  // The conditions that the replicas have been told about. Used by one check at a time.
   private boolean knownFull;
   private boolean knownFailed;
 

@@ -95,7 +95,7 @@ class ChunkServerTest {
     Random random = new Random(id.name().hashCode());
     ChunkStore store =
         ChunkStore.open(
-            new ChunkStore.Surroundings(
+            new ChunkStore.Dependencies(
                 Objects.requireNonNull(disks.get(id)),
                 id,
                 time,
@@ -660,7 +660,7 @@ class ChunkServerTest {
    * the seed of a later version it would have taken them back.
    */
   @Test
-  void serverThatHasNotRegisteredGivesBirthToNothing() throws IOException {
+  void unregisteredServerCreatesNoReplica() throws IOException {
     long before = master.incarnations.getOrDefault(CS3, 0L);
     kill(CS3);
     master.registers = false;
@@ -695,7 +695,7 @@ class ChunkServerTest {
    * acknowledged the first mutation, and lost it.
    */
   @Test
-  void firstMutationGivesBirthToNothingInALaterLifeOfItsMember() throws IOException {
+  void firstMutationCreatesNoReplicaAfterARestart() throws IOException {
     master.skipSessionsTo(CHUNK.value());
     kill(CS3);
     start(CS3);
@@ -715,7 +715,7 @@ class ChunkServerTest {
   }
 
   @Test
-  void memberThatHasRestartedIsReportedThoughNobodyWrites() throws IOException {
+  void restartedMemberIsReportedEvenWithoutWrites() throws IOException {
     master.grant(CS1, grant(1, 0, CS1, CS2, CS3));
     time.pass(20);
     Frame first = append(1, "one;");
@@ -860,7 +860,7 @@ class ChunkServerTest {
 
   /** Only who knows of a copy can have it deleted; of an open one nothing else is ever told. */
   @Test
-  void bornCopyIsToldOfWithTheNextHeartbeat() {
+  void newReplicaIsReportedInTheNextHeartbeat() {
     master.grant(CS1, grant(1, 0, CS1, CS2));
     time.pass(20);
     Frame first = append(1, "one;");
@@ -875,7 +875,7 @@ class ChunkServerTest {
 
   /** Its chunk is gone, and what would give birth to it was long on its way. */
   @Test
-  void nothingIsBornAfterAnOrderToDeleteItThoughItWasNotHere() {
+  void deleteCommandPreventsALaterCreation() {
     master.order(CS2, new Heartbeat.DeleteCommand(CHUNK, member(CS2).replica(), 1));
     time.pass(50);
 
@@ -888,8 +888,7 @@ class ChunkServerTest {
 
   /** Its files may have been deleted by somebody: it must not outvote who has them. */
   @Test
-  void whoHasRestartedSinceTheBirthIsNotCertainThatThereWasNothingOfASyncedChunkEither()
-      throws IOException {
+  void serverRestartedSinceAllocationIsUncertainEvenOfASyncedChunk() throws IOException {
     kill(CS2);
     master.skipSessionsTo(CHUNK.value());
     start(CS2);
@@ -1269,7 +1268,7 @@ class ChunkServerTest {
     master.grant(CS1, grant(1, 0, CS1, CS2, CS3));
     time.pass(20);
     ChunkApi.FrameStream client = stream(CS1);
-    for (int i = 0; i < ClientStream.MOST_FRAMES; i++) {
+    for (int i = 0; i < ClientStream.REFUSAL_FRAMES; i++) {
       assertThat(client.isReady()).isEqualTo(i < ClientStream.MAX_FRAMES);
       client.send(append(1, "x"));
     }

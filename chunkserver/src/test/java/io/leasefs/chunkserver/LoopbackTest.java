@@ -110,7 +110,7 @@ class LoopbackTest {
     LocalDisk local = new LocalDisk(folder.resolve(id.name()));
     ChunkStore store =
         ChunkStore.open(
-            new ChunkStore.Surroundings(
+            new ChunkStore.Dependencies(
                 local,
                 id,
                 disk,

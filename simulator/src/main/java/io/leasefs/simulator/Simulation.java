@@ -859,7 +859,7 @@ public final class Simulation {
 
   /** Describes what remains of permanently deleted files, or returns null if nothing does. */
   private @Nullable String garbage() {
-    List<ChunkHandle> deleted = world.state().read(view -> view.doomedChunksInUse(1));
+    List<ChunkHandle> deleted = world.state().read(view -> view.deletedChunksInUse(1));
     List<FileId> files = world.state().read(view -> view.purgeable(1));
     if (!deleted.isEmpty() || !files.isEmpty()) {
       return "not purged: chunks " + deleted + ", files " + files;

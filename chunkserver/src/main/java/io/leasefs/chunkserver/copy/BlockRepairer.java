@@ -49,7 +49,7 @@ public final class BlockRepairer {
 
   /** Returns a repaired replica to service. */
   @FunctionalInterface
-  public interface Mended {
+  public interface Repaired {
     /**
      * Called when all blocks match their checksums.
      *
@@ -83,14 +83,15 @@ public final class BlockRepairer {
    * @param stored the replica; it must accept no more mutations and have no outstanding disk
    *     actions
    */
-  public void mend(MendCommand command, StoredChunk stored, Mended callback) {
+  public void mend(MendCommand command, StoredChunk stored, Repaired callback) {
     synchronized (this) {
       if (running.containsKey(command.chunk())
           || !pauses.mayBegin(command.chunk(), command.member().replica(), clock.nanos())) {
         return;
       }
       waiting.put(
-          command.chunk(), new Repair(command, stored, callback)); // replaces an older command
+          command.chunk(),
+          new Repair(command, stored, callback)); // Replaces an older command for the same chunk.
     }
     beginNext();
   }
@@ -132,13 +133,13 @@ public final class BlockRepairer {
   private final class Repair {
     private final MendCommand command;
     private final StoredChunk stored;
-    private final Mended callback;
+    private final Repaired callback;
     private List<Long> bad = List.of();
 
     /** The index of the source to try first: the one that supplied the previous block. */
     private int first;
 
-    Repair(MendCommand command, StoredChunk stored, Mended callback) {
+    Repair(MendCommand command, StoredChunk stored, Repaired callback) {
       this.command = command;
       this.stored = stored;
       this.callback = callback;

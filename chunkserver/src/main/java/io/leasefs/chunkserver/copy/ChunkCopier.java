@@ -44,7 +44,7 @@ import org.slf4j.event.Level;
 public final class ChunkCopier {
   private static final Logger logger = LoggerFactory.getLogger(ChunkCopier.class);
 
-  /** A learner counts as caught up once a pull transfers no more than this. */
+  /** A copy of an open chunk has caught up once a pull transfers no more than this. */
   static final long NEAR_BYTES = 4L << 20;
 
   /** The maximum number of pulls for one command. The master repeats a command that fails. */
@@ -152,7 +152,10 @@ public final class ChunkCopier {
     }
   }
 
-  /** One copy in progress. Everything except the sink's methods runs on the chunk's executor. */
+  /**
+   * One copy in progress. It runs on the chunk's executor; only the {@link PartReceiver} is called
+   * on network threads.
+   */
   private final class CopyTask {
     private final CopyCommand command;
     private final Executor executor;
@@ -202,7 +205,8 @@ public final class ChunkCopier {
         return;
       }
       try {
-        sink.throwIfBroken(); // first, because the source only sees that the receiver closed
+        sink.throwIfBroken(); // Checked first: after a local error, the source reports only that
+        // the receiver closed.
         if (end == null) {
           failed(failure);
           return;

@@ -29,7 +29,8 @@ final class CopyPauses {
   }
 
   /**
-   * Whether this replica may be tried now. A pause does not affect the chunk's other replica ids.
+   * Whether this replica may be tried now. A pause applies to one replica id, so a command with a
+   * new id starts at once.
    */
   boolean mayBegin(ChunkHandle chunk, ReplicaId learner, long now) {
     Pause pause = pauses.get(chunk);

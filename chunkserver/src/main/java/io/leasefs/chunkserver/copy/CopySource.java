@@ -26,8 +26,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Sends a replica to another server: first a snapshot at one committed serial, then the content as
- * of that snapshot.
+ * Sends a replica to another server: first a snapshot of its protocol state after one committed
+ * mutation, then the content as of that snapshot.
  *
  * <p>Writes continue during the copy. Appends lie beyond the snapshot's length and do not affect
  * it. If earlier bytes are overwritten or truncated, the copy fails with STALE_VERSION and the
@@ -196,7 +196,10 @@ public final class CopySource {
     }
   }
 
-  /** Whether the snapshot can be sent, which requires that any seal has its checksum. */
+  /**
+   * Whether the snapshot can be sent. That of a sealed chunk must wait until the content's checksum
+   * has been computed.
+   */
   public static boolean isComplete(Snapshot snapshot) {
     Optional<SealPoint> seal = snapshot.seal();
     return seal.isEmpty() || seal.get().checksum().isPresent();

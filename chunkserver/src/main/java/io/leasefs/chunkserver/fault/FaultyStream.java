@@ -99,7 +99,10 @@ final class FaultyStream {
     return !lost && !ended;
   }
 
-  /** Ends the stream. Returns false if it dropped a message, so the end must not be signalled. */
+  /**
+   * Ends the stream. Returns false if a message was dropped, in which case the other side must not
+   * learn of the end either.
+   */
   boolean end() {
     ended = true;
     faults.forget(healListener);

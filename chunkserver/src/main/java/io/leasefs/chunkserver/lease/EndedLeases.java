@@ -7,8 +7,9 @@ import java.util.LinkedHashMap;
 
 /**
  * The leases that this server has given up and must never accept again. The most recent ones are
- * kept by name. Older ones are covered by a floor on the token, which is a log ordinal; the floor
- * may also refuse a very old grant that was never given up, which is safe.
+ * kept by chunk and version. For older ones only an upper bound on their tokens is kept, and any
+ * grant up to that token is refused. That may also refuse a very old grant that was never given up,
+ * which is safe.
  */
 final class EndedLeases {
   static final int CAPACITY = 8192;
@@ -19,7 +20,10 @@ final class EndedLeases {
   private long highestOrdinal;
   private long tokenFloor = -1;
 
-  /** Records an ordinal. No lease seen so far has a token above the highest ordinal seen. */
+  /**
+   * Records a position (ordinal) in the master's log. Lease tokens are such positions, so the
+   * highest one seen bounds the token of every lease so far.
+   */
   void sawOrdinal(long ordinal) {
     highestOrdinal = Math.max(highestOrdinal, ordinal);
   }

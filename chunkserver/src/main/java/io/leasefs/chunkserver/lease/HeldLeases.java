@@ -18,9 +18,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The holder's view of the leases of one session (protocol, sections 1 and 2). Decides which
- * heartbeat responses to accept, when the leases expire, and which grants to accept or refuse.
- * Expiry is measured from when the heartbeat was <em>sent</em>.
+ * The chunk leases that this server holds in one session with the master (protocol, sections 1 and
+ * 2). Decides which heartbeat responses to accept, when the leases expire, and which grants to
+ * accept or refuse. Expiry is measured from when the heartbeat was <em>sent</em>.
  *
  * <p><b>Threads.</b> All methods run on the session's executor, except that any thread may use
  * {@link #endNanos} and the returned {@link LeaseValidity} objects.
@@ -41,12 +41,13 @@ public final class HeldLeases {
   private long answeredSequence;
   private long digest;
 
-  /** The newest heartbeat that had been sent when the newest grant was accepted. */
+  /** The sequence number of the last heartbeat sent before the newest grant was accepted. */
   private long sentBeforeGrant;
 
   /**
-   * Heartbeats up to this one may omit a lease that was granted in an earlier term. The leader
-   * knows nothing of that lease if it has since left the log, so answers to them renew nothing.
+   * Answers to heartbeats up to this sequence number renew no lease. Those heartbeats may omit a
+   * lease that a previous leader granted, and the new leader does not know of that lease if it has
+   * since been removed from the master's log.
    */
   private long incompleteThrough;
 
@@ -55,7 +56,10 @@ public final class HeldLeases {
 
   private final EndedLeases ended = new EndedLeases();
 
-  /** Unacknowledged reports, each with the first heartbeat that carried it, or 0 if none has. */
+  /**
+   * Releases and revocation acknowledgements that the master has not confirmed, each with the first
+   * heartbeat that carried it, or 0 if none has.
+   */
   private final LinkedHashMap<LeaseName, Long> released = new LinkedHashMap<>();
 
   private final LinkedHashMap<LeaseName, Long> revoked = new LinkedHashMap<>();
@@ -197,7 +201,7 @@ public final class HeldLeases {
     return new Outcome(true, false, List.copyOf(granted), List.copyOf(over));
   }
 
-  /** Removes the reports that an answered heartbeat carried. */
+  /** Removes the releases or acknowledgements that the answered heartbeat carried. */
   private static void removeConfirmed(Map<LeaseName, Long> names, long answered) {
     names.values().removeIf(first -> first != 0 && first <= answered);
   }
@@ -223,7 +227,7 @@ public final class HeldLeases {
         || grant.version() < promised.applyAsLong(chunk)
         || (holding == null && ended.mayHaveForgotten(grant))
         || (holding != null && grant.version() < holding.grant.version())) {
-      released.put(name, 0L); // refused, which is reported as a release
+      released.put(name, 0L); // A refused grant is reported to the master as a release.
       return;
     }
     if (holding != null) {
@@ -304,7 +308,7 @@ public final class HeldLeases {
     return holding != null && holding.grant.version() == version && holding.validAt(now);
   }
 
-  /** Returns a held lease, for a replica whose core was created after the grant. */
+  /** Returns the held lease of a chunk, for a replica that was loaded after the grant arrived. */
   public @Nullable Granted granted(ChunkHandle chunk) {
     Holding holding = held.get(chunk);
     return holding == null ? null : new Granted(holding.grant, holding);
@@ -337,7 +341,7 @@ public final class HeldLeases {
   }
 
   /** The leases that are valid at this time, ordered by chunk. */
-  public List<HeldLease> validInFull(long now) {
+  public List<HeldLease> allValid(long now) {
     List<HeldLease> leases = new ArrayList<>(held.size());
     for (Holding holding : held.values()) {
       if (holding.validAt(now)) {
@@ -348,7 +352,7 @@ public final class HeldLeases {
   }
 
   /** Whether a release or a revocation acknowledgement has not been sent yet. */
-  public boolean hasNews() {
+  public boolean hasUpdates() {
     return released.containsValue(0L) || revoked.containsValue(0L);
   }
 

@@ -60,11 +60,14 @@ final class CompactionReserve {
       return false;
     }
     disk.delete(NAME);
-    disk.forceFolder(""); // some file systems reuse space only after a commit
+    disk.forceFolder(""); // Some file systems reuse the space only once the deletion is durable.
     return true;
   }
 
-  /** Zeros would take no space on a file system that compresses. */
+  /**
+   * Returns pseudo-random bytes, because zeros would take no space on a file system that
+   * compresses.
+   */
   private static ByteBuffer incompressible(long seed) {
     ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
     for (long value = seed; block.hasRemaining(); ) {

@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One pack file and its index file.
+ * One pack file, which holds a record for each of many sealed replicas, and its index file.
  *
  * <p>A record enters the index file only after the pack has been synced, so start-up trusts indexed
  * records and verifies all others. A deletion overwrites the record's index entry. Nothing is
@@ -40,7 +40,7 @@ final class Pack {
   /** The maximum number of index entries in one read or write. */
   private static final int RUN_SLOTS = 2048;
 
-  /** A longer read is checked against the file's size before its buffer is allocated. */
+  /** A read of more than this is checked against the file's size before its buffer is allocated. */
   private static final int UNCHECKED_READ_BYTES = 1 << 20;
 
   final int number;
@@ -57,7 +57,7 @@ final class Pack {
   private long liveBytes;
   private boolean dataDirty;
   private boolean indexDirty;
-  private boolean namesDurable;
+  private boolean directorySynced;
   private boolean failed;
 
   /** Creates whichever of the two files is missing. */
@@ -107,9 +107,9 @@ final class Pack {
   }
 
   /**
-   * After a failed fsync, the kernel may keep unwritten pages in its cache and mark them clean.
-   * They pass verification after a process restart, but reach the disk only if they are written
-   * again.
+   * Writes the records that are missing from the index again. After a failed fsync, the kernel may
+   * keep unwritten pages in its cache and mark them clean. They pass verification after a process
+   * restart, but reach the disk only if they are written again.
    */
   private void rewriteUnindexed() {
     try {
@@ -152,7 +152,8 @@ final class Pack {
       if (found != null && !found.deleted()) {
         entries.add(found.entry());
       }
-      // Without a length, only a later index entry can tell where the next record starts.
+      // If the record is unreadable its length is unknown, so only a later index entry can tell
+      // where the next one starts.
       offset = found == null ? size : (long) found.entry().offset() + found.entry().recordBytes();
     }
     return entries;
@@ -261,7 +262,7 @@ final class Pack {
     }
     flush();
     List<PackEntry> live = scan(entry -> {});
-    // A scan skips corrupt records, which may still be in use.
+    // The scan has skipped a corrupt record that may still be in use, so nothing is truncated.
     if (live.stream().mapToLong(PackEntry::recordBytes).sum() != liveBytes) {
       return;
     }
@@ -282,10 +283,10 @@ final class Pack {
   private void force(DiskFile file) throws IOException {
     try {
       file.force();
-      if (!namesDurable) {
+      if (!directorySynced) {
         disk.forceFolder(DIRECTORY);
         disk.forceFolder("");
-        namesDurable = true;
+        directorySynced = true;
       }
     } catch (IOException e) {
       failed |= !(e instanceof TransientDiskException);

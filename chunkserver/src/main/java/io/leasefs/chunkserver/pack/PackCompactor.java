@@ -25,7 +25,10 @@ final class PackCompactor {
   private static final int STEP_BYTES = 1 << 20;
   private static final long RETRY_NANOS = 10_000_000_000L;
 
-  /** Leaves room for a whole pack above the threshold at which a disk accepts no new chunks. */
+  /**
+   * Below this much free space, compaction is more aggressive. It is one pack's size above the
+   * level at which a disk accepts no new chunks.
+   */
   private static final long NEARLY_FULL_BYTES = 128 << 20;
 
   private final Disk disk;

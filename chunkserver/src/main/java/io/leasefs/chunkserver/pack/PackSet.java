@@ -34,7 +34,7 @@ final class PackSet {
   /** Bounds the memory needed to list a pack of tiny records. */
   private static final int PACK_SLOTS = 32_768;
 
-  /** Neither the pack being appended to nor a dense one is rewritten to gain less than this. */
+  /** The least garbage for which the current pack, or one that is mostly live, is compacted. */
   private static final long MIN_GARBAGE_BYTES = 1 << 20;
 
   private static final int MAX_KEPT_BUFFER_BYTES = 2 << 20;
@@ -48,7 +48,7 @@ final class PackSet {
   private final Set<Pack> unflushed = new LinkedHashSet<>();
   private final Set<Pack> reclaimable = new LinkedHashSet<>();
 
-  /** Packs that are worth compacting only when the disk is nearly full. */
+  /** Packs that are mostly live, and are worth compacting only when the disk is nearly full. */
   private final Set<Pack> dense = new LinkedHashSet<>();
 
   private @Nullable Pack active;
@@ -115,7 +115,7 @@ final class PackSet {
     }
   }
 
-  /** Makes a record durable. One that compaction has moved is durable already. */
+  /** Makes a record durable. If its pack is gone, compaction has already moved and fsynced it. */
   synchronized void force(PackEntry entry) throws IOException {
     Pack pack = packs.get(entry.pack());
     if (pack != null) {
@@ -240,7 +240,7 @@ final class PackSet {
     }
   }
 
-  /** Whether the packs are large enough together for compaction to matter on a full disk. */
+  /** Whether the packs hold enough data to justify reserving disk space for their compaction. */
   synchronized boolean needsReserve() {
     long bytes = 0;
     for (Pack pack : packs.values()) {

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sealed replicas of one disk.
+ * Stores the sealed replicas of one disk as records in shared pack files.
  *
  * <p>Thread-safe. Lookups use memory only, and reads block on the disk. Changes are queued for a
  * single writer, so that concurrent appends share one write and one fsync. Callers bound the bytes
@@ -83,7 +83,10 @@ public final class PackStore {
     return compactor.compactions();
   }
 
-  /** Reads a record's state; empty if it does not match its checksum. */
+  /**
+   * Reads the replica's protocol state and block checksums from its record; empty if they are
+   * corrupt.
+   */
   public Optional<ByteBuffer> readState(PackEntry entry) throws IOException {
     ByteBuffer state = packs.packOf(entry).read(entry.stateOffset(), entry.stateBytes());
     return PackCodec.endsWithChecksum(state)
@@ -98,7 +101,7 @@ public final class PackStore {
 
   /**
    * Appends records. The caller must pass each resulting entry to {@link #publish} or {@link
-   * #discard}; a restart before that finds it as if it had been published.
+   * #discard}. If the server restarts before that, the record counts as published.
    *
    * @param force whether to wait for an fsync; otherwise they are durable after the next {@link
    *     #maintain}
@@ -117,12 +120,12 @@ public final class PackStore {
     packs.force(entry);
   }
 
-  /** Makes an appended record visible. */
+  /** Adds an appended record to the index in memory, so that lookups find it. */
   public void publish(PackEntry entry) {
     Optional.ofNullable(index.put(entry)).ifPresent(this::discard);
   }
 
-  /** Deletes a record that is not visible. */
+  /** Deletes a record that is not in the index in memory. */
   public void discard(PackEntry entry) {
     var _ = submit(() -> deletions.add(entry));
   }

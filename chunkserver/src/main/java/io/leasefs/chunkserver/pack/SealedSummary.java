@@ -11,9 +11,10 @@ import java.util.Optional;
 /**
  * What a server knows about a sealed replica without reading the disk.
  *
- * @param promised the highest version promised
- * @param accepted the version of the last version start
- * @param serial the last mutation, which is committed; version starts may follow the seal
+ * @param promised the replica rejects all lower versions
+ * @param accepted the newest version that the replica has started
+ * @param serial the number of the last mutation, which is committed. It is above the seal's if
+ *     versions were started after the seal.
  * @param uncertain whether a power cut may have lost later mutations
  * @param packed true if the content is in the pack, false if it is in the chunk's own data file
  */

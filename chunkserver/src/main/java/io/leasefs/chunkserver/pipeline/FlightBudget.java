@@ -29,11 +29,11 @@ public final class FlightBudget {
   public void release(long bytes) {
     long after = used.addAndGet(-bytes);
     if (after <= limitBytes && after + bytes > limitBytes) {
-      List<Runnable> told;
+      List<Runnable> snapshot;
       synchronized (this) {
-        told = List.copyOf(listeners);
+        snapshot = List.copyOf(listeners);
       }
-      told.forEach(Runnable::run);
+      snapshot.forEach(Runnable::run);
     }
   }
 

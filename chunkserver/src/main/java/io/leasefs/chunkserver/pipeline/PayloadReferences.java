@@ -25,7 +25,8 @@ public final class PayloadReferences {
       Stream.<Map<ByteBuffer, Integer>>generate(IdentityHashMap::new).limit(STRIPES).toList();
 
   /**
-   * @param recycle receives each adopted payload that is no longer referenced
+   * Creates the counter. {@code recycle} receives each adopted payload that is no longer
+   * referenced.
    */
   public PayloadReferences(Consumer<ByteBuffer> recycle) {
     this.recycle = recycle;

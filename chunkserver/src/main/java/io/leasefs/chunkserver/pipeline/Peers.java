@@ -42,10 +42,10 @@ public final class Peers {
    * The addresses of servers, learned from the master or from peers. A peer's information may be
    * older, so it replaces the master's only after that address has failed. Guarded by this.
    */
-  private final Map<ServerId, Whereabouts> directory = new TreeMap<>();
+  private final Map<ServerId, KnownAddress> directory = new TreeMap<>();
 
   /** Incremented whenever an address changes. Guarded by this. */
-  private long directoryEdition;
+  private long addressVersion;
 
   /** The streams that this server opened. Guarded by this. */
   private final Map<ServerId, Outbound> outbound = new HashMap<>();
@@ -63,6 +63,8 @@ public final class Peers {
   private boolean closed;
 
   /**
+   * Creates the set of streams, initially empty.
+   *
    * @param executor reports broken streams; never runs on the sending thread, which may hold a
    *     replica's lock
    * @param maxQueuedBytes the limit of one peer's queue, above which its stream is treated as
@@ -87,7 +89,7 @@ public final class Peers {
     this.maxQueuedBytes = maxQueuedBytes;
   }
 
-  private record Whereabouts(ServerAddress address, boolean fromMaster) {}
+  private record KnownAddress(ServerAddress address, boolean fromMaster) {}
 
   /** Records server addresses received from the master. */
   public void learn(Map<ServerId, ServerAddress> listening) {
@@ -96,21 +98,21 @@ public final class Peers {
 
   private synchronized void learn(Map<ServerId, ServerAddress> listening, boolean fromMaster) {
     for (Map.Entry<ServerId, ServerAddress> each : listening.entrySet()) {
-      Whereabouts before = directory.get(each.getKey());
+      KnownAddress before = directory.get(each.getKey());
       if (before != null && before.fromMaster && !fromMaster) {
         continue;
       }
-      directory.put(each.getKey(), new Whereabouts(each.getValue(), fromMaster));
+      directory.put(each.getKey(), new KnownAddress(each.getValue(), fromMaster));
       if (before == null || !before.address.equals(each.getValue())) {
         unreachableUntil.remove(each.getKey());
-        directoryEdition++;
+        addressVersion++;
       }
     }
   }
 
   /** Returns a server's address, or null if it is unknown. */
   public synchronized @Nullable ServerAddress addressOf(ServerId server) {
-    Whereabouts found = directory.get(server);
+    KnownAddress found = directory.get(server);
     return found == null ? null : found.address;
   }
 
@@ -127,7 +129,8 @@ public final class Peers {
       synchronized (this) {
         stream = inbound.get(to);
       }
-      // Without a stream the reply is dropped. The peer already treats its request as lost.
+      // The reply is dropped if the peer's stream has closed. The peer then already treats its
+      // request as lost.
       if (stream != null) {
         stream.answers.put(message);
       }
@@ -208,7 +211,7 @@ public final class Peers {
       unreachableUntil.put(stream.to, clock.nanos() + RETRY_NANOS);
       again = !silent.add(stream.to) && !stream.heard;
       directory.computeIfPresent(
-          stream.to, (server, found) -> new Whereabouts(found.address, false));
+          stream.to, (server, found) -> new KnownAddress(found.address, false));
     }
     // A dead peer is retried several times a second, so log at INFO only once per outage.
     logger
@@ -230,7 +233,7 @@ public final class Peers {
     private volatile boolean heard;
 
     /** The version of the address table last sent to the peer. Used only by the sending thread. */
-    private long toldEdition = -1;
+    private long sentAddressVersion = -1;
 
     private final Outlet outlet;
 
@@ -271,10 +274,10 @@ public final class Peers {
       }
       long edition;
       synchronized (Peers.this) {
-        edition = directoryEdition;
+        edition = addressVersion;
       }
-      if (edition != toldEdition) {
-        toldEdition = edition;
+      if (edition != sentAddressVersion) {
+        sentAddressVersion = edition;
         open.introduce(self, listening());
       }
       open.send(message);
@@ -294,7 +297,7 @@ public final class Peers {
     private final Outlet answers;
     private final Consumer<String> brokenAnswers;
 
-    /** The sender; null until its introduction arrives. */
+    /** The sending server; null until its first message has identified it. */
     private volatile @Nullable ServerId from;
 
     private volatile @Nullable Runnable listener;

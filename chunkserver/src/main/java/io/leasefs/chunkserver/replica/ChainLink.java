@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's link to the next member of the replication chain. Forwards mutations, tracks the
- * progress of all downstream members, and resends after a loss.
+ * A replica's link to the next member of the replication chain (the write pipeline). Forwards
+ * mutations, tracks the progress of all downstream members, and resends after a loss.
  */
 final class ChainLink {
   /** Forwarded mutations are presumed lost after this long without progress. */
@@ -22,7 +22,10 @@ final class ChainLink {
   private static final long RESEND_NANOS_PER_MIB = 100_000_000;
   private static final long MAX_RESEND_NANOS = LeaseTerms.WRITE_TIMEOUT_NANOS * 4 / 5;
 
-  /** How long a new commit point may wait to be piggybacked on a forwarded mutation. */
+  /**
+   * How long a new commit point waits for a forwarded mutation to carry it, before it is sent in a
+   * message of its own.
+   */
   private static final long COMMIT_DELAY_NANOS = 20_000_000;
 
   /** Maximum number of unacknowledged mutations while resending. */
@@ -140,7 +143,10 @@ final class ChainLink {
     replica.send(next, new PeerMessage.Forward(replica.spec, chain, sentCommitted, mutation));
   }
 
-  /** Schedules a commit message: the commit point advanced, or a downstream member may lack it. */
+  /**
+   * Schedules a message with the commit point, because it has advanced or a downstream member may
+   * not know it.
+   */
   void scheduleCommitMessage() {
     commitMessageDueAt = Math.min(commitMessageDueAt, replica.now() + COMMIT_DELAY_NANOS);
   }
@@ -152,13 +158,14 @@ final class ChainLink {
     replica.send(next, new PeerMessage.Committed(replica.handle(), version, sentCommitted));
   }
 
-  /** Asks the next member for a progress report, which is what a commit point of 0 means. */
+  /** Asks the next member for a progress report. A commit message with serial 0 means that. */
   private void probe() {
     replica.send(next, new PeerMessage.Committed(replica.handle(), version, 0));
   }
 
   /**
-   * Records a progress report. Serials never decrease, since journaled mutations stay journaled.
+   * Records a downstream progress report. A member's serial is never lowered, because it does not
+   * lose mutations that it has journaled.
    */
   void heard(PeerMessage.ChainProgress progress) {
     heardAt = replica.now();
@@ -173,7 +180,7 @@ final class ChainLink {
       pump();
     }
     if (healths[0] == Health.GOOD && replica.log.committedSerial() == replica.log.lastSerial()) {
-      scheduleCommitMessage(); // tick() probes an unhealthy member instead
+      scheduleCommitMessage(); // An unhealthy member is probed by tick() instead.
     }
   }
 
@@ -242,7 +249,8 @@ final class ChainLink {
   }
 
   /**
-   * A working link that carries much data is more likely slow than lossy, and resending slows it
+   * How long to wait for progress before resending. It grows with the data in flight, because a
+   * busy link is more likely to be slow than to have lost messages, and resending would slow it
    * further.
    */
   private long resendAfterNanos() {

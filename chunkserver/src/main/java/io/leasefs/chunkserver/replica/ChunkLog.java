@@ -13,20 +13,24 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ordered mutations of one chunk and the resulting state. Mutations above the commit point are
- * pending and may still be truncated. Live, recovered and replayed mutations all use this code.
+ * The ordered mutations of one chunk, numbered by their serial, and the resulting state. Mutations
+ * above the commit point are pending and may still be truncated. Live, recovered and replayed
+ * mutations all use this code.
  */
 final class ChunkLog {
   /**
-   * Maximum number of committed version starts to keep. Members need only the active version and
-   * later ones. The limit is far higher because released servers compare histories from the first
-   * entry, and refuse a recovery source whose history was trimmed.
+   * The maximum number of committed entries in the version history. Members need only the active
+   * version and later ones. The limit is far higher because older releases compare histories from
+   * the first entry, and refuse a recovery source whose history was trimmed.
    */
   static final int MAX_HISTORY = 1_024;
 
   private final DedupTable table;
 
-  /** The newest version starts, oldest first; those above the committed serial may be truncated. */
+  /**
+   * The newest versions with the serial at which each starts, oldest first. Those above the
+   * committed serial may be truncated.
+   */
   private final ArrayList<VersionStart> history;
 
   /** Pending mutations; the one with serial s is at index (s - committedSerial - 1) from head. */
@@ -99,8 +103,9 @@ final class ChunkLog {
   }
 
   /**
-   * The seal that still describes the content: the current one, or one followed only by a reopening
-   * that is neither committed nor written to. The master may still abandon that reopening.
+   * The seal that still describes the content. That is the current seal, or the previous one if the
+   * chunk is being reopened and that is neither committed nor followed by a write. The master may
+   * still abandon such a reopening.
    */
   @Nullable SealPoint heldSeal() {
     return heldSeal;
@@ -116,7 +121,7 @@ final class ChunkLog {
     return seal != null && committedSeal != null && seal.serial() == committedSeal.serial();
   }
 
-  /** The version of the last version start in the log. */
+  /** The newest version that the log has started. */
   long version() {
     return history.get(history.size() - 1).version();
   }
@@ -211,7 +216,10 @@ final class ChunkLog {
     }
   }
 
-  /** Depends only on what is committed, so all members keep the same entries. */
+  /**
+   * Drops the oldest versions beyond the limit. Only committed ones count, so all members keep the
+   * same entries.
+   */
   private void trimHistory() {
     int committed = history.size();
     while (committed > 0 && history.get(committed - 1).firstSerial() > committedSerial) {
@@ -298,9 +306,9 @@ final class ChunkLog {
 
   /**
    * Returns the last serial that this log shares with another. In each version a single primary
-   * assigns serials without gaps or duplicates. Take the last version that starts at the same
-   * serial in both logs: they agree until that version ends in either. Either history may lack its
-   * oldest entries.
+   * assigns serials without gaps or duplicates. So the logs agree through the last version that
+   * starts at the same serial in both, up to where that version ends in either. Either history may
+   * lack its oldest entries.
    *
    * @return -1 if the histories have no entry in common
    */

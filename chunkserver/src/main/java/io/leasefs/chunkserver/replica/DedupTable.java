@@ -17,19 +17,20 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the result of each client sequence number in this chunk, so that retries take effect
- * exactly once (protocol, section 5). A chunk belongs to one file, so the session alone is the key.
+ * Records the result of each client write in this chunk, by session and sequence number, so that
+ * retries take effect exactly once (protocol, section 5). A chunk belongs to one file, so the key
+ * needs no file id.
  *
  * <p>The table includes pending mutations: {@link #append} adds a mutation when it is journaled,
  * {@link #cut} undoes it, and {@link #commit} makes it final. Only a commit drops entries (results
- * below a floor, rows of dead sessions), so a truncation can always restore the earlier state. The
- * committed state depends only on the committed mutations, so all members of an idle chunk have the
- * same table.
+ * that the client has received, and those of dead sessions), so a truncation can always restore the
+ * earlier state. The committed state depends only on the committed mutations, so all members of an
+ * idle chunk have the same table.
  */
 final class DedupTable {
   private final TreeMap<Long, SessionRow> rows = new TreeMap<>();
 
-  /** Maps a session to the serial of its DEAD mutation. */
+  /** Maps each ended client session to the serial of the DEAD mutation that recorded its end. */
   private final TreeMap<Long, Long> dead = new TreeMap<>();
 
   private long forgottenBelow;
@@ -38,7 +39,9 @@ final class DedupTable {
   private static final class SessionRow {
     long committedFloor;
 
-    /** Includes pending mutations. */
+    /**
+     * The lowest sequence number whose answer the client still awaits, counting pending mutations.
+     */
     long floor;
 
     final TreeMap<Long, Result> results = new TreeMap<>();
@@ -57,29 +60,34 @@ final class DedupTable {
     snapshot.forgottenExceptions().forEach(s -> forgottenExceptions.add(s.value()));
   }
 
-  /** Returns the committed or pending result of a sequence, or null if there is none. */
+  /** Returns the committed or pending result of a client's write, or null if there is none. */
   @Nullable Result find(SessionId session, long sequence) {
     SessionRow row = rows.get(session.value());
     return row == null ? null : row.results.get(sequence);
   }
 
-  /** The lowest sequence whose answer the client still awaits, including pending mutations. */
+  /**
+   * The lowest sequence number whose answer the client still awaits, counting pending mutations.
+   */
   long floor(SessionId session) {
     SessionRow row = rows.get(session.value());
     return row == null ? 0 : row.floor;
   }
 
-  /** The serial of the session's DEAD mutation, or 0 if there is none. */
+  /** The serial of the DEAD mutation that recorded the session's end, or 0 if there is none. */
   long deadSince(SessionId session) {
     return dead.getOrDefault(session.value(), 0L);
   }
 
-  /** Whether the session's results were dropped, so that the outcome of its frames is unknown. */
+  /** Whether the session's results were dropped, so that the outcome of its writes is unknown. */
   boolean forgotten(SessionId session) {
     return session.value() < forgottenBelow && !forgottenExceptions.contains(session.value());
   }
 
-  /** Whether a FORGET with these arguments would drop a row or a DEAD entry. */
+  /**
+   * Whether any entry belongs to a session that is below the watermark and not live, so that a
+   * FORGET mutation would drop it.
+   */
   boolean worthForgetting(long watermark, List<SessionId> live) {
     if (watermark < forgottenBelow) {
       return false;
@@ -208,7 +216,7 @@ final class DedupTable {
     rows.values().removeIf(r -> r.committedFloor == 0 && r.floor == 0 && r.results.isEmpty());
   }
 
-  /** The rows as of a committed serial, without later results. */
+  /** The table's rows, one per session, without the results after this committed serial. */
   List<Row> rows(long committedSerial) {
     List<Row> out = new ArrayList<>(rows.size());
     for (Map.Entry<Long, SessionRow> entry : rows.entrySet()) {

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the outstanding disk actions of one chunk. The store executes them in submission order, so
- * the completion of one implies that of all earlier ones. In particular, a promise completes only
- * after every append that was accepted before it.
+ * the completion of one implies that of all earlier ones. In particular, a promise to reject older
+ * versions is stored only after every append that was accepted before it.
  */
 final class DiskQueue {
   private static final long NO_SERIAL = -1;
@@ -58,7 +58,10 @@ final class DiskQueue {
     submit(new ReplicaAction.StorePromise(nextId(), version), now, NO_SERIAL, whenDone);
   }
 
-  /** Truncates the journal. Outstanding appends above the serial lose their effect and callback. */
+  /**
+   * Truncates the journal after this serial. Later appends that are still queued will not advance
+   * the durable serial or run their callbacks.
+   */
   void cut(long serial, long lengthBytes, long now) {
     for (int i = outstanding.size(); i > 0; i--) {
       Outstanding each = outstanding.remove();

@@ -12,13 +12,16 @@ import io.leasefs.common.model.ChunkSpec;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Validates frames, and answers frames for a sealed chunk, which needs no primary. */
+/**
+ * Validates clients' write requests (frames), and answers those for a sealed chunk, which needs no
+ * primary.
+ */
 final class FrameChecks {
   private FrameChecks() {}
 
   /** Returns why the frame is invalid regardless of the chunk's state, or null if it is valid. */
   static @Nullable String validate(ChunkSpec granted, Frame frame) {
-    // Concat moves chunks between files, so only a lease grant names the current one.
+    // Concat moves chunks between files, so only the lease grant knows the chunk's current file.
     if (!frame.file().equals(granted.file())) {
       return "chunk " + frame.chunk() + " does not belong to file " + frame.file();
     }
@@ -41,7 +44,10 @@ final class FrameChecks {
     };
   }
 
-  /** Whether a chunk that must keep this length can accept the frame. */
+  /**
+   * Whether the frame leaves the length unchanged, as required in a chunk that is not its file's
+   * last.
+   */
   static boolean keepsLength(Frame frame, long length) {
     return switch (frame.kind()) {
       case WRITE -> frame.offset() <= length - frame.payload().remaining();
@@ -58,14 +64,14 @@ final class FrameChecks {
         && known.payloadChecksum() == frame.checksums().combined(length, Frame.PIECE);
   }
 
-  /** The sequence that the frame refers to. For an ABORT, this is the sequence being aborted. */
+  /** The sequence number that the frame refers to. For an ABORT, that of the write to abort. */
   static long sequenceOf(Frame frame) {
     return frame.kind() == MutationKind.ABORT ? frame.offset() : frame.sequence();
   }
 
   /**
-   * Answers a frame for a sealed chunk. Any member can do so without a lease, because the dedup
-   * table no longer changes. The seal must be committed and its checksum known.
+   * Answers a frame for a sealed chunk. Any member can do so without a lease, because the
+   * deduplication table no longer changes. The seal must be committed and its checksum known.
    */
   static FrameAnswer answerSealed(ChunkLog log, Frame frame, SealPoint seal) {
     if (frame.token() < log.fence()) {

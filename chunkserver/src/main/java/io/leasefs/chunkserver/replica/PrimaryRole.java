@@ -50,7 +50,7 @@ final class PrimaryRole {
   private final @Nullable ChainLink link;
   private LeaseValidity lease;
 
-  /** For each downstream member, when it stopped making progress while behind its predecessor. */
+  /** For each downstream member that lags behind the one before it, when it last made progress. */
   private final long[] behindSince;
 
   private final long[] behindSerial;
@@ -105,23 +105,27 @@ final class PrimaryRole {
     return !ended && !replica.log.sealed() && replica.actsIn(version()) && lease.validAt(now);
   }
 
-  /** Resets the idle timer of the lease. Called for each frame and read. */
+  /** Postpones releasing the lease as idle. Called for each write and read. */
   void use() {
     usedAt = replica.now();
   }
 
   // ---- frames ------------------------------------------------------------------------------
 
-  /** Handles a frame of this version, with the checks in the order of protocol section 5. */
+  /**
+   * Handles a client's write for this version, with the checks in the order of protocol section 5.
+   */
   void frame(long ticket, Frame frame) {
-    // A sealed chunk accepts no mutations and needs no lease. It answers from the dedup table and
-    // the seal, once the seal's checksum is known.
+    // A sealed chunk accepts no mutations and needs no lease. It answers from the deduplication
+    // table and the seal, once the seal's checksum is known.
     if (!leads() && !replica.log.sealed()) {
       refuseLate(ticket);
       return;
     }
     use();
-    // A new chunk has no version start, and a reopened one may have started before the token.
+    // The log records the lowest allowed fencing token only when a version starts. A new chunk has
+    // no such record, and the token may have risen since a reopened chunk's, so the grant counts
+    // too.
     long fence = Math.max(replica.log.fence(), grant.fenceFloor());
     if (frame.token() < fence) {
       refuse(ticket, ErrorCode.FENCED, "a newer token is in force: " + fence);
@@ -149,7 +153,10 @@ final class PrimaryRole {
     refuse(ticket, ErrorCode.NOT_PRIMARY, "the lease is over");
   }
 
-  /** Attaches a retried frame to its committed or pending result. Returns false for a new frame. */
+  /**
+   * If the frame is a retry, answers it with the original result once that is committed. Returns
+   * false for a new frame.
+   */
   private boolean answeredFromTable(long ticket, Frame frame) {
     DedupTable table = replica.log.table();
     boolean abort = frame.kind() == MutationKind.ABORT;
@@ -170,7 +177,7 @@ final class PrimaryRole {
     return true;
   }
 
-  /** Assigns a serial to a frame with a new sequence, or rejects it. */
+  /** Assigns the next serial to a frame that is not a retry, or rejects it. */
   private void order(long ticket, Frame frame) {
     ChunkLog log = replica.log;
     long floor = log.table().floor(frame.session());
@@ -236,7 +243,8 @@ final class PrimaryRole {
     long offset = frame.offset();
     long length = tail;
     if (grant.fixedLength() > 0 && !FrameChecks.keepsLength(frame, tail)) {
-      // Only a committed seal lets an appender move on to the next chunk.
+      // The chunk may not grow. Seal it, because an appender moves to the next chunk only after a
+      // committed seal.
       append(internalMutation(MutationKind.SEAL, 0));
       waitForSeal(ticket, frame, log.lastSerial());
       return;
@@ -245,7 +253,8 @@ final class PrimaryRole {
       case APPEND -> {
         offset = tail;
         length = tail + bytes;
-        // A seal needs little room: the writer goes on in a chunk on other disks.
+        // If the chunk or a disk is full, seal the chunk. That needs little space, and the writer
+        // continues in a new chunk.
         if (length > replica.spec.capacityBytes() || nearlyFull()) {
           append(internalMutation(MutationKind.SEAL, 0));
           waitForSeal(ticket, frame, log.lastSerial());
@@ -295,7 +304,10 @@ final class PrimaryRole {
     settle();
   }
 
-  /** Truncates the chunk if a truncation in the master's log has removed bytes from the file. */
+  /**
+   * Shortens the chunk to the length in the lease grant, if the master has truncated the file
+   * within it.
+   */
   private void trim() {
     long length = grant.fixedLength();
     if (length > 0 && replica.log.lastLength() > length) {
@@ -344,7 +356,7 @@ final class PrimaryRole {
 
   // ---- commands from the master ------------------------------------------------------------
 
-  /** Appends a seal, or reports the replica again if it is already sealed. */
+  /** Seals the chunk on the master's command. If it is already sealed, reports that again. */
   void close() {
     if (leads() && replica.log.seal() == null) {
       trim();
@@ -376,7 +388,10 @@ final class PrimaryRole {
     }
   }
 
-  /** Sessions below this are dead, except the live ones, as last reported by the master. */
+  /**
+   * Client sessions with lower ids have ended, except those in {@code live}, as last reported by
+   * the master.
+   */
   private long deadWatermark;
 
   private List<SessionId> live = List.of();
@@ -390,7 +405,10 @@ final class PrimaryRole {
     return session.value() < deadWatermark && !live.contains(session);
   }
 
-  /** Appends a FORGET that drops the results of sessions that ended long ago. */
+  /**
+   * Appends a FORGET mutation, which drops the deduplication entries of sessions that ended long
+   * ago.
+   */
   void forget(long watermark, List<SessionId> exceptions) {
     ChunkLog log = replica.log;
     if (!leads() || log.seal() != null || !log.table().worthForgetting(watermark, exceptions)) {
@@ -479,7 +497,7 @@ final class PrimaryRole {
   private @Nullable String failureReason(int index, long before, long now) {
     Health health = link == null ? Health.GOOD : link.health(index);
     if (health == Health.PROMISED_HIGHER) {
-      end(); // not a failure: a newer version replaces this configuration
+      end(); // The member has not failed: the master is replacing this version with a newer one.
       return null;
     }
     if (!health.works()) {

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * Batches reads that wait for the answer to a query. A read may only use a query that was sent
- * after the read arrived. One query is in flight at a time, and reads that arrive meanwhile share
- * the next.
+ * Batches reads that wait for another replica's answer to a query, such as the primary's commit
+ * point. A read may only use a query that was sent after the read arrived. One query is in flight
+ * at a time, and reads that arrive meanwhile share the next.
  */
 final class QueryBatch {
   private static final long RETRY_NANOS = 300_000_000;

@@ -30,14 +30,20 @@ final class ReadQueue {
   /** A read that may be served once the local commit point reaches this serial. */
   private record Unpublished(long ticket, long since, long serial) {}
 
-  /** A promise query for a strict read that was forwarded down the chain. */
+  /**
+   * A query that this member has forwarded down the chain, and whose answer it must pass back. A
+   * strict read uses it to check that no member has promised a higher version.
+   */
   private record Relay(ServerId from, long version, long queryNumber) {}
 
   ReadQueue(Replica replica) {
     this.replica = replica;
   }
 
-  /** Updates the roles. If they changed, waiting reads are refused so that their clients retry. */
+  /**
+   * Sets the replica's current role. If that has changed, waiting reads are refused so that their
+   * clients retry.
+   */
   void roles(@Nullable PrimaryRole newPrimary, @Nullable SecondaryRole newSecondary) {
     if (primary != newPrimary || secondary != newSecondary) {
       primary = newPrimary;
@@ -70,14 +76,19 @@ final class ReadQueue {
     }
   }
 
-  /** Sealed content never changes, so any replica with this seal may serve it, despite promises. */
+  /**
+   * Serves a read that names a seal. Sealed content never changes, so any replica with that seal
+   * may serve it, even if it has since promised a higher version.
+   */
   private void readSealed(long ticket, ChunkSeal wanted) {
     SealPoint seal = replica.log.heldSeal();
     if (seal == null || !same(seal, wanted)) {
       refuse(ticket, ErrorCode.STALE_VERSION, "does not hold the seal at " + wanted.serial());
       return;
     }
-    replica.commitTo(seal.serial()); // readers only learn of seals that are committed
+    replica.commitTo(
+        seal.serial()); // Readers learn a seal only after it is committed, so this replica can
+    // commit it too.
     serve(ticket);
   }
 
@@ -95,7 +106,9 @@ final class ReadQueue {
     } else if (mode == ReadMode.STRICT) {
       readStrict(ticket);
     } else if (replica.log.sealed()) {
-      serve(ticket); // the reply says "sealed", so the reader refreshes its layout
+      serve(
+          ticket); // The reply says that the chunk is sealed, so the reader asks the master for the
+      // next chunk.
     } else if (primary != null && primary.leads()) {
       primary.use();
       serve(ticket);
@@ -144,7 +157,8 @@ final class ReadQueue {
     }
     List<WaitingRead> reads = committedQueries.answered(answer.queryNumber(), replica.now());
     if (!answer.valid()) {
-      // The commit point is valid even without a lease, and it may cover the seal.
+      // Even a primary without a lease reports a correct commit point. If that includes the seal,
+      // no lease is needed.
       secondary.committed(answer.serial());
       if (replica.log.sealed()) {
         reads.forEach(read -> serve(read.ticket()));
@@ -173,7 +187,8 @@ final class ReadQueue {
   }
 
   /**
-   * Answers or forwards a query from upstream that asks if any member promised a higher version.
+   * Handles a strict read's query whether any member has promised a higher version. Answers it if
+   * this replica has, or is the last in the chain, and otherwise forwards it.
    */
   void promiseQuery(ServerId from, PeerMessage.PromiseQuery query) {
     int position = positionIn(query);
@@ -195,7 +210,10 @@ final class ReadQueue {
     replica.send(to, new PeerMessage.PromiseAnswer(replica.handle(), version, number, standing));
   }
 
-  /** Handles the answer whether the sender or any member after it has promised a higher version. */
+  /**
+   * Handles the downstream answer to a strict read's query. The primary completes its reads, and a
+   * secondary passes the answer upstream.
+   */
   void promiseAnswer(ServerId from, PeerMessage.PromiseAnswer answer) {
     boolean standing = answer.standing() && replica.actsIn(answer.version());
     if (primary != null && primary.version() == answer.version()) {

@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The state that all roles of a replica share: log, promise, disk queue and waiting frames. */
+/**
+ * The state that a replica keeps in every role: its mutation log, the lowest version that it still
+ * accepts, its pending disk actions and the writes that await an answer.
+ */
 final class Replica {
   final ChunkSpec spec;
   final Member self;
@@ -30,13 +33,16 @@ final class Replica {
   final DiskQueue disk;
   final Waiters waiters;
 
-  /** The highest promised version. Lower versions are rejected as soon as this is set. */
+  /**
+   * The highest version that the replica has promised the master. It rejects lower versions as soon
+   * as this is set.
+   */
   private long promised;
 
   /**
-   * The version whose start, or the chunk's creation, this incarnation took part in. The replica
-   * acts in no other version, because it may have lost records that it acknowledged before a
-   * restart.
+   * The version that this server process has seen start, which is version 1 if it created the
+   * replica. The replica takes part in no other version, because a restart may have lost records
+   * that it had acknowledged.
    */
   private long joined;
 
@@ -119,7 +125,10 @@ final class Replica {
     return joined;
   }
 
-  /** Records that this incarnation has the version start. It may act in it once that is durable. */
+  /**
+   * Records that this server process has the record that starts the version. The replica may take
+   * part in that version once the record is durable.
+   */
   void join(long version) {
     joined = version;
   }
@@ -138,8 +147,8 @@ final class Replica {
   }
 
   /**
-   * Clears the uncertain and learner marks, after a version start from another replica or
-   * activation as the seed.
+   * Marks the replica as complete: neither a learner nor possibly missing writes. Called once it
+   * has caught up with the recovery source, or the master has activated it as that source.
    */
   void becomeCertain() {
     if (healthy() && (certainty != Certainty.CERTAIN || learner)) {
@@ -158,7 +167,7 @@ final class Replica {
   }
 
   /** Whether only content blocks are corrupt, so that they can be repaired from other replicas. */
-  boolean isMendable() {
+  boolean isRepairable() {
     return !healthy() && readable();
   }
 
@@ -174,7 +183,7 @@ final class Replica {
 
   /** Marks the whole replica as unreadable and reports it. */
   private void markUnreadable(String reason) {
-    boolean wasRepairable = isMendable();
+    boolean wasRepairable = isRepairable();
     unreadable = true;
     markBlocksCorrupt(reason);
     if (wasRepairable) {
@@ -183,8 +192,8 @@ final class Replica {
   }
 
   /**
-   * Records that the disk is full. Once there is space, the replica is recovered as after a crash
-   * and gets a new core.
+   * Records that the disk is full. Once there is space, the replica is recovered from its files as
+   * after a crash, with a new state machine.
    */
   void waitForSpace() {
     waitingForSpace = true;
@@ -204,7 +213,10 @@ final class Replica {
     return nearlyFull;
   }
 
-  /** Whether this incarnation took part in starting this version and has promised no higher one. */
+  /**
+   * Whether the replica may take part in this version: it is healthy and complete, this server
+   * process saw the version start, and no higher version is promised.
+   */
   boolean actsIn(long version) {
     return healthy()
         && certainty == Certainty.CERTAIN
@@ -236,11 +248,15 @@ final class Replica {
    */
   void append(Mutation mutation, boolean force, boolean keepPayload, @Nullable Runnable whenDone) {
     if (mutation.kind() == MutationKind.FORGET) {
-      log.append(mutation.withCopiedPayload()); // read when it commits, possibly in a later version
+      log.append(
+          mutation
+              .withCopiedPayload()); // Its payload is read when it commits, which may be long after
+      // the buffer is recycled.
     } else {
       log.append(keepPayload ? mutation : mutation.withoutPayload());
     }
-    // A reopened chunk holds old data, which is unreadable if all replicas lose the logged seal.
+    // Fsync the seal of a reopened chunk. If all replicas lost it in a power cut, none would match
+    // the master's log, and the chunk's older data would be unreadable too.
     boolean reseals = mutation.seals() && mutation.version() > 1;
     disk.append(
         mutation, force || reseals || spec.durability() == Durability.SYNCED, now, whenDone);
@@ -252,7 +268,8 @@ final class Replica {
   }
 
   /**
-   * Commits up to this serial, or as far as is durable here. Returns whether a frame was answered.
+   * Commits up to this serial, or as far as this replica has journaled. Returns whether that
+   * answered a client's write.
    */
   boolean commitTo(long serial) {
     long to = Math.min(serial, disk.durableSerial());
@@ -271,7 +288,7 @@ final class Replica {
     if (serial < log.lastSerial()) {
       log.cut(serial);
       if (joined > log.version()) {
-        joined = 0; // its version start was truncated
+        joined = 0; // The record that started the joined version has been discarded.
       }
       waiters.refuseAbove(serial, ErrorCode.STALE_VERSION, "the primary has changed");
       disk.cut(serial, log.lastLength(), now);
@@ -306,8 +323,8 @@ final class Replica {
     SealPoint seal = log.heldSeal();
     if (seal != null && seal.checksum().isEmpty() && checksumId == 0 && healthy()) {
       checksumSerial = seal.serial();
-      // Version starts may be committed after the seal. They do not change the content, and the
-      // store cannot compute a checksum as of a serial below the commit point.
+      // Records that start versions may be committed after the seal. They do not change the
+      // content, and the store cannot compute a checksum as of a serial below the commit point.
       long asOf = Math.max(seal.serial(), log.committedSerial());
       checksumId = disk.checksum(asOf, seal.lengthBytes(), now);
     } else if (seal != null && checksumId == 0) {
@@ -334,11 +351,14 @@ final class Replica {
         log.committedSerial(),
         log.committedLength(),
         seal == null ? Optional.empty() : seal.seal(),
-        isMendable(),
+        isRepairable(),
         unreadable && !waitingForSpace);
   }
 
-  /** The accepted version: that of the last version start that is durable. */
+  /**
+   * The newest version whose starting record is durable. The protocol calls it the accepted
+   * version.
+   */
   long durableVersion() {
     return log.versionAt(disk.durableSerial());
   }

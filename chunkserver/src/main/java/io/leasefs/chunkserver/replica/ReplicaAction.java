@@ -9,8 +9,9 @@ import io.leasefs.common.model.EventKind;
 import io.leasefs.common.model.ServerId;
 
 /**
- * An effect requested by a step of {@link ReplicaCore}. The disk actions of a chunk run one at a
- * time in id order, across steps. All other actions run immediately, in list order.
+ * An effect that the replica's state machine, {@link ReplicaCore}, asks its caller to perform. The
+ * disk actions of a chunk run one at a time in id order, even if different events caused them. All
+ * other actions run immediately, in list order.
  */
 public sealed interface ReplicaAction {
 
@@ -26,8 +27,8 @@ public sealed interface ReplicaAction {
   }
 
   /**
-   * Appends the record to the journal. The payload goes directly into the data file if protocol
-   * section 6 allows it.
+   * Appends the record to the journal. The payload goes directly into the data file if it
+   * overwrites nothing (protocol, section 6).
    *
    * @param force if true, completes when this and all earlier records are fsynced; otherwise when
    *     the record is in the page cache
@@ -37,13 +38,19 @@ public sealed interface ReplicaAction {
   /** Advances the commit point to this serial, at which the chunk has this length. No fsync. */
   record Commit(long id, long serial, long lengthBytes) implements DiskAction {}
 
-  /** Stores a promise. Completes when it and all earlier records are fsynced. */
+  /**
+   * Stores a promise to reject lower versions. Completes when it and all earlier records are
+   * fsynced.
+   */
   record StorePromise(long id, long version) implements DiskAction {}
 
   /** Discards all records above this serial, leaving this chunk length. Completes when fsynced. */
   record Cut(long id, long serial, long lengthBytes) implements DiskAction {}
 
-  /** Stores the replica's certainty and whether it is a learner. Completes when fsynced. */
+  /**
+   * Stores whether the replica may be missing acknowledged writes, and whether it is a learner.
+   * Completes when fsynced.
+   */
   record StoreStanding(long id, Heartbeat.Certainty certainty, boolean learner)
       implements DiskAction {}
 
@@ -70,7 +77,7 @@ public sealed interface ReplicaAction {
   /** Sends a message to the chunk's replica on another server. Dropped if that is unreachable. */
   record Send(ServerId to, PeerMessage message) implements ReplicaAction {}
 
-  /** Answers a frame. */
+  /** Answers a client's write. */
   record Answer(long ticket, FrameAnswer answer) implements ReplicaAction {}
 
   /**
@@ -86,10 +93,13 @@ public sealed interface ReplicaAction {
 
   // ---- for the next heartbeat --------------------------------------------------------------
 
-  /** The answer to a seal command. */
+  /**
+   * Answers the master's seal command, which asks for a promise to reject older versions, with the
+   * state of this replica's log.
+   */
   record ReportSeal(Heartbeat.SealAnswer answer) implements ReplicaAction {}
 
-  /** Reports that a version start is durable on this replica. */
+  /** Reports that the record that starts a version is durable on this replica. */
   record ReportVersionStarted(Heartbeat.VersionStarted started) implements ReplicaAction {}
 
   /** Reports a failed member of the chain. Repeated every second while the failure lasts. */
@@ -98,7 +108,7 @@ public sealed interface ReplicaAction {
   /** Reports a change of state: the replica is sealed, corrupt, or no longer a learner. */
   record ReportReplica(Heartbeat.ReplicaReport report) implements ReplicaAction {}
 
-  /** Releases the lease. The core does not use it after this step. */
+  /** Releases the lease. The replica does not use it again. */
   record ReleaseLease(Heartbeat.LeaseName lease) implements ReplicaAction {}
 
   // ---- event log ---------------------------------------------------------------------------

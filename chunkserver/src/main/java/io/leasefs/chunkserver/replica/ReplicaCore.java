@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @see ReplicaAction
  */
 public final class ReplicaCore {
-  /** The bound on {@link #pendingBytes}. */
+  /** The most uncommitted payload that a chunk may hold in memory; see {@link #pendingBytes}. */
   public static final long PENDING_BYTES = 16L << 20;
 
   /** Maximum number of frames that may wait for a lease grant. */
@@ -57,27 +57,34 @@ public final class ReplicaCore {
   private @Nullable SeedRole seed;
   private @Nullable TargetRole target;
 
-  /** Frames of a version whose grant has not arrived yet. */
+  /** Client writes for a version whose lease grant has not arrived yet. */
   private final ArrayDeque<WaitingFrame> early = new ArrayDeque<>();
 
-  /** When to refuse the frames that still wait for uncommitted serials of an ended version. */
-  private long orphansUntil = Long.MAX_VALUE;
+  /** When to refuse the client writes that are still uncommitted after their version has ended. */
+  private long refuseUncommittedAt = Long.MAX_VALUE;
 
   /**
-   * The cached answer to the seal command of the promised version, so that retries get the same.
+   * The answer to the seal command for the promised version, kept so that a repeated command gets
+   * the same answer.
    */
   private Heartbeat.@Nullable SealAnswer sealAnswer;
 
   private boolean promiseDurable = true;
   private boolean sealAsked;
 
-  /** The seed of a durable version start that has not been reported to the master yet. */
+  /**
+   * The recovery source of a version that has started durably, until that is reported to the
+   * master.
+   */
   private @Nullable ServerId startedBy;
 
   private long deadWatermark;
   private List<SessionId> live = List.of();
 
-  /** The newest sessions whose results may be dropped; kept for the next grant. */
+  /**
+   * The latest list of client sessions whose results may be dropped, kept until this replica is
+   * next the primary.
+   */
   private ReplicaEvent.@Nullable SessionsDead forgettable;
 
   private long tickAt = Long.MAX_VALUE;
@@ -91,13 +98,17 @@ public final class ReplicaCore {
   }
 
   /**
-   * Creates the core of a chunk created by this incarnation. It may act in version 1 immediately.
+   * Creates the state machine of a replica that this server process has just created. It may take
+   * part in version 1 immediately.
    */
   public static ReplicaCore born(ReplicaImage image, LeaseTerms terms) {
     return new ReplicaCore(image, terms, 1);
   }
 
-  /** Restores a core from disk. It cannot take part in writes until the next version start. */
+  /**
+   * Restores a state machine from disk. It cannot take part in writes until the master starts a new
+   * version.
+   */
   public static ReplicaCore restarted(ReplicaImage image, LeaseTerms terms) {
     return new ReplicaCore(image, terms, 0);
   }
@@ -221,16 +232,17 @@ public final class ReplicaCore {
     primary = new PrimaryRole(replica, grant, granted.lease());
     primary.sessionsDead(deadWatermark, live);
     secondary = null;
-    orphansUntil = Long.MAX_VALUE;
+    refuseUncommittedAt = Long.MAX_VALUE;
     reads.roles(primary, null);
-    // Activation means that all members have the version start, so it is committed.
+    // The master grants a lease only once all members have started the version, so that record is
+    // committed.
     replica.commitTo(grant.configuration().firstSerial());
     primary.settle();
     forgetSessions();
     replayEarly();
   }
 
-  /** Ends the recovery roles once the version is active. */
+  /** Stops acting as a recovery source or target, because the version is active. */
   private void endRecovery() {
     if (seed != null) {
       seed.activated();
@@ -283,7 +295,7 @@ public final class ReplicaCore {
       }
       case Heartbeat.SettledCommand settled -> settled(settled.version(), settled.serial());
       case Heartbeat.CopyCommand copy -> {} // handled by ChunkCopier
-      case Heartbeat.MendCommand mend -> {} // handled by BlockMender
+      case Heartbeat.MendCommand mend -> {} // handled by BlockRepairer
       case Heartbeat.DeleteCommand delete -> {} // handled by the caller; see mayDelete
     }
   }
@@ -296,7 +308,10 @@ public final class ReplicaCore {
       promise(command.version());
       sealAsked = true;
     } else if (command.version() < replica.promised()) {
-      answerSeal(sealAnswer(command.version())); // a refusal that names the promised version
+      answerSeal(
+          sealAnswer(
+              command.version())); // This answer is a refusal, because it names a higher promised
+      // version.
     } else if (sealAnswer != null) {
       answerSeal(sealAnswer);
     } else {
@@ -305,7 +320,10 @@ public final class ReplicaCore {
     answerPromised();
   }
 
-  /** Promises this version, which ends the roles and waiting frames of all lower versions. */
+  /**
+   * Promises to reject all lower versions. This ends the replica's roles in them and refuses the
+   * writes that wait for their grants.
+   */
   private void promise(long version) {
     replica.setPromised(version);
     promiseDurable = false;
@@ -314,7 +332,7 @@ public final class ReplicaCore {
     startedBy = null;
     endRoles();
     refuseEarlyBelow(version);
-    orphansUntil =
+    refuseUncommittedAt =
         replica.waiters.isEmpty() ? Long.MAX_VALUE : replica.now() + replica.terms.heartbeatNanos();
     replica.disk.promise(version, replica.now(), () -> promiseStored(version));
   }
@@ -359,7 +377,9 @@ public final class ReplicaCore {
     if (!replica.healthy()) {
       sealAsked = false;
       answerSeal(
-          sealAnswer(replica.promised())); // reports the damage without waiting for the promise
+          sealAnswer(
+              replica.promised())); // A damaged replica answers at once, without waiting for the
+      // promise to be stored.
     } else if (promiseDurable && replica.disk.durableSerial() == replica.log.lastSerial()) {
       sealAsked = false;
       sealAnswer = sealAnswer(replica.promised());
@@ -396,7 +416,8 @@ public final class ReplicaCore {
       promise(version);
     }
     if (target != null || (replica.log.version() == version && replica.joined() != version)) {
-      return; // another seed or an earlier incarnation started this version
+      return; // This version was started by another recovery source, or before this server
+      // restarted.
     }
     if (seed == null) {
       seed = SeedRole.begin(replica, command, () -> started(version, replica.self.server()));
@@ -409,7 +430,7 @@ public final class ReplicaCore {
     }
   }
 
-  /** Called when the version start is durable, which makes the version the accepted one. */
+  /** Called when the record that starts the version is durable. Reports that to the master. */
   private void started(long version, ServerId by) {
     if (replica.log.version() == version && replica.promised() == version) {
       replica.note(EventKind.REPLICA_STARTED_VERSION, version, replica.now());
@@ -484,7 +505,7 @@ public final class ReplicaCore {
       return;
     }
     if (replica.durableVersion() != version) {
-      return; // the version cannot be active yet
+      return; // The version cannot be active before its start is durable here.
     }
     if (secondary == null || !secondary.isIn(forward.chain())) {
       endRecovery();
@@ -508,7 +529,7 @@ public final class ReplicaCore {
 
   private void committed(ServerId from, PeerMessage.Committed committed) {
     if (secondary != null && secondary.version() == committed.version()) {
-      secondary.committedAlone(from, committed.serial());
+      secondary.commitMessage(from, committed.serial());
     } else if (!replica.actsIn(committed.version())) {
       sendHealth(from, committed.version());
     }
@@ -552,7 +573,8 @@ public final class ReplicaCore {
     }
     if (seed != null || primary != null || secondary != null) {
       if (version == replica.promised()) {
-        return; // a late duplicate: the version is active or has another seed
+        return; // A late duplicate: the version is already active, or this replica is its recovery
+        // source.
       }
     }
     if (version > replica.promised()) {
@@ -654,8 +676,8 @@ public final class ReplicaCore {
       seed.tick();
     }
     reads.tick();
-    if (now >= orphansUntil) {
-      orphansUntil = Long.MAX_VALUE;
+    if (now >= refuseUncommittedAt) {
+      refuseUncommittedAt = Long.MAX_VALUE;
       replica.waiters.refuseAbove(
           replica.log.committedSerial(), ErrorCode.STALE_VERSION, "the primary is moving");
     }
@@ -675,7 +697,7 @@ public final class ReplicaCore {
         || (secondary != null && secondary.busy())
         || (seed != null && seed.busy())
         || reads.busy()
-        || orphansUntil != Long.MAX_VALUE;
+        || refuseUncommittedAt != Long.MAX_VALUE;
   }
 
   private void planTick() {
@@ -719,9 +741,9 @@ public final class ReplicaCore {
   }
 
   /**
-   * The lowest serial whose payload may still be forwarded. The core never again reads the payload
-   * of an earlier mutation. {@code Long.MAX_VALUE} outside a chain, because a new chain starts
-   * above all mutations that are here.
+   * The lowest serial whose payload may still be forwarded; the buffers of earlier ones can be
+   * recycled. {@code Long.MAX_VALUE} if the replica is not in a chain, because a new chain forwards
+   * only later mutations.
    */
   public long firstForwardableSerial() {
     return primary == null && secondary == null
@@ -735,8 +757,8 @@ public final class ReplicaCore {
   }
 
   /**
-   * Whether this replica is healthy and holds everything acknowledged up to the seal or, without
-   * one, in the version.
+   * Whether this replica is healthy and holds all acknowledged writes: up to the given seal if
+   * there is one, and otherwise those of the given version.
    */
   public boolean holdsAcknowledged(long version, Optional<ChunkSeal> seal) {
     if (seal.isEmpty()) {
@@ -753,16 +775,21 @@ public final class ReplicaCore {
   }
 
   /** Whether only content blocks are corrupt, so that they can be repaired from other replicas. */
-  public boolean isMendable() {
-    return replica.isMendable();
+  public boolean isRepairable() {
+    return replica.isRepairable();
   }
 
-  /** The certainty that this replica reports in answer to a seal command. */
+  /**
+   * Whether the replica is complete, may be missing acknowledged writes, or is damaged, as it
+   * reports in answer to a seal command.
+   */
   public Heartbeat.Certainty certainty() {
     return replica.healthy() ? replica.certainty() : Heartbeat.Certainty.DAMAGED;
   }
 
-  /** The committed state, used to copy the replica to a learner and to compact the journal. */
+  /**
+   * The committed state without the content, used to copy the replica and to compact its journal.
+   */
   public ReplicaImage.Snapshot snapshot() {
     return replica.log.snapshot();
   }
@@ -774,12 +801,18 @@ public final class ReplicaCore {
         : OptionalLong.of(replica.log.startOf(version));
   }
 
-  /** The last serial that is journaled as the chunk's durability level requires. */
+  /**
+   * The last serial that is in the journal, and also fsynced if the chunk's durability requires
+   * that.
+   */
   public long durableSerial() {
     return replica.disk.durableSerial();
   }
 
-  /** The number of steps taken, which lets an observer detect whether a task changed the core. */
+  /**
+   * The number of events processed, which lets an observer detect whether a task changed this
+   * replica.
+   */
   public long steps() {
     return steps;
   }

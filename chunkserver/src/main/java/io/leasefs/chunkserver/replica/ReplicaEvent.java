@@ -11,7 +11,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 
-/** An input to {@link ReplicaCore}. Every event is safe to repeat. */
+/** An input to the replica's state machine, {@link ReplicaCore}. Every event is safe to repeat. */
 public sealed interface ReplicaEvent {
   /**
    * A client's frame, whose payload has been verified against its checksums.
@@ -35,7 +35,7 @@ public sealed interface ReplicaEvent {
    */
   record ReadArrived(long ticket, ReadRequest request) implements ReplicaEvent {}
 
-  /** The frame or read with this ticket was cancelled and gets no answer. */
+  /** The write or read with this ticket was cancelled and gets no answer. */
   record TicketDropped(long ticket) implements ReplicaEvent {}
 
   /** A lease was granted, and {@code HeldLeases} accepted it. */
@@ -51,9 +51,9 @@ public sealed interface ReplicaEvent {
   record Commanded(Heartbeat.Command command) implements ReplicaEvent {}
 
   /**
-   * All client sessions below the watermark are dead, except those in {@code living}.
+   * All client sessions with ids below the watermark have ended, except those in {@code living}.
    *
-   * @param forget true ten minutes after they ended: their results may be dropped, and their frames
+   * @param forget true ten minutes after they ended: their results may be dropped, and their writes
    *     are then refused permanently
    */
   record SessionsDead(long watermark, List<SessionId> living, boolean forget)
@@ -101,7 +101,8 @@ public sealed interface ReplicaEvent {
   record DamageFound(String why) implements ReplicaEvent {}
 
   /**
-   * The store requests a journal compaction. The core responds with {@link ReplicaAction.Compact}.
+   * The store requests a journal compaction. The state machine responds with {@link
+   * ReplicaAction.Compact}.
    */
   record CompactionWanted() implements ReplicaEvent {}
 

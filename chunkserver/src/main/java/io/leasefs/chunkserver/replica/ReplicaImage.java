@@ -13,13 +13,16 @@ import java.util.Optional;
 
 /**
  * The persistent state of a replica: a snapshot at a committed serial, and the headers of the
- * journal records after it. Used to restore a core after a restart and to initialize a learner.
+ * journal records after it. Used to restore a state machine after a restart and to initialize a
+ * copied replica.
  *
  * @param spec the chunk's immutable properties
  * @param self the server, disk and id of this replica
- * @param promised the highest promised version; at least the accepted one
- * @param learner true until the replica has received a version start from a seed
- * @param certainty CERTAIN, UNCERTAIN or DAMAGED
+ * @param promised the replica rejects all lower versions; at least the newest version in its
+ *     history
+ * @param learner true for a copy of an open chunk, until a recovery source has brought it up to
+ *     date
+ * @param certainty CERTAIN, UNCERTAIN (a power cut may have lost acknowledged writes) or DAMAGED
  * @param snapshot the chunk's state at a committed serial
  * @param committedSerial the highest serial known to be committed; at least the snapshot's
  * @param tail the records after the snapshot, without payload except for FORGET
@@ -77,7 +80,7 @@ public record ReplicaImage(
       }
     }
 
-    /** The accepted version, which is that of the last version start. */
+    /** The newest version in the history. The protocol calls it the accepted version. */
     public long accepted() {
       return history.get(history.size() - 1).version();
     }
@@ -98,10 +101,10 @@ public record ReplicaImage(
   }
 
   /**
-   * The dedup table's entry for one client session.
+   * The deduplication table's entry for one client session.
    *
-   * @param floor the lowest sequence whose answer the client still awaited
-   * @param results the results at and above the floor, ordered by sequence
+   * @param floor the lowest sequence number whose answer the client still awaited
+   * @param results the results at and above the floor, ordered by sequence number
    */
   public record Row(SessionId session, long floor, List<Result> results) {
     public Row {
@@ -144,8 +147,8 @@ public record ReplicaImage(
     return sealed;
   }
 
-  /** The image of a newly created replica: empty, at version 1, with no higher promise. */
-  public static ReplicaImage newborn(ChunkSpec spec, Member self, Certainty certainty) {
+  /** The state of a newly created replica: empty and at version 1. */
+  public static ReplicaImage initial(ChunkSpec spec, Member self, Certainty certainty) {
     return new ReplicaImage(spec, self, 1, false, certainty, emptySnapshot(), 0, List.of());
   }
 

@@ -66,7 +66,10 @@ final class SecondaryRole {
     if (!from.equals(upstream)) {
       return;
     }
-    committed(forward.committedSerial()); // first, so that it is piggybacked downstream
+    committed(
+        forward
+            .committedSerial()); // Recorded first, so that forwarding the mutation also carries the
+    // commit point downstream.
     Mutation mutation = forward.mutation();
     long last = replica.log.lastSerial();
     if (mutation.serial() == last + 1) {
@@ -82,7 +85,8 @@ final class SecondaryRole {
       progressDue = true;
     } else {
       diverged |= !same(mutation);
-      progressDue = true; // a duplicate, or the last progress report was lost
+      progressDue =
+          true; // A duplicate. The last progress report may have been lost, so it is sent again.
     }
   }
 
@@ -119,7 +123,7 @@ final class SecondaryRole {
    * progress report. Other serials get no reply, because the upstream member resends the commit
    * point after every report, which would loop.
    */
-  void committedAlone(ServerId from, long serial) {
+  void commitMessage(ServerId from, long serial) {
     if (!from.equals(upstream)) {
       return;
     }
@@ -146,7 +150,8 @@ final class SecondaryRole {
 
   /** Called when the durable serial has advanced. */
   void durable() {
-    // Until the next member has acknowledged more, a report could not advance the commit.
+    // Report only if the next member is also further along. Otherwise the primary could not commit
+    // more.
     progressDue |= link == null || link.serial(0) > reportedSerial;
     settle();
   }
@@ -167,7 +172,7 @@ final class SecondaryRole {
       progressDue = false;
       reportedAt = replica.now();
       Health health = diverged ? Health.DIVERGED : replica.health(version);
-      // Check the promise again at the moment the acknowledgement is sent.
+      // Acknowledge nothing if a higher version has been promised since the append.
       long serial = replica.actsIn(version) ? replica.disk.durableSerial() : 0;
       reportedSerial = serial;
       MemberProgress own = new MemberProgress(replica.self.server(), serial, health);

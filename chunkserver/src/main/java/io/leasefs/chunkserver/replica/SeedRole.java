@@ -20,8 +20,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recovery source of one version. Appends the version start to its own log, and sends the
- * targets the records they lack, in a bounded window (protocol, section 4, step 4).
+ * The recovery source (seed) of one version: the replica whose log the others adopt. Appends the
+ * record that starts the version to its own log, and sends the other replicas (the targets) the
+ * records they lack, in a bounded window (protocol, section 4, step 4).
  */
 final class SeedRole {
   private static final long RETRY_NANOS = 300_000_000;
@@ -37,7 +38,7 @@ final class SeedRole {
   private final Replica replica;
   private final long version;
 
-  /** The serial of the version start, which is the last record to send. */
+  /** The serial of the record that starts the version, which is the last one to send. */
   private final long end;
 
   private final TreeMap<ServerId, Target> targets = new TreeMap<>();
@@ -65,7 +66,9 @@ final class SeedRole {
     this.end = end;
   }
 
-  /** Creates the role, and appends the version start unless the log already has it. */
+  /**
+   * Creates the role, and appends the record that starts the version unless the log already has it.
+   */
   static SeedRole begin(Replica replica, RecoverCommand command, Runnable whenStarted) {
     ChunkLog log = replica.log;
     if (log.version() < command.version()) {
@@ -197,7 +200,8 @@ final class SeedRole {
     }
     target.readingBack = false;
     if (!target.reconciled) {
-      return; // reconciliation has restarted
+      return; // The comparison of the logs has restarted, so these records may not be the ones
+      // needed.
     }
     if (records.isEmpty() || records.get(0).serial() > target.sent + 1) {
       fail(
@@ -233,7 +237,10 @@ final class SeedRole {
     return !targets.isEmpty();
   }
 
-  /** Restarts the recovery of stalled targets from reconciliation. Every step is idempotent. */
+  /**
+   * Restarts the recovery of stalled targets, beginning with the comparison of the logs. Every step
+   * is idempotent.
+   */
   void tick() {
     for (Map.Entry<ServerId, Target> entry : targets.entrySet()) {
       Target target = entry.getValue();
@@ -247,14 +254,18 @@ final class SeedRole {
   }
 
   /**
-   * Drops unfinished targets, which are not members of the version that was activated or sealed.
+   * Called once the version is active or sealed. Unfinished targets are not members of it, so their
+   * recovery ends.
    */
   void activated() {
     targets.clear();
     reading.clear();
   }
 
-  /** The report of the version start for the master, or null while a seal lacks its checksum. */
+  /**
+   * Builds the report that the version has started. Returns null if the chunk is sealed and its
+   * checksum is not known yet.
+   */
   static Heartbeat.@Nullable VersionStarted started(Replica replica, ServerId seed) {
     ChunkLog log = replica.log;
     SealPoint seal = log.seal();

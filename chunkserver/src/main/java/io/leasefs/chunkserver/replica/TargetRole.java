@@ -6,9 +6,9 @@ import io.leasefs.common.api.PeerMessage;
 import io.leasefs.common.model.ServerId;
 
 /**
- * A recovery target in one version. Truncates its log to the prefix that it shares with the seed,
- * then appends the seed's records up to and including the version start (protocol, section 4, step
- * 4).
+ * A replica that is being brought up to date for a new version. Truncates its log to the prefix
+ * that it shares with the recovery source (the seed), then appends that source's records up to and
+ * including the one that starts the version (protocol, section 4, step 4).
  */
 final class TargetRole {
   private final Replica replica;
@@ -35,17 +35,19 @@ final class TargetRole {
   }
 
   /**
-   * Compares the seed's history with the local one and truncates the log to their common prefix.
+   * Compares the recovery source's history with the local one and truncates the log to their common
+   * prefix.
    */
   void reconcile(PeerMessage.Reconcile message) {
     ChunkLog log = replica.log;
     if (log.version() == version) {
-      progressDue = true; // already has the version start
+      progressDue = true; // This replica has already started the version.
       return;
     }
     long common = log.commonWith(message.history(), message.lastSerial());
     if (common < 0 && log.predates(message.history())) {
-      // No journal holds serial 0, so the seed reports that this replica needs a whole copy.
+      // This replica is too far behind. Answering -1 asks for serial 0, which no journal holds, so
+      // the recovery source reports that a whole copy is needed.
       replica.send(
           seed, new PeerMessage.Reconciled(replica.handle(), replica.self.server(), version, -1));
       return;
@@ -71,7 +73,7 @@ final class TargetRole {
         seed, new PeerMessage.Reconciled(replica.handle(), replica.self.server(), version, common));
   }
 
-  /** Appends a record from the seed if it has the next serial. */
+  /** Appends a record from the recovery source if it has the next serial. */
   void recovery(ServerId from, Mutation mutation, Runnable whenStarted) {
     ChunkLog log = replica.log;
     if (!from.equals(seed)) {
@@ -88,8 +90,8 @@ final class TargetRole {
       replica.becomeCertain();
       replica.disk.afterOutstanding(whenStarted);
     } else {
-      // A replica that ends with a seal is certain after a power cut, so reopening it must be
-      // durable.
+      // After a power cut, a replica that ends with a seal is assumed to have lost nothing. A
+      // record that follows the seal must therefore be fsynced.
       replica.append(mutation, log.seal() != null, false, null);
     }
   }
@@ -98,7 +100,7 @@ final class TargetRole {
     progressDue = true;
   }
 
-  /** Reports the durable serial to the seed, if a report is due. */
+  /** Reports the last journaled serial to the recovery source, if a report is due. */
   void flush() {
     if (progressDue
         && replica.promised() == version

@@ -15,14 +15,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds frames until a serial commits, and then answers each with its result, "chunk full" or "not
- * applied".
+ * Holds clients' writes until the mutation that decides them commits, and then answers each with
+ * its result, "chunk full" or "not applied".
  */
 final class Waiters {
   private final Consumer<ReplicaAction> out;
   private final TreeMap<Long, List<Waiter>> bySerial = new TreeMap<>();
 
-  /** Committed frames whose answer includes a seal whose checksum is not known yet. */
+  /** Committed writes whose answer includes the chunk's seal, and must wait for its checksum. */
   private final List<Waiter> forChecksum = new ArrayList<>();
 
   /** A waiting frame and the kind of answer it will get. */
@@ -108,7 +108,7 @@ final class Waiters {
   }
 
   private static Optional<FrameAnswer> full(long version, @Nullable SealPoint seal) {
-    return seal == null // already reopened, so a retry may still be applied
+    return seal == null // The chunk has been reopened since, so a retry may still be applied.
         ? Optional.of(new FrameAnswer.Refused(ErrorCode.STALE_VERSION, "the chunk was reopened"))
         : seal.seal().map(known -> new FrameAnswer.ChunkFull(version, known));
   }

@@ -24,8 +24,11 @@ final class HeartbeatExchange {
   private final Consumer<SessionAction> actions;
   private final ReplicaReporter replicas;
 
-  /** Kept apart from replica changes, so that a backlog of those cannot delay a failover. */
-  private final Outbox<Subject> recoveryNews = new Outbox<>();
+  /**
+   * Updates about failovers. They are kept apart from replica changes, so that a backlog of those
+   * cannot delay a failover.
+   */
+  private final Outbox<Subject> recoveryUpdates = new Outbox<>();
 
   private List<DiskReport> disks = List.of();
   private boolean sendSoon;
@@ -36,7 +39,10 @@ final class HeartbeatExchange {
 
   private long listSequence = NOT_SENT;
 
-  /** The term of the last heartbeat. A new leader needs the list of leases. */
+  /**
+   * The master's term when the last heartbeat was sent. If it changes, the new leader needs the
+   * full list of leases.
+   */
   private long sentTerm;
 
   HeartbeatExchange(
@@ -51,8 +57,8 @@ final class HeartbeatExchange {
   }
 
   void sessionStarted() {
-    // Failed members were reported under leases of the previous session.
-    recoveryNews.removeIf(subject -> subject.kind == HeartbeatUpdate.Failed.class);
+    // Drop reports of failed members, because they were made under leases of the previous session.
+    recoveryUpdates.removeIf(subject -> subject.kind == HeartbeatUpdate.Failed.class);
     listLeases();
   }
 
@@ -67,21 +73,21 @@ final class HeartbeatExchange {
     sendSoon = true;
   }
 
-  void add(HeartbeatUpdate news, @Nullable HeldLeases leases) {
-    switch (news) {
-      case HeartbeatUpdate.Born created -> replicas.present(created.report(), news);
-      case HeartbeatUpdate.Changed changed -> replicas.present(changed.report(), news);
+  void add(HeartbeatUpdate update, @Nullable HeldLeases leases) {
+    switch (update) {
+      case HeartbeatUpdate.Born created -> replicas.present(created.report(), update);
+      case HeartbeatUpdate.Changed changed -> replicas.present(changed.report(), update);
       case HeartbeatUpdate.Gone gone -> replicas.gone(gone);
       case HeartbeatUpdate.Released released -> release(leases, released.lease());
-      case HeartbeatUpdate.Sealed sealed -> addRecoveryNews(news, sealed.answer().chunk());
-      case HeartbeatUpdate.Started started -> addRecoveryNews(news, started.started().chunk());
+      case HeartbeatUpdate.Sealed sealed -> addRecoveryUpdate(update, sealed.answer().chunk());
+      case HeartbeatUpdate.Started started -> addRecoveryUpdate(update, started.started().chunk());
       case HeartbeatUpdate.Failed(Heartbeat.FailedMember failed) ->
-          addRecoveryNews(news, List.of(failed.chunk(), failed.version(), failed.member()));
+          addRecoveryUpdate(update, List.of(failed.chunk(), failed.version(), failed.member()));
     }
   }
 
-  private void addRecoveryNews(HeartbeatUpdate news, Object about) {
-    recoveryNews.add(new Subject(news.getClass(), about), news);
+  private void addRecoveryUpdate(HeartbeatUpdate update, Object about) {
+    recoveryUpdates.add(new Subject(update.getClass(), about), update);
   }
 
   private void release(@Nullable HeldLeases leases, LeaseName lease) {
@@ -122,9 +128,9 @@ final class HeartbeatExchange {
   boolean isUrgent(HeldLeases leases) {
     return sendSoon
         || sentTerm != log.term()
-        || recoveryNews.isDue()
+        || recoveryUpdates.isDue()
         || replicas.isDue()
-        || leases.hasNews();
+        || leases.hasUpdates();
   }
 
   Heartbeat.Request request(HeldLeases leases, long sequence, long pausesSeen, long now) {
@@ -135,7 +141,7 @@ final class HeartbeatExchange {
     sendSoon = false;
     listSequence = Math.min(listSequence, sequence);
     HeldLeases.Told leaseReport = leases.sending(sequence, now);
-    List<HeartbeatUpdate> news = recoveryNews.take(sequence);
+    List<HeartbeatUpdate> update = recoveryUpdates.take(sequence);
     ReplicaReporter.Batch batch = replicas.take(sequence);
     return new Heartbeat.Request(
         self.clusterId(),
@@ -148,9 +154,9 @@ final class HeartbeatExchange {
         listDue ? Optional.of(leases.heldInFull()) : Optional.empty(),
         leaseReport.released(),
         leaseReport.revocationsAcknowledged(),
-        select(news, HeartbeatUpdate.Sealed.class, HeartbeatUpdate.Sealed::answer),
-        select(news, HeartbeatUpdate.Started.class, HeartbeatUpdate.Started::started),
-        select(news, HeartbeatUpdate.Failed.class, HeartbeatUpdate.Failed::failed),
+        select(update, HeartbeatUpdate.Sealed.class, HeartbeatUpdate.Sealed::answer),
+        select(update, HeartbeatUpdate.Started.class, HeartbeatUpdate.Started::started),
+        select(update, HeartbeatUpdate.Failed.class, HeartbeatUpdate.Failed::failed),
         false,
         batch.changed(),
         batch.gone(),
@@ -164,8 +170,8 @@ final class HeartbeatExchange {
   }
 
   private static <N, T> List<T> select(
-      List<HeartbeatUpdate> news, Class<N> kind, Function<N, T> content) {
-    return news.stream().filter(kind::isInstance).map(kind::cast).map(content).toList();
+      List<HeartbeatUpdate> update, Class<N> kind, Function<N, T> content) {
+    return update.stream().filter(kind::isInstance).map(kind::cast).map(content).toList();
   }
 
   /** Acts on a response that {@link HeldLeases} has accepted. */
@@ -173,13 +179,13 @@ final class HeartbeatExchange {
       HeldLeases leases, Heartbeat.Response response, HeldLeases.Outcome outcome, long now) {
     log.sawOrdinal(response.appliedOrdinal());
     replicas.answered(response);
-    recoveryNews.answered(response.answersSequence());
+    recoveryUpdates.answered(response.answersSequence());
     if (response.status() == Heartbeat.Status.OK) {
       listDue &= response.answersSequence() < listSequence;
     } else if (!listDue) {
       listLeases();
     }
-    // The master omits a watermark that this server has already received.
+    // The master sends the list of ended client sessions only if it is newer than this server's.
     if (response.deadWatermark() > deadWatermark) {
       deadWatermark = response.deadWatermark();
       actions.accept(new SessionAction.SessionsDead(deadWatermark, response.deadExceptions()));
@@ -191,7 +197,7 @@ final class HeartbeatExchange {
     for (LeaseGrant grant : response.grants()) {
       if (leases.contradicts(grant)) {
         actions.accept(
-            new SessionAction.Complain(
+            new SessionAction.Warn(
                 "refused a second, different grant of the same version: " + grant));
       }
     }

@@ -15,7 +15,7 @@ final class HeartbeatPacer {
   private long lastSentAt;
   private long waitingSince;
 
-  /** Heartbeats sent on earlier connections will not be answered. */
+  /** Called for each new connection. Stops waiting for the heartbeats sent on earlier ones. */
   void connected() {
     answered = sequence;
   }
@@ -29,7 +29,10 @@ final class HeartbeatPacer {
     return ++sequence;
   }
 
-  /** Returns how long the wait lasted if this answer ends it; otherwise {@code Long.MAX_VALUE}. */
+  /**
+   * Records an answer. If no heartbeat is outstanding any more, returns how long the server has
+   * waited, and otherwise {@code Long.MAX_VALUE}.
+   */
   long answered(long answeredSequence, long now) {
     long waited = isWaiting() && answeredSequence >= sequence ? now - waitingSince : Long.MAX_VALUE;
     answered = Math.max(answered, answeredSequence);

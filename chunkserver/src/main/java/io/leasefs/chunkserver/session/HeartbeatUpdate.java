@@ -16,10 +16,13 @@ public sealed interface HeartbeatUpdate {
   /** A lease was released: nothing is pending, and nothing more will be acknowledged under it. */
   record Released(LeaseName lease) implements HeartbeatUpdate {}
 
-  /** A promise is durable. The answer describes the replica's log. */
+  /**
+   * The answer to a seal command: the replica has durably promised to reject older versions, and
+   * describes its log.
+   */
   record Sealed(SealAnswer answer) implements HeartbeatUpdate {}
 
-  /** A version start is durable. */
+  /** A replica has durably stored the record that starts a version. */
   record Started(VersionStarted started) implements HeartbeatUpdate {}
 
   /** The primary reports a failed member. */

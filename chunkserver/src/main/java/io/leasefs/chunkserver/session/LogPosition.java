@@ -6,17 +6,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The highest term and ordinal of the masters' log that this server has seen. The term fences
- * deposed leaders, so a response is held back until its term is on disk. The ordinal lets a master
- * detect that its log was rolled back.
+ * The highest Raft term and log position (ordinal) of the masters that this server has seen. The
+ * term fences deposed leaders, so a response is held back until its term is on disk. The ordinal
+ * lets a master detect that its log was rolled back.
  */
 final class LogPosition {
-  /** Storing rarely is enough: the newer ordinals that matter here are also stored in replicas. */
+  /**
+   * How often the ordinal is stored. Rarely is enough, because the newer ordinals that matter are
+   * also on disk as chunk handles and replica ids.
+   */
   private static final long STORE_ORDINAL_NANOS = 10_000_000_000L;
 
   private final Consumer<SessionAction> actions;
 
-  /** Bounded: a connection times out when none of its responses is processed. */
+  /**
+   * Responses that wait for their term to be stored. The queue is bounded because the connection
+   * times out while none of them is processed.
+   */
   private final ArrayDeque<Heartbeat.Response> held = new ArrayDeque<>();
 
   private long term;

@@ -18,8 +18,9 @@ final class MasterSelector {
   private static final int MAX_TIMEOUT_DOUBLINGS = 2;
 
   /**
-   * Prompt answers needed after a slow one before the timeout shrinks. Otherwise round trips near
-   * the timeout keep closing the stream, which the master interprets as a crash.
+   * How many prompt answers must follow a slow one before the timeout shrinks again. Otherwise
+   * round trips near the timeout would keep closing the stream, which the master interprets as a
+   * crash.
    */
   private static final int PROMPT_ANSWERS_TO_RESET = 32;
 

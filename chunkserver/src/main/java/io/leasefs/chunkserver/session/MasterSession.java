@@ -49,7 +49,10 @@ public final class MasterSession {
   private Scheduler.@Nullable Cancellable timer;
   private String lastWarning = "";
 
-  /** Whether the latest connection has had a response. Initially true, so the first is logged. */
+  /**
+   * Whether the master has responded on the latest connection. If not, the next attempt is logged
+   * only at DEBUG. Initially true, so that the first attempt is logged at INFO.
+   */
   private boolean responded = true;
 
   /** The incarnation of the latest registration attempt. */
@@ -97,7 +100,10 @@ public final class MasterSession {
     executor.execute(() -> step(event));
   }
 
-  /** When the session's leases expire on the holder's clock, even if it has none. Thread-safe. */
+  /**
+   * Returns the time, on this server's clock, at which all leases of the session expire. It is
+   * defined even if there is no lease. Thread-safe.
+   */
   public long leaseEndNanos() {
     return core.leaseEndNanos();
   }
@@ -148,7 +154,7 @@ public final class MasterSession {
       case SessionAction.Obey obey -> listener.obey(obey.command());
       case SessionAction.WakeAt wake -> wakeAt(wake.nanos());
       case SessionAction.PauseSeen pause -> pauseSeen(pause.forNanos());
-      case SessionAction.Complain warning -> warn(warning.what());
+      case SessionAction.Warn warning -> warn(warning.what());
       case SessionAction.GiveUp refused ->
           listener.refused(new LeaseFsException(refused.code(), refused.why(), refused.hint()));
       case SessionAction.Stopped stopped -> listener.stopped(stopped.givenBack());
@@ -162,7 +168,7 @@ public final class MasterSession {
         () -> {
           try {
             if (raise.restoring()) {
-              store.giveUpOpenCopies();
+              store.markOpenReplicasFailed();
             }
             long incarnation = store.raiseIncarnation(raise.by());
             post(new SessionEvent.IncarnationRaised(incarnation, nonce(), store.lineage()));

@@ -13,16 +13,16 @@ import java.util.function.Predicate;
 final class Outbox<K> {
   static final int BATCH = 1000;
 
-  private record Sent(HeartbeatUpdate news, long firstSequence) {}
+  private record Sent(HeartbeatUpdate update, long firstSequence) {}
 
   private final LinkedHashMap<K, HeartbeatUpdate> queued = new LinkedHashMap<>();
   private final Map<K, Sent> sent = new LinkedHashMap<>();
   private boolean urgent;
 
-  void add(K subject, HeartbeatUpdate news) {
+  void add(K subject, HeartbeatUpdate update) {
     sent.remove(subject);
-    queued.put(subject, news);
-    urgent |= !(news instanceof HeartbeatUpdate.Born);
+    queued.put(subject, update);
+    urgent |= !(update instanceof HeartbeatUpdate.Born);
   }
 
   int size() {
@@ -41,7 +41,7 @@ final class Outbox<K> {
       sent.put(next.getKey(), new Sent(next.getValue(), sequence));
     }
     urgent = urgent && !queued.isEmpty();
-    return sent.values().stream().map(Sent::news).toList();
+    return sent.values().stream().map(Sent::update).toList();
   }
 
   void answered(long sequence) {

@@ -21,7 +21,10 @@ final class Registrant {
   private long attempt;
   private long firstAttemptOfIncarnation;
 
-  /** 0 until the raised incarnation is on disk. */
+  /**
+   * A random number that distinguishes this process from another with the same incarnation; 0 until
+   * the new incarnation is on disk.
+   */
   private long nonce;
 
   /** The master has rejected the disk as an old image and has not accepted it since. */
@@ -36,7 +39,7 @@ final class Registrant {
     endpoints = listening;
   }
 
-  /** Abandons the current session and incarnation. */
+  /** Abandons the current session, and returns the action that stores a higher incarnation. */
   SessionAction raiseIncarnation() {
     nonce = 0;
     firstAttemptOfIncarnation = attempt + 1;
@@ -51,13 +54,17 @@ final class Registrant {
   }
 
   /**
-   * Doubles the increment, because a replaced disk starts at zero and must overtake the old one.
+   * Doubles the step by which the incarnation is raised. A replaced disk starts at zero and must
+   * overtake the number that the master has logged.
    */
   void incarnationTooLow() {
     incarnationStep = Math.min(2 * incarnationStep, MAX_INCARNATION_STEP);
   }
 
-  /** Continues from an old image of the disk, if the operator has allowed it. */
+  /**
+   * Returns whether the operator allows starting from an old image of the disk, and if so begins
+   * that.
+   */
   boolean restore() {
     restoring = identity.acceptsOldImage();
     return restoring;

@@ -15,10 +15,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports to the master which replicas this server has: changes as they happen, and a page of a
- * full report whenever the master requests one. Both travel in heartbeats, and a page is read when
- * its heartbeat is built, so the master applies them in the order in which they occurred. Nothing
- * is kept per sealed replica.
+ * Reports to the master which replicas this server has, like HDFS block reports: changes as they
+ * happen, and a page of a full report whenever the master requests one. Both travel in heartbeats,
+ * and a page is read when its heartbeat is built, so the master applies them in the order in which
+ * they occurred. Nothing is kept per sealed replica.
  */
 final class ReplicaReporter {
   /** A longer backlog of changes is dropped in favor of a new full report. */
@@ -38,15 +38,18 @@ final class ReplicaReporter {
   private @Nullable PageRequest served;
   private long servedInSequence;
 
-  /** {@code ordinalSeen} receives the log positions that replicas prove to have existed. */
+  /**
+   * Creates a reporter. {@code ordinalSeen} receives the chunk handles and replica ids found,
+   * because each is a position that the masters' log must have reached.
+   */
   ReplicaReporter(ReplicaInventory inventory, LongConsumer ordinalSeen) {
     this.inventory = inventory;
     this.ordinalSeen = ordinalSeen;
   }
 
-  void present(ReplicaReport report, HeartbeatUpdate news) {
+  void present(ReplicaReport report, HeartbeatUpdate update) {
     observe(report);
-    enqueue(report.spec().handle(), news);
+    enqueue(report.spec().handle(), update);
   }
 
   void gone(HeartbeatUpdate.Gone gone) {
@@ -54,8 +57,8 @@ final class ReplicaReporter {
     enqueue(gone.chunk(), gone);
   }
 
-  private void enqueue(ChunkHandle chunk, HeartbeatUpdate news) {
-    changes.add(chunk, news);
+  private void enqueue(ChunkHandle chunk, HeartbeatUpdate update) {
+    changes.add(chunk, update);
     if (changes.size() > MAX_BACKLOG) {
       changes.removeIf(any -> true);
       restart();
@@ -86,12 +89,12 @@ final class ReplicaReporter {
   Batch take(long sequence) {
     List<ReplicaReport> changed = new ArrayList<>();
     List<ChunkHandle> gone = new ArrayList<>();
-    for (HeartbeatUpdate news : changes.take(sequence)) {
-      switch (news) {
+    for (HeartbeatUpdate update : changes.take(sequence)) {
+      switch (update) {
         case HeartbeatUpdate.Born created -> changed.add(created.report());
         case HeartbeatUpdate.Changed change -> changed.add(change.report());
         case HeartbeatUpdate.Gone deleted -> gone.add(deleted.chunk());
-        default -> throw new IllegalStateException("not a replica change: " + news);
+        default -> throw new IllegalStateException("not a replica change: " + update);
       }
     }
     if (requested == null) {
@@ -101,7 +104,8 @@ final class ReplicaReporter {
     served = requested;
     servedInSequence = sequence;
     requested = null;
-    // Older changes must not follow the page. If it is lost, its range is requested again.
+    // Drop older changes in the page's range, so that they cannot arrive after it. If the page is
+    // lost, the master requests the range again.
     changes.removeIf(page::covers);
     return new Batch(changed, gone, Optional.of(page));
   }
@@ -124,7 +128,8 @@ final class ReplicaReporter {
     } else {
       open.remove(chunk);
     }
-    // The handle of an unreadable replica comes from a file name and proves nothing.
+    // The handle of an unreadable replica comes from a file name, so it is no evidence of a log
+    // position.
     if (!report.replica().equals(ReplicaReport.UNKNOWN)) {
       ordinalSeen.accept(Math.max(chunk.value(), report.replica().value()));
     }

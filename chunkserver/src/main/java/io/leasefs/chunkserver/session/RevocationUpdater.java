@@ -31,7 +31,7 @@ public final class RevocationUpdater {
     this.clock = clock;
   }
 
-  /** Adds the updates to the connection to one master. */
+  /** Wraps the connection to one master so that it also fetches the list. */
   public ClusterApi attach(ClusterApi master, IdentityApi identities) {
     return new ClusterApi() {
       @Override

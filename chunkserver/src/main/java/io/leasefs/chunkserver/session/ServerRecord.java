@@ -60,7 +60,10 @@ public final class ServerRecord {
     return open(List.of(disk));
   }
 
-  /** Reads the copies of all data directories. Fails with WRONG_CLUSTER if they disagree. */
+  /**
+   * Reads the record from every data directory. Fails with WRONG_CLUSTER if they name different
+   * clusters.
+   */
   public static ServerRecord open(List<Disk> disks) throws IOException {
     ServerRecord record = new ServerRecord(disks);
     int copies = 0;
@@ -98,7 +101,10 @@ public final class ServerRecord {
     }
   }
 
-  /** Merges one copy's numbers and returns its cluster. */
+  /**
+   * Reads one directory's record, keeps its term and ordinal if they are higher, and returns its
+   * cluster id.
+   */
   private String read(Disk disk) throws IOException {
     String text;
     try (DiskFile file = disk.open(NAME, false)) {

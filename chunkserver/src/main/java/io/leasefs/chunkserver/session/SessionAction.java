@@ -10,7 +10,10 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
 import java.util.List;
 
-/** An effect requested by a step of {@link SessionCore}. Actions run in list order. */
+/**
+ * An effect that the session's state machine, {@link SessionCore}, asks its caller to perform.
+ * Actions run in list order.
+ */
 public sealed interface SessionAction {
   /**
    * Durably increases the incarnation, then posts {@link SessionEvent.IncarnationRaised} with a new
@@ -55,7 +58,9 @@ public sealed interface SessionAction {
   /** All held leases are valid for this long from now, unless they are ended early. */
   record Renewed(long leftNanos, int leases) implements SessionAction {}
 
-  /** All client sessions below the watermark are dead, except those in {@code living}. */
+  /**
+   * All client sessions with ids below the watermark have ended, except those in {@code living}.
+   */
   record SessionsDead(long watermark, List<SessionId> living) implements SessionAction {}
 
   /** Executes a command from the master for one of the replicas. */
@@ -68,7 +73,7 @@ public sealed interface SessionAction {
   record PauseSeen(long forNanos) implements SessionAction {}
 
   /** Logs a warning for the operator. */
-  record Complain(String what) implements SessionAction {}
+  record Warn(String what) implements SessionAction {}
 
   /** The masters have refused this server permanently, so it stops retrying. */
   record GiveUp(ErrorCode code, String why, String hint) implements SessionAction {}

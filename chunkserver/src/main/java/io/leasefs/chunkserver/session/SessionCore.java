@@ -195,7 +195,7 @@ public final class SessionCore {
               response.guardNanos(),
               response.stallNanos());
     } catch (LeaseFsException e) {
-      actions.add(new SessionAction.Complain("the master's lease terms: " + e.getMessage()));
+      actions.add(new SessionAction.Warn("the master's lease terms: " + e.getMessage()));
       nextMaster(now);
       return;
     }
@@ -205,7 +205,8 @@ public final class SessionCore {
     masters.foundLeader();
     HeldLeases known = leases;
     if (known == null) {
-      // Each replica's core refuses grants below its own promise.
+      // No promised versions are passed here, because each replica itself refuses a grant below the
+      // version it has promised.
       leases = new HeldLeases(self.clusterId(), session, terms, log.term(), chunk -> 0);
     } else {
       known.newSession(session);
@@ -234,7 +235,7 @@ public final class SessionCore {
       }
       default -> {
         actions.add(
-            new SessionAction.Complain(
+            new SessionAction.Warn(
                 "registration at "
                     + masters.current()
                     + " failed: "
@@ -249,7 +250,7 @@ public final class SessionCore {
   /** Exits as misconfigured if this process has never registered; otherwise keeps retrying. */
   private void wrongCluster(String why, long now) {
     if (leases != null) {
-      actions.add(new SessionAction.Complain(why));
+      actions.add(new SessionAction.Warn(why));
       nextMaster(now);
       return;
     }
@@ -259,10 +260,14 @@ public final class SessionCore {
         "start it with another data directory, or with its own cluster's master");
   }
 
-  /** A running process that was displaced by a newer image must not displace that one in turn. */
+  /**
+   * Handles the master's verdict that the disk is an old image. Only a process that has never
+   * registered may continue from it. Otherwise a newer image has displaced this process, which must
+   * not displace that one in turn.
+   */
   private void oldImage(String why) {
     if (leases == null && self.restore()) {
-      actions.add(new SessionAction.Complain(why + "; discarding its open replicas"));
+      actions.add(new SessionAction.Warn(why + "; discarding its open replicas"));
       raiseIncarnation();
     } else {
       giveUp(
@@ -336,7 +341,8 @@ public final class SessionCore {
       return;
     }
     if (response.status() == Heartbeat.Status.NOT_LEADER && response.term() < log.term()) {
-      // Its hint is out of date, but waiting for a timeout here would use up the leases.
+      // This master is in an old term, so its leader hint is ignored. Try the next one at once,
+      // because the leases would expire during a timeout.
       disconnect();
       nextMaster(now);
       return;
@@ -367,7 +373,7 @@ public final class SessionCore {
         follow(response.leaderHint(), now);
       }
       case WRONG_CLUSTER -> {
-        actions.add(new SessionAction.Complain("the master belongs to another cluster"));
+        actions.add(new SessionAction.Warn("the master belongs to another cluster"));
         disconnect();
         nextMaster(now);
       }
@@ -385,7 +391,7 @@ public final class SessionCore {
   }
 
   private void sessionGone(Heartbeat.Status status) {
-    actions.add(new SessionAction.Complain("the session has ended: " + status));
+    actions.add(new SessionAction.Warn("the session has ended: " + status));
     disconnect();
     raiseIncarnation();
   }
@@ -419,8 +425,7 @@ public final class SessionCore {
   /** Does what is due and schedules the next wake-up. */
   private void act(long now) {
     if (phase == Phase.REGISTERING && now >= deadline) {
-      actions.add(
-          new SessionAction.Complain("registration at " + masters.current() + ": no answer"));
+      actions.add(new SessionAction.Warn("registration at " + masters.current() + ": no answer"));
       nextMaster(now);
     }
     if (phase == Phase.WAITING && now >= deadline) {
@@ -485,7 +490,7 @@ public final class SessionCore {
   /** The leases that are held and valid at this instant. */
   public List<Heartbeat.HeldLease> validLeases(long now) {
     HeldLeases known = leases;
-    return known == null ? List.of() : known.validInFull(now);
+    return known == null ? List.of() : known.allValid(now);
   }
 
   /** How many leases are held, valid or not. */

@@ -19,7 +19,9 @@ public interface SessionListener {
 
   void obey(Heartbeat.Command command);
 
-  /** All client sessions below the watermark are dead, except those in {@code living}. */
+  /**
+   * All client sessions with ids below the watermark have ended, except those in {@code living}.
+   */
   void sessionsDead(long watermark, List<SessionId> living);
 
   /** The masters have refused this server permanently. The exception is meant for the operator. */

@@ -49,10 +49,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas of one data directory. A replica is either a {@link StoredChunk}, with a journal and
- * objects in memory, or a {@link SealedReplica}, which is an entry in the pack store. {@link
- * #retire} and {@link #activate} convert between the two; the new form is durable before the old
- * one is deleted, and {@link StartupScan} chooses if a crash leaves both.
+ * The replicas of one data directory. A replica is either a {@link StoredChunk}, with its own data
+ * and journal files and objects in memory, or a {@link SealedReplica}, which is a record in a
+ * shared pack file. {@link #retire} and {@link #activate} convert between the two. The new form is
+ * durable before the old one is deleted, and {@link StartupScan} keeps one if a crash leaves both.
  *
  * <p>Thread-safe, but the caller serializes changes to one chunk. Lookups use memory only; changes
  * block on the disk unless they return a future.
@@ -61,7 +61,8 @@ public final class ChunkStore {
   private static final Logger LOG = LoggerFactory.getLogger(ChunkStore.class);
 
   /**
-   * The content of a sealed chunk of up to this size is packed; a larger one keeps its data file.
+   * A sealed chunk of up to this size has its content in a pack file; a larger one keeps its own
+   * data file.
    */
   public static final int MAX_PACKED_BYTES = 256 << 10;
 
@@ -77,7 +78,7 @@ public final class ChunkStore {
    * @param parallelForces the maximum number of concurrent fsyncs
    * @param queues runs the action queues, which may block but mostly write to the page cache
    */
-  public record Surroundings(
+  public record Dependencies(
       Disk disk,
       ServerId server,
       Executor executor,
@@ -90,7 +91,7 @@ public final class ChunkStore {
       int parallelForces,
       Executor queues) {
     /** Runs the action queues on {@code executor} too. */
-    public Surroundings(
+    public Dependencies(
         Disk disk,
         ServerId server,
         Executor executor,
@@ -119,7 +120,7 @@ public final class ChunkStore {
   /** A replica that cannot be read at all. */
   public record Unreadable(ChunkHandle handle, String why) {}
 
-  private final Surroundings with;
+  private final Dependencies with;
   private final DescriptorCache openFiles;
   private final DiskRecord record;
   private final DiskHealth health;
@@ -132,7 +133,7 @@ public final class ChunkStore {
   private final TreeMap<ChunkHandle, String> unreadable = new TreeMap<>();
   private final Set<ChunkHandle> reserved = new HashSet<>();
 
-  private ChunkStore(Surroundings with) throws IOException {
+  private ChunkStore(Dependencies with) throws IOException {
     this.with = with;
     this.openFiles = new DescriptorCache(with.disk(), with.openFiles());
     this.record = new DiskRecord(with.disk(), with.bootId(), with.random());
@@ -150,7 +151,7 @@ public final class ChunkStore {
    * @throws LeaseFsException INVALID_ARGUMENT if a file is of a newer format, CORRUPT if the file
    *     {@code disk} is corrupt or missing
    */
-  public static ChunkStore open(Surroundings with) throws IOException {
+  public static ChunkStore open(Dependencies with) throws IOException {
     ChunkStore store = new ChunkStore(with);
     StartupScan scan =
         new StartupScan(with.disk(), store.openFiles, store.files, store.record, store.packs);
@@ -189,9 +190,10 @@ public final class ChunkStore {
   }
 
   /**
-   * Durably marks all open replicas as failed, before any is used: the directory is out of date.
+   * Durably marks all open replicas as failed, because the directory is out of date. Call it before
+   * any replica is used.
    */
-  public void giveUpOpenCopies() throws IOException {
+  public void markOpenReplicasFailed() throws IOException {
     record.endLegacyMarks();
     for (StoredChunk chunk : chunks()) {
       if (chunk.queue().isFailed() || !chunk.image().endsInSeal()) {
@@ -202,7 +204,12 @@ public final class ChunkStore {
         var _ = reopen(chunk);
       }
     }
-    unreadable().forEach(lost -> record.distrust(lost.handle())); // a later start might read them
+    unreadable()
+        .forEach(
+            lost ->
+                record.distrust(
+                    lost.handle())); // Unreadable replicas are marked too, because a later start
+    // might be able to read them.
     record.write(false);
   }
 
@@ -224,8 +231,9 @@ public final class ChunkStore {
     try {
       openFiles.forceAll();
     } catch (IOException e) {
-      // An fsync after the restart would succeed and hide the loss.
-      flusher.dirtyChunks().forEach(chunk -> record.distrustNow(chunk.handle()));
+      // Mark the unflushed replicas as failed, because an fsync after the restart would succeed and
+      // hide the loss.
+      flusher.dirtyChunks().forEach(chunk -> record.markFailedNow(chunk.handle()));
       throw e;
     }
     for (StoredChunk chunk : chunks()) {
@@ -252,7 +260,10 @@ public final class ChunkStore {
 
   // ---------------------------------------------------------------- lookups
 
-  /** The replicas that have a journal, by handle. */
+  /**
+   * Returns the replicas that have their own journal, in order of handle. Those in the pack store
+   * are not included.
+   */
   public synchronized List<StoredChunk> chunks() {
     return List.copyOf(chunks.values());
   }
@@ -277,7 +288,7 @@ public final class ChunkStore {
     return health.failure().isPresent() ? List.of() : reports(packs.after(handle, limit));
   }
 
-  /** The lowest handle above the given one that has a replica in either form. */
+  /** The lowest handle above the given one that has a replica here, with a journal or in a pack. */
   public synchronized Optional<ChunkHandle> handleAfter(ChunkHandle handle) {
     return Stream.concat(
             Stream.ofNullable(chunks.higherKey(handle)),
@@ -338,7 +349,7 @@ public final class ChunkStore {
       throws IOException {
     return creating(
         spec.handle(),
-        () -> register(files.create(ReplicaImage.newborn(spec, member(replica), certainty))));
+        () -> register(files.create(ReplicaImage.initial(spec, member(replica), certainty))));
   }
 
   /** Begins receiving a copied replica; throws ALREADY_EXISTS if the store has the chunk. */
@@ -450,7 +461,10 @@ public final class ChunkStore {
     return packs.append(List.of(chunk.toRecord(image)), true).thenApply(List::getFirst);
   }
 
-  /** Replaces a replica's journal, and its data file if it is small, by its pack record. */
+  /**
+   * Completes the move of a replica into a pack: publishes its record, and deletes its journal and,
+   * if the content was packed, its data file.
+   */
   public void retire(StoredChunk chunk, PackEntry entry) {
     synchronized (this) {
       packs.publish(entry);
@@ -472,7 +486,8 @@ public final class ChunkStore {
   }
 
   /**
-   * Gives a sealed replica a journal again, so that it can change. After a failure it is unchanged.
+   * Moves a sealed replica out of its pack and into its own files, so that it can change. After a
+   * failure it is still in the pack.
    */
   public StoredChunk activate(SealedReplica sealed) throws IOException {
     StoredChunk chunk = register(files.unpack(sealed));
@@ -482,7 +497,8 @@ public final class ChunkStore {
   }
 
   /**
-   * Deletes a replica whose core has been stopped. A crash before the next flush may bring it back.
+   * Deletes a replica whose state machine has been stopped. A crash before the next flush may bring
+   * it back.
    */
   public void delete(ChunkHandle handle) throws IOException {
     StoredChunk chunk;
@@ -526,7 +542,10 @@ public final class ChunkStore {
       chunk = reopenAsFailed(old, String.valueOf(e.getMessage()));
     }
     old.close();
-    chunk.queue().toBeFlushed(); // a flush that began earlier reports failure to the old queue
+    chunk
+        .queue()
+        .markDirty(); // Flush it again: a flush that began before the reopen would report its
+    // failure only to the old queue.
     record.settled(register(chunk).handle());
     return chunk;
   }
@@ -534,7 +553,7 @@ public final class ChunkStore {
   private StoredChunk reopenAsFailed(StoredChunk old, String reason) throws IOException {
     ChunkHandle handle = old.handle();
     LOG.error("chunk cannot be reopened chunk={} error={}", handle, reason);
-    record.distrustNow(handle);
+    record.markFailedNow(handle);
     try {
       return files.recover(handle, record.isUnsettled(handle), reason);
     } catch (IOException e) {

@@ -75,7 +75,8 @@ final class Flusher {
   }
 
   /**
-   * Records the position of each dirty chunk, syncs the disk, and then advances their watermarks.
+   * One flush. Records how far each dirty chunk has been written, syncs the disk, and then records
+   * in each journal that it is durable that far.
    */
   private final class Flush {
     private final IdentityHashMap<StoredChunk, Extent> extents = new IdentityHashMap<>();

@@ -43,7 +43,7 @@ final class MovableContent implements ReplicaContent {
       try {
         return access.apply(current);
       } catch (IOException e) {
-        ReplicaContent next = current.isLeft() ? store.healthyContent(handle()) : null;
+        ReplicaContent next = current.isMovedOrDeleted() ? store.healthyContent(handle()) : null;
         if (next == null
             || !next.replica().equals(replica())
             || next.committedSerial() != committedSerial()) {
@@ -86,7 +86,7 @@ final class MovableContent implements ReplicaContent {
   }
 
   @Override
-  public boolean isLeft() {
-    return current.isLeft();
+  public boolean isMovedOrDeleted() {
+    return current.isMovedOrDeleted();
   }
 }

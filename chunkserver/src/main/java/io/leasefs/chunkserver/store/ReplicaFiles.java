@@ -30,14 +30,14 @@ import org.jspecify.annotations.Nullable;
  * disk.
  */
 final class ReplicaFiles {
-  private final ChunkStore.Surroundings with;
+  private final ChunkStore.Dependencies with;
   private final Disk disk;
   private final DescriptorCache openFiles;
   private final DiskRecord record;
   private final ForceQueue forces;
   private final BufferPool scratchPool = BufferPool.direct(64 << 10, 64);
 
-  ReplicaFiles(ChunkStore.Surroundings with, DescriptorCache openFiles, DiskRecord record) {
+  ReplicaFiles(ChunkStore.Dependencies with, DescriptorCache openFiles, DiskRecord record) {
     this.with = with;
     this.disk = with.disk();
     this.openFiles = openFiles;
@@ -57,7 +57,7 @@ final class ReplicaFiles {
     DiskFile data = openFiles.create(names.data());
     try {
       ChunkFile file = file(image, data, firstJournal(names, image), new BlockTable());
-      file.namesNotForced();
+      file.markDirectoryUnsynced();
       return stored(image, file, false);
     } catch (IOException e) {
       DescriptorCache.closeQuietly(data);
@@ -66,8 +66,9 @@ final class ReplicaFiles {
   }
 
   /**
-   * An empty journal means "certain". The journal of any other replica is therefore written under a
-   * temporary name and renamed once its mark is durable.
+   * Creates a new replica's journal. One without records stands for a replica that has lost
+   * nothing. For an uncertain replica it is therefore written under a temporary name, and renamed
+   * once the record that says so is durable.
    */
   private Journal firstJournal(ChunkNames names, ReplicaImage image) throws IOException {
     if (image.certainty() == Certainty.CERTAIN) {
@@ -97,7 +98,10 @@ final class ReplicaFiles {
     return openFiles.create(name);
   }
 
-  /** Durably adds a journal with this image, which has no tail, to a synced data file. */
+  /**
+   * Durably creates the journal for a data file that is already synced. The image must have no
+   * records after its snapshot.
+   */
   StoredChunk attachJournal(ReplicaImage image, BlockTable table) throws IOException {
     ChunkNames names = new ChunkNames(image.spec().handle());
     DiskFile file = openNewJournal(names);
@@ -156,7 +160,10 @@ final class ReplicaFiles {
     return stored(found.image(), found.file(), found.damaged());
   }
 
-  /** Deletes the journal first: start-up removes a data file that nothing refers to. */
+  /**
+   * Deletes a replica's files. The journal goes first, because start-up removes a data file that
+   * has no journal.
+   */
   void delete(ChunkHandle handle, boolean withData) throws IOException {
     ChunkNames names = new ChunkNames(handle);
     disk.delete(names.journal());
@@ -197,7 +204,7 @@ final class ReplicaFiles {
             with.clock(),
             scratchPool,
             damaged,
-            () -> record.distrustNow(image.spec().handle()));
+            () -> record.markFailedNow(image.spec().handle()));
     return new StoredChunk(image, file, queue);
   }
 

@@ -128,7 +128,7 @@ public final class Scrubber {
       }
     } catch (IOException e) {
       // A transient error says nothing about the replica; the next round tries again.
-      if (!(e instanceof TransientDiskException) && !content.isLeft()) {
+      if (!(e instanceof TransientDiskException) && !content.isMovedOrDeleted()) {
         findings.accept(content, new Finding(cursor, List.of(), String.valueOf(e.getMessage())));
       }
     }

@@ -20,10 +20,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends ranges of sealed replicas. Whole blocks of a data file are sent without verification, with
- * their stored checksums. The checksums are first checked against the seal, so bytes that are
- * corrupt, or that change during the transfer, fail the client's verification. Thread-safe; blocks
- * on the disk.
+ * Sends ranges of sealed replicas to direct readers. Whole blocks of a data file are sent without
+ * verification, with their stored checksums. Those are first checked against the chunk's checksum,
+ * so bytes that are corrupt, or that change during the transfer, fail the client's verification.
+ * Thread-safe; blocks on the disk.
  */
 public final class SealedFiles {
   /** Each table of block checksums takes 4 KiB for a chunk of 64 MiB. */
@@ -35,7 +35,8 @@ public final class SealedFiles {
   private final LinkedHashMap<Key, int[]> tables = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
-   * Sends a range of a replica that had the range's seal when this call began.
+   * Sends a range of a replica. The caller has checked that the replica has the seal that the
+   * request names.
    *
    * @param stillSealed whether the replica still has that seal
    * @return false if nothing was sent
@@ -64,7 +65,7 @@ public final class SealedFiles {
     try {
       part = content.read(range.offset(), length, chunkLength, ByteBuffer::allocate);
     } catch (IOException | LeaseFsException e) {
-      return false; // The client's next, ordinary read finds and reports the cause.
+      return false; // The client falls back to a gRPC read, which finds and reports the cause.
     }
     if (part.payload().remaining() != length || !stillSealed.getAsBoolean()) {
       return false;

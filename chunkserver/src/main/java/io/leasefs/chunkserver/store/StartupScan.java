@@ -115,7 +115,8 @@ final class StartupScan {
           remove(directory, name);
         }
       } else if (name.endsWith(ChunkNames.FAILED) && !hasJournal) {
-        // The marker must not apply to the next replica of this chunk.
+        // Remove the leftover failure marker, so that it does not apply to the next replica of this
+        // chunk.
         remove(directory, name);
         var _ = force(directory);
       } else if (name.equals(stem + ChunkNames.JOURNAL)
@@ -130,8 +131,9 @@ final class StartupScan {
   }
 
   /**
-   * Chooses between a journal and a pack record of the same chunk, and deletes the other. A replica
-   * changes only through its journal, so complete files are never older than its record.
+   * If a crash has left both a journal and a pack record of the chunk, deletes one of them. Returns
+   * whether the journal stays. A replica changes only through its journal, so complete files are
+   * never older than the record.
    */
   private boolean keepJournal(ChunkHandle handle) throws IOException {
     PackEntry entry = packs.find(handle);
@@ -208,7 +210,7 @@ final class StartupScan {
 
   private void recover(ChunkHandle handle) throws TransientDiskException {
     try {
-      recovered.put(handle, recoverOrDistrust(handle));
+      recovered.put(handle, recoverOrMarkFailed(handle));
     } catch (UnreadableJournalException e) {
       if (!removeIfIncomplete(handle)) {
         LOG.error("journal cannot be read chunk={} error={}", handle, e.getMessage());
@@ -217,7 +219,7 @@ final class StartupScan {
     }
   }
 
-  private StoredChunk recoverOrDistrust(ChunkHandle handle)
+  private StoredChunk recoverOrMarkFailed(ChunkHandle handle)
       throws UnreadableJournalException, TransientDiskException {
     try {
       return files.recover(handle, record.powerCut(), null);
@@ -245,7 +247,8 @@ final class StartupScan {
       return files.recover(handle, record.powerCut(), String.valueOf(cause.getMessage()));
     } catch (IOException e) {
       if (e instanceof TransientDiskException refused && !(e instanceof DiskFullException)) {
-        // Stops the start: an intact replica that is reported as unreadable would be deleted.
+        // Abort the startup. If the intact replica were reported as unreadable, the master would
+        // delete it.
         throw refused;
       }
       throw new UnreadableJournalException(String.valueOf(e.getMessage()));
@@ -267,9 +270,9 @@ final class StartupScan {
   }
 
   /**
-   * Whether the process ended before the first byte of data, or the power failed before the
-   * journal's first fsync. Such a replica has promised nothing. A corrupt header, in contrast, is
-   * not blank.
+   * Whether the replica was never completely created: the process ended before the first byte of
+   * data, or the power failed before the journal's first fsync. Such a replica has acknowledged
+   * nothing and can be removed. A corrupt header differs in that it is not all zeros.
    */
   private boolean creationWasInterrupted(ChunkNames names) throws IOException {
     try (DiskFile journal = openFiles.lazy(names.journal());

@@ -23,8 +23,8 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
 /**
- * An open replica with a journal: its initial image, its queue of disk actions and its committed
- * content. Thread-safe; reads block on the disk.
+ * A replica with its own data and journal files: its state when it was opened, its queue of disk
+ * actions and its committed content. Thread-safe; reads block on the disk.
  */
 public final class StoredChunk implements ReplicaContent {
   private final ReplicaImage image;
@@ -42,7 +42,7 @@ public final class StoredChunk implements ReplicaContent {
     return image.spec().handle();
   }
 
-  /** The state at the time the replica was opened, from which a new core is created. */
+  /** The state at the time the replica was opened, from which its state machine is created. */
   public ReplicaImage image() {
     return image;
   }
@@ -108,7 +108,7 @@ public final class StoredChunk implements ReplicaContent {
   }
 
   @Override
-  public boolean isLeft() {
+  public boolean isMovedOrDeleted() {
     return queue.isStopped();
   }
 
@@ -124,7 +124,8 @@ public final class StoredChunk implements ReplicaContent {
 
   /** Encodes this sealed replica for the pack store, with its verified content if that is small. */
   PackRecord toRecord(ReplicaImage current) throws IOException {
-    // Packing deletes the journal, which is the only place where such overwrites are stored.
+    // Packing deletes the journal, so it must wait until all overwrites there have reached the data
+    // file.
     if (file.content().hasOverlays()) {
       throw new IOException(file.data() + ": overwrites have not been applied yet");
     }

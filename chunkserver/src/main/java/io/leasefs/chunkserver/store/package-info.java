@@ -1,9 +1,9 @@
 /**
  * Stores replicas on disk (protocol, section 6), each as a data file with the raw content and a
- * journal. {@link io.leasefs.chunkserver.store.ActionQueue} (one per chunk, on an injected
+ * journal. {@link io.leasefs.chunkserver.store.chunk.ActionQueue} (one per chunk, on an injected
  * executor, one run at a time) is the only writer of a chunk's files and of its {@link
- * io.leasefs.chunkserver.store.ChunkFile}; reads run on any thread and may block on the disk. The
- * same classes run in the server and in the simulator.
+ * io.leasefs.chunkserver.store.chunk.ChunkFile}; reads run on any thread and may block on the disk.
+ * The same classes run in the server and in the simulator.
  *
  * <p>Invariants:
  *
@@ -15,7 +15,8 @@
  *       without destroying later data.
  *   <li>The data file is overwritten only after the record with the new block checksums is fsynced.
  *       Until then, reads overlay the journal's bytes on the data file's.
- *   <li>An invalid record below the durable watermark is corruption. Above it, it ends the journal.
+ *   <li>The journal records how far it has been fsynced (the watermark). An invalid record below
+ *       that point is corruption, and one above it ends the journal.
  * </ul>
  */
 @NullMarked

@@ -38,8 +38,9 @@ public final class VolumeSet implements IncarnationStore {
   private volatile Incarnation incarnation;
 
   /**
-   * Combines volumes that have just been opened. A volume that missed a registration was either
-   * absent or restored from an older image, so its open replicas are marked as failed.
+   * Combines volumes that have just been opened. A volume that missed a registration with the
+   * master was either absent or restored from an older image, so its open replicas are marked as
+   * failed.
    */
   public VolumeSet(List<ChunkStore> volumes, RandomSource random) throws IOException {
     this.volumes = List.copyOf(volumes);
@@ -60,7 +61,7 @@ public final class VolumeSet implements IncarnationStore {
     onEachWorking(
         volume -> {
           if (volume.incarnation().number() < incarnation.lineage().confirmed()) {
-            volume.giveUpOpenCopies();
+            volume.markOpenReplicasFailed();
           }
         });
     if (volumes.size() > 1) {
@@ -69,7 +70,10 @@ public final class VolumeSet implements IncarnationStore {
     store(incarnation.raised(1, random));
   }
 
-  /** A chunk may have been copied to another volume while this one was out of service. */
+  /**
+   * Deletes the replicas that another volume has in a newer or equal copy. A chunk may have been
+   * copied there while this volume was out of service.
+   */
   private void removeDuplicates(ChunkStore volume) throws IOException {
     for (ChunkStore.Unreadable lost : volume.unreadable()) {
       removeIfSuperseded(volume, lost.handle());
@@ -92,7 +96,10 @@ public final class VolumeSet implements IncarnationStore {
     }
   }
 
-  /** Later replicas have higher ids; an unreadable one has 0. */
+  /**
+   * Returns the id of the volume's replica. Later replicas have higher ids, and an unreadable one
+   * has 0.
+   */
   private static long replicaId(ChunkStore volume, ChunkHandle chunk) {
     SealedReplica sealed = volume.sealed(chunk);
     return sealed != null
@@ -167,8 +174,8 @@ public final class VolumeSet implements IncarnationStore {
   }
 
   @Override
-  public void giveUpOpenCopies() throws IOException {
-    onEachWorking(ChunkStore::giveUpOpenCopies);
+  public void markOpenReplicasFailed() throws IOException {
+    onEachWorking(ChunkStore::markOpenReplicasFailed);
   }
 
   private void store(Incarnation next) throws IOException {

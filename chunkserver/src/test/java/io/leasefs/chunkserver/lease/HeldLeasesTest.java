@@ -154,11 +154,11 @@ class HeldLeasesTest {
     LeaseName name = new LeaseName(CHUNK, 4);
     leases.release(name);
     assertThat(validity.validAt(51 * SECOND)).isFalse();
-    assertThat(leases.hasNews()).isTrue();
+    assertThat(leases.hasUpdates()).isTrue();
     answer(1, grant(CHUNK, 4), grant(CHUNK, 3));
     assertThat(leases.heldInFull()).isEmpty();
     assertThat(leases.sending(2, 51 * SECOND).released()).contains(name);
-    assertThat(leases.hasNews()).isFalse();
+    assertThat(leases.hasUpdates()).isFalse();
     answer(1);
     assertThat(leases.sending(3, 52 * SECOND).released()).contains(name); // 2 is not answered yet
     answer(2);
@@ -167,7 +167,7 @@ class HeldLeasesTest {
   }
 
   @Test
-  void revocationEndsTheLeaseAndIsAcknowledgedUntilHeard() {
+  void revocationEndsTheLeaseAndIsAcknowledgedUntilConfirmed() {
     leases.sending(1, 50 * SECOND);
     LeaseValidity validity = answer(1, grant(CHUNK, 4)).granted().get(0).validity();
     LeaseName name = new LeaseName(CHUNK, 4);
@@ -183,7 +183,7 @@ class HeldLeasesTest {
   }
 
   @Test
-  void grantBelowTheReplicasPromiseIsNotTakenAndTheMasterHearsSo() {
+  void grantBelowTheReplicasPromiseIsRefusedAndReported() {
     promised.put(CHUNK, 5L);
     leases.sending(1, 50 * SECOND);
     assertThat(answer(1, grant(CHUNK, 4)).granted()).isEmpty();

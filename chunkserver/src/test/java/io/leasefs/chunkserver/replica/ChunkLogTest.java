@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class ChunkLogTest {
   private static ChunkLog empty() {
-    return new ChunkLog(ReplicaImage.newborn(SPEC, member("a"), Certainty.CERTAIN));
+    return new ChunkLog(ReplicaImage.initial(SPEC, member("a"), Certainty.CERTAIN));
   }
 
   private static Mutation start(long version, long serial) {

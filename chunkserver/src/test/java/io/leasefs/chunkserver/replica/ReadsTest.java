@@ -176,7 +176,7 @@ class ReadsTest {
   }
 
   @Test
-  void onlyACopyThatNeitherBlocksNorRoomBringBackIsCondemned() {
+  void replicaFailsPermanentlyOnlyIfNeitherRepairNorSpaceHelps() {
     a.step(new ReplicaEvent.DamageFound("block 0 does not match"));
     b.step(new ReplicaEvent.DiskFailed("No space left on device", true));
     c.step(new ReplicaEvent.DiskFailed("force: Input/output error"));

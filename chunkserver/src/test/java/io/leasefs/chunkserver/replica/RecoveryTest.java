@@ -317,7 +317,7 @@ class RecoveryTest {
   }
 
   @Test
-  void grantBelowThePromiseIsGivenBack() {
+  void grantBelowThePromiseIsReleased() {
     chain.seal(2, "b");
     chain.grantTo(1, 0, "b", "c");
     assertThat(b.all(ReplicaAction.ReleaseLease.class))
@@ -577,7 +577,7 @@ class RecoveryTest {
   }
 
   @Test
-  void versionStartReopensASealedChunkOnlyWhenToldSo() {
+  void versionStartReopensASealedChunkOnlyOnCommand() {
     Frame last = frame(1, 5, 1, MutationKind.SEAL, 0, "");
     chain.frame("a", last);
     chain.pass(100 * MILLI);
@@ -597,7 +597,7 @@ class RecoveryTest {
   }
 
   @Test
-  void frameOfTheVersionThatReopensAChunkIsNotToldThatItIsSealed() {
+  void frameOfTheReopeningVersionIsNotAnsweredAsSealed() {
     chain.frame("a", frame(1, 5, 1, MutationKind.SEAL, 0, ""));
     chain.pass(100 * MILLI);
     chain.seal(2, "a", "b", "c");

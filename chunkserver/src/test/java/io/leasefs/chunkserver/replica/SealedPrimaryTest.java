@@ -93,7 +93,7 @@ class SealedPrimaryTest {
   }
 
   @Test
-  void memberThatHearsSoServesTheReadAsOfASealedChunk() {
+  void memberThatLearnsOfTheSealServesTheRead() {
     close();
     chain.deliverAll();
     long ticket = readOpen(c);

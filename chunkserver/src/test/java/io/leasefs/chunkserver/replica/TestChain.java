@@ -139,7 +139,7 @@ final class TestChain {
 
   TestChain(String... names) {
     for (String name : names) {
-      add(name, ReplicaImage.newborn(SPEC, member(name), Certainty.CERTAIN), true);
+      add(name, ReplicaImage.initial(SPEC, member(name), Certainty.CERTAIN), true);
     }
   }
 

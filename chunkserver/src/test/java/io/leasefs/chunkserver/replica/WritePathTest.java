@@ -82,7 +82,7 @@ class WritePathTest {
   }
 
   @Test
-  void chainAtRestIsSilentWhateverWasHeardTwice() {
+  void idleChainSendsNothingAfterDuplicateMessages() {
     chain.append("a", 1, 5, 1, "x");
     chain.pass(100 * MILLI);
     for (Node from : List.of(b, c)) {
@@ -165,7 +165,7 @@ class WritePathTest {
   }
 
   @Test
-  void appendThatDoesNotFitSealsTheChunkAndIsToldWhenThatHasCommitted() {
+  void appendThatDoesNotFitSealsTheChunkAndIsAnsweredAfterTheCommit() {
     String half = "x".repeat(600_000);
     chain.append("a", 1, 5, 1, half);
     long full = chain.append("a", 1, 5, 2, half);

@@ -245,7 +245,7 @@ class SessionCoreTest {
   }
 
   @Test
-  void answerToAnEarlierRequestDoesNotSettleNews() {
+  void answerToAnEarlierRequestDoesNotAcknowledgeAnUpdate() {
     connect();
     pass(200);
     Heartbeat.Request before = lastSent();
@@ -275,7 +275,7 @@ class SessionCoreTest {
   }
 
   @Test
-  void higherTermIsOnTheDiskBeforeItsResponseIsObeyed() {
+  void higherTermIsStoredBeforeItsResponseIsProcessed() {
     connect();
     pass(200);
     answer(5, Status.OK, Optional.empty(), List.of(grant(8)));
@@ -403,7 +403,7 @@ class SessionCoreTest {
     pass(200);
     answer(0, Status.OK, Optional.empty(), List.of(grant(8)));
     assertThat(all(SessionAction.Granted.class)).hasSize(1);
-    assertThat(all(SessionAction.Complain.class)).isEmpty();
+    assertThat(all(SessionAction.Warn.class)).isEmpty();
 
     LeaseGrant held = grant(8);
     Member other = new Member(new ServerId("cs2"), new DiskId("d2"), new ReplicaId(9));
@@ -421,7 +421,7 @@ class SessionCoreTest {
                 Map.of())));
     assertThat(all(SessionAction.Granted.class)).hasSize(1);
     assertThat(all(SessionAction.Over.class)).isEmpty();
-    assertThat(all(SessionAction.Complain.class)).hasSize(1);
+    assertThat(all(SessionAction.Warn.class)).hasSize(1);
   }
 
   @Test
@@ -450,7 +450,7 @@ class SessionCoreTest {
   }
 
   @Test
-  void onlyMasterIsBorneTwiceAsLong() {
+  void singleMasterGetsTwiceTheTimeout() {
     core = coreFor(M1);
     connect();
     pass(200);
@@ -465,7 +465,7 @@ class SessionCoreTest {
   }
 
   @Test
-  void mastersThatAreAllTooSlowAreBorneLongerAfterAWholeRound() {
+  void timeoutGrowsAfterARoundWithoutAnAnswer() {
     connect();
     pass(TERMS.heartbeatNanos() / MILLI + 1);
     leftAfter(TERMS.rpcTimeoutNanos(), M2);
@@ -478,7 +478,7 @@ class SessionCoreTest {
   }
 
   @Test
-  void masterThatHasAnsweredLateIsBorneAsLongTheNextTime() {
+  void lateAnswerKeepsTheLongerTimeout() {
     connect();
     pass(TERMS.heartbeatNanos() / MILLI + 1);
     leftAfter(TERMS.rpcTimeoutNanos(), M2);
@@ -579,7 +579,7 @@ class SessionCoreTest {
   }
 
   @Test
-  void diskThatTurnsFullIsToldAtOnce() {
+  void fullDiskIsReportedAtOnce() {
     connect();
     pass(3);
     answer(Status.OK);
@@ -607,7 +607,7 @@ class SessionCoreTest {
   // ---- how far the masters' log was heard of ---------------------------------------------------
 
   @Test
-  void registersAndBeatsWithTheHighestOrdinalThatItHasHeardOf() {
+  void registrationAndHeartbeatsCarryTheHighestOrdinalSeen() {
     core =
         new SessionCore(
             new SessionCore.Identity(
@@ -651,7 +651,7 @@ class SessionCoreTest {
   // ---- copies ----------------------------------------------------------------------------------
 
   @Test
-  void birthIsToldWithTheNextHeartbeatAndHurriesNone() {
+  void creationWaitsForTheNextRegularHeartbeat() {
     connect();
     pass(10);
     answer(Status.OK);
@@ -667,7 +667,7 @@ class SessionCoreTest {
 
   /** The master takes in what is there before it strikes out what is gone. */
   @Test
-  void copyThatWasMadeAnewIsNotToldToBeGone() {
+  void recreatedReplicaIsNotReportedAsDeleted() {
     connect();
     step(new SessionEvent.Told(new HeartbeatUpdate.Gone(new ChunkHandle(60), new ReplicaId(60))));
     step(new SessionEvent.Told(new HeartbeatUpdate.Changed(copy(60, 75))));

@@ -470,7 +470,7 @@ class ActionQueueTest {
   }
 
   @Test
-  void readBackOfARottenPayloadIsDamage() throws IOException {
+  void readBackOfACorruptPayloadFails() throws IOException {
     StoredChunk chunk = create(Durability.REPLICATED);
     fixture.submit(chunk, append(1, 100, false), append(2, 100, false));
     fixture.runAll();
@@ -632,7 +632,7 @@ class ActionQueueTest {
 
   /** Likewise where only its end is gone. */
   @Test
-  void dataFileThatWasCutOffIsMendedFromItsJournal() throws IOException {
+  void truncatedDataFileIsRepairedFromItsJournal() throws IOException {
     StoredChunk chunk = create(Durability.SYNCED);
     fixture.submit(chunk, append(1, 1000, true), append(2, 500, true), new Commit(3, 2, 1500));
     fixture.runAll();

@@ -106,7 +106,7 @@ class ChunkStoreTest {
 
   /** Certain and empty it could seed, and all that its server had acknowledged would be cut. */
   @Test
-  void anUncertainBirthThatIsCutOffAnywhereLeavesNoCertainCopy() throws IOException {
+  void interruptedUncertainCreationLeavesNoCertainReplica() throws IOException {
     ChunkHandle handle = new ChunkHandle(0x36);
     for (int seed = 0; seed < 64; seed++) {
       StoreFixture other = new StoreFixture(seed);
@@ -175,7 +175,7 @@ class ChunkStoreTest {
 
   /** A power cut may take the names of a young chunk, and leave the mark that was forced. */
   @Test
-  void markOfAFailedCopyThatIsGoneDoesNotCondemnTheNextOne() throws IOException {
+  void failureMarkOfADeletedReplicaDoesNotApplyToTheNext() throws IOException {
     var _ = fixture.open();
     fixture.disk.open("chunks/1c/51c.failed", true).close();
     fixture.disk.forceFolder("chunks/1c");
@@ -210,7 +210,7 @@ class ChunkStoreTest {
   }
 
   @Test
-  void theBackgroundFlushMakesBirthsDurable() throws IOException {
+  void backgroundFlushMakesNewReplicasDurable() throws IOException {
     ChunkStore store = fixture.open();
     ChunkModel model = fill(create(store, 0x51c), 200_000);
     fixture.pass(5_000_000_000L);
@@ -407,7 +407,7 @@ class ChunkStoreTest {
   }
 
   @Test
-  void aBlockThatHasRottenTakesItsOwnBytesBackAndNoOthers() throws IOException {
+  void corruptBlockAcceptsOnlyItsOriginalBytes() throws IOException {
     ChunkStore store = fixture.open();
     StoredChunk chunk = create(store, FIRST.value());
     ChunkModel model = fill(chunk, 150_000);
@@ -434,12 +434,12 @@ class ChunkStoreTest {
     assertThat(again.badBlocks(0, Long.MAX_VALUE)).isEmpty();
     assertThat(again.image().certainty()).isEqualTo(Certainty.CERTAIN);
     assertThat(model.agreesWith(again.image())).isTrue();
-    assertThat(chunk.isLeft()).isTrue();
+    assertThat(chunk.isMovedOrDeleted()).isTrue();
   }
 
   /** The kernel has dropped what it could not write, and may still show it: that proves nothing. */
   @Test
-  void aCopyThatAForceHasFailedOnIsNotMended() throws IOException {
+  void replicaWithAFailedFsyncIsNotRepaired() throws IOException {
     ChunkStore store = fixture.open();
     StoredChunk chunk = create(store, FIRST.value());
     ChunkModel model = fill(chunk, 1000);
@@ -456,7 +456,7 @@ class ChunkStoreTest {
 
   /** The flush forces the whole disk, and tells of a loss only once (simulator, seed 2482). */
   @Test
-  void aFlushThatFailsCondemnsWhatWasWrittenSinceItBegan() throws IOException {
+  void failedFlushAlsoFailsReplicasWrittenSinceItBegan() throws IOException {
     ChunkStore store = fixture.open();
     StoredChunk first = create(store, FIRST.value());
     ChunkModel model = fill(first, 1000);
@@ -475,7 +475,7 @@ class ChunkStoreTest {
   }
 
   @Test
-  void aFlushThatFailsAtAnOrderlyStopCondemnsWhatItShouldHaveStored() throws IOException {
+  void failedFlushAtShutdownMarksUnflushedReplicasAsFailed() throws IOException {
     ChunkStore store = fixture.open();
     var _ = fill(create(store, FIRST.value()), 1000);
     fixture.disk.failForces("51c.data", 1);
@@ -630,7 +630,7 @@ class ChunkStoreTest {
   }
 
   @Test
-  void aBirthThatAPowerCutHasCutOffIsAsIfItHadNeverBeen() throws IOException {
+  void creationInterruptedByAPowerCutLeavesNoReplica() throws IOException {
     ChunkStore store = fixture.open();
     var _ = fill(create(store, 0x51c), 1_000);
     cutJournal(0x51c);
@@ -659,7 +659,7 @@ class ChunkStoreTest {
   }
 
   @Test
-  void aBirthThatTheEndOfTheProcessHasCutOffIsAsIfItHadNeverBeen() throws IOException {
+  void creationInterruptedByACrashLeavesNoReplica() throws IOException {
     ChunkStore store = fixture.open();
     var _ = create(store, 0x51c);
     cutJournal(0x51c);
@@ -707,7 +707,7 @@ class ChunkStoreTest {
   }
 
   @Test
-  void aDigitOfTheDisksFormatThatRottedIsDamageAndNoNewerFormat() throws IOException {
+  void corruptDiskFormatNumberIsNotMistakenForANewerFormat() throws IOException {
     var _ = fixture.open();
     fixture.disk.killProcess();
     try (DiskFile file = fixture.disk.open("disk", false)) {

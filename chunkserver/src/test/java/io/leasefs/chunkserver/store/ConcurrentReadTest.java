@@ -44,7 +44,7 @@ class ConcurrentReadTest {
         ScheduledExecutorService timers = Executors.newSingleThreadScheduledExecutor()) {
       ChunkStore store =
           ChunkStore.open(
-              new ChunkStore.Surroundings(
+              new ChunkStore.Dependencies(
                   disk,
                   new ServerId("cs1"),
                   executor,

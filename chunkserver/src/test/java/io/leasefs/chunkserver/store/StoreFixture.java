@@ -69,7 +69,7 @@ public final class StoreFixture {
     timers.clear();
     events.clear();
     return ChunkStore.open(
-        new ChunkStore.Surroundings(
+        new ChunkStore.Dependencies(
             through,
             new ServerId("cs1"),
             tasks::add,

@@ -124,7 +124,7 @@ class TransientErrorsTest {
     assertThat(restart()).isEqualTo(Certainty.UNCERTAIN);
     assertThat(fixture.disk.bytes(NAMES.data())).isEqualTo(model.contentAt(1));
 
-    store.giveUpOpenCopies();
+    store.markOpenReplicasFailed();
     assertThat(restart()).isEqualTo(Certainty.DAMAGED);
   }
 

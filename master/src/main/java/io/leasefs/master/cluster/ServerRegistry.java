@@ -32,7 +32,7 @@ public final class ServerRegistry {
 
   public static final class Server {
     private ServerEntry logged;
-    private long heardNanos;
+    private long lastContactNanos;
     private long disconnectedNanos;
     private boolean connected;
     private boolean everConnected;
@@ -52,7 +52,7 @@ public final class ServerRegistry {
 
     private Server(ServerEntry logged, long now) {
       this.logged = logged;
-      this.heardNanos = now;
+      this.lastContactNanos = now;
       this.creationsSecond = Math.floorDiv(now, SECOND_NANOS);
     }
 
@@ -88,8 +88,8 @@ public final class ServerRegistry {
       return disks;
     }
 
-    public long heardNanos() {
-      return heardNanos;
+    public long lastContactNanos() {
+      return lastContactNanos;
     }
 
     /** Whether this leader has its full replica report. */
@@ -110,9 +110,12 @@ public final class ServerRegistry {
      * Event fields for a suspected server: the time since its last heartbeat and since it failed.
      */
     public Map<String, String> silence(long now) {
-      long failed = streamLost() ? disconnectedNanos : heardNanos;
+      long failed = streamLost() ? disconnectedNanos : lastContactNanos;
       return Map.of(
-          "silentNanos", Long.toString(now - heardNanos), "downNanos", Long.toString(now - failed));
+          "silentNanos",
+          Long.toString(now - lastContactNanos),
+          "downNanos",
+          Long.toString(now - failed));
     }
 
     /** Whether its current incarnation has an open heartbeat stream to this master. */
@@ -144,14 +147,14 @@ public final class ServerRegistry {
     /** The disk for the next replica. Disks within a tenth of the most free space take turns. */
     public @Nullable DiskReport roomiestDisk() {
       List<DiskReport> usable = new ArrayList<>(disks.size());
-      long mostFree = 0;
+      long maxFree = 0;
       for (DiskReport disk : disks) {
         if (!disk.full() && !disk.stalled() && hasDisk(disk.disk())) {
           usable.add(disk);
-          mostFree = Math.max(mostFree, disk.freeBytes());
+          maxFree = Math.max(maxFree, disk.freeBytes());
         }
       }
-      long enough = mostFree - mostFree / 10;
+      long enough = maxFree - maxFree / 10;
       usable.removeIf(disk -> disk.freeBytes() < enough);
       return usable.isEmpty() ? null : usable.get(Math.floorMod(placements, usable.size()));
     }
@@ -213,7 +216,7 @@ public final class ServerRegistry {
       server.reportedInFull = false;
       server.connected = false;
       server.everConnected = false;
-      server.heardNanos = now;
+      server.lastContactNanos = now;
     }
     server.logged = entry;
     return server;
@@ -248,7 +251,7 @@ public final class ServerRegistry {
     if (server.competitors.size() > MAX_COMPETITORS) {
       server.competitors.pollFirstEntry();
     }
-    boolean stillRunning = server.heardNanos - since > terms.grantorValidityNanos();
+    boolean stillRunning = server.lastContactNanos - since > terms.grantorValidityNanos();
     return Optional.of(
         new LeaseFsException(
             stillRunning ? ErrorCode.NAME_IN_USE : ErrorCode.BUSY,
@@ -279,7 +282,7 @@ public final class ServerRegistry {
   public void heard(ServerId id, long receivedNanos, List<DiskReport> disks, long openChunks) {
     Server server = servers.get(id);
     if (server != null) {
-      server.heardNanos = Math.max(server.heardNanos, receivedNanos);
+      server.lastContactNanos = Math.max(server.lastContactNanos, receivedNanos);
       server.openChunks = openChunks;
       if (!disks.isEmpty()) {
         server.disks = List.copyOf(disks);
@@ -316,6 +319,6 @@ public final class ServerRegistry {
     return server != null
         && server.session().isPresent()
         && !server.streamLost()
-        && now - server.heardNanos < withinNanos;
+        && now - server.lastContactNanos < withinNanos;
   }
 }

@@ -79,7 +79,7 @@ public final class TrashCollector {
 
   /** A file can be purged only when its chunks are sealed and have no lease or pending change. */
   private void sealDeletedChunks() {
-    for (ChunkHandle chunk : context.read(view -> view.doomedChunksInUse(BATCH))) {
+    for (ChunkHandle chunk : context.read(view -> view.deletedChunksInUse(BATCH))) {
       ChunkEntry entry = context.chunk(chunk);
       if (entry == null || entry.pending().filter(Pending::seal).isPresent()) {
         continue;

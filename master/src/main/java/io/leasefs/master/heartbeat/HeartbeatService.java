@@ -162,7 +162,8 @@ public final class HeartbeatService {
       }
     }
     boolean wasSilent =
-        context.clock.nanos() - server.heardNanos() >= context.settings.terms().evidenceNanos();
+        context.clock.nanos() - server.lastContactNanos()
+            >= context.settings.terms().evidenceNanos();
     context.servers.heard(id, context.clock.nanos(), request.disks(), request.openChunks());
     Request last = stream.newest;
     if (last == null || request.sequence() > last.sequence()) {
@@ -309,8 +310,8 @@ public final class HeartbeatService {
 
   /** Sends new grants, revocations and commands. */
   public void flush() {
-    Set<ServerId> servers = new TreeSet<>(context.outbox.drainNews());
-    for (SessionId session : context.leases.drainNews()) {
+    Set<ServerId> servers = new TreeSet<>(context.outbox.drainUpdates());
+    for (SessionId session : context.leases.drainUpdates()) {
       context
           .read(view -> view.session(session))
           .flatMap(SessionEntry::server)
@@ -320,7 +321,7 @@ public final class HeartbeatService {
       Stream stream = streams.get(server);
       if (stream != null
           && stream.newest != null
-          && (context.outbox.hasNews(server)
+          && (context.outbox.hasUpdates(server)
               || context.leases.hasUnsent(stream.newest.session()))) {
         answer(stream);
       }
@@ -334,7 +335,8 @@ public final class HeartbeatService {
       Request newest = stream.newest;
       if (newest != null
           && stream.backed != null
-          && (!context.outbox.isEmpty(one.getKey()) || context.leases.hasNews(newest.session()))) {
+          && (!context.outbox.isEmpty(one.getKey())
+              || context.leases.hasUpdates(newest.session()))) {
         answer(stream);
       }
     }

@@ -176,7 +176,7 @@ public final class LeaseTable {
   }
 
   /** When the newest accepted heartbeat was received, or else when this leader became ready. */
-  public long lastHeard(SessionId id) {
+  public long lastContact(SessionId id) {
     return known(id).lastHeartbeatNanos;
   }
 
@@ -306,7 +306,7 @@ public final class LeaseTable {
   }
 
   /** Whether the holder has released the lease, although the log may still contain it. */
-  public boolean isGivenBack(LeaseName name) {
+  public boolean isReleased(LeaseName name) {
     return givenBack.contains(name);
   }
 
@@ -394,7 +394,7 @@ public final class LeaseTable {
   }
 
   /** The sessions that gained a grant or revocation since the last call. */
-  public List<SessionId> drainNews() {
+  public List<SessionId> drainUpdates() {
     List<SessionId> drained = List.copyOf(news);
     news.clear();
     return drained;
@@ -420,7 +420,7 @@ public final class LeaseTable {
   }
 
   /** Whether the next response to this session would carry a grant or revocation. */
-  public boolean hasNews(SessionId id) {
+  public boolean hasUpdates(SessionId id) {
     Session session = sessions.get(id);
     return session != null && (!session.unconfirmed.isEmpty() || !session.revocations.isEmpty());
   }

@@ -553,7 +553,7 @@ public final class Reconfiguration {
         continue;
       }
       Optional<Configuration> initialConfiguration =
-          chunk.mayBeBorn(member) ? Optional.of(chunk.active()) : Optional.empty();
+          chunk.mayBeCreated(member) ? Optional.of(chunk.active()) : Optional.empty();
       // Creating the replica may have failed on a full disk, so keep asking until it succeeds.
       if (currentReply(member, servers) == null
           || (initialConfiguration.isPresent() && hasNothing(member, servers))) {

@@ -95,7 +95,7 @@ final class LockExpiry {
         (id, timing) -> {
           if (now >= nextRecord(id, timing)) {
             timing.recordedAt = OptionalLong.of(now);
-            long elapsed = now - leases.lastHeard(id) - terms.readingErrorNanos();
+            long elapsed = now - leases.lastContact(id) - terms.readingErrorNanos();
             changes.add(new LockChange.Elapsed(id, Math.max(0, elapsed)));
           }
           schedule(id, timing);
@@ -112,7 +112,7 @@ final class LockExpiry {
   }
 
   private long nextRecord(SessionId id, Timing timing) {
-    return Math.max(leases.lastHeard(id), timing.recordedAt.orElse(Long.MIN_VALUE))
+    return Math.max(leases.lastContact(id), timing.recordedAt.orElse(Long.MIN_VALUE))
         + timing.recordIntervalNanos;
   }
 }

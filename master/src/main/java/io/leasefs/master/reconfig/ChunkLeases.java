@@ -150,7 +150,7 @@ public final class ChunkLeases {
         context.leases.gone(session, name);
         continue;
       }
-      if (context.leases.isGivenBack(name)) {
+      if (context.leases.isReleased(name)) {
         continue;
       }
       context.leases.givenBack(session, name);
@@ -180,10 +180,10 @@ public final class ChunkLeases {
   }
 
   /** Proposes again the releases whose log entry was lost. */
-  void endGivenBack() {
+  void endReleased() {
     for (Map.Entry<ChunkHandle, Lease> one : new TreeMap<>(known).entrySet()) {
       Lease lease = one.getValue();
-      if (context.leases.isGivenBack(new LeaseName(one.getKey(), lease.version()))
+      if (context.leases.isReleased(new LeaseName(one.getKey(), lease.version()))
           && !ending.contains(one.getKey())) {
         endLeases(
             lease.server(), List.of(new LeaseId(one.getKey(), lease.version(), lease.session())));
@@ -220,7 +220,7 @@ public final class ChunkLeases {
   }
 
   /** Starts failover for leases about to expire; returns the next deadline. */
-  long beginForSilentHolders(long now) {
+  long beginForUnresponsiveHolders(long now) {
     long next = Long.MAX_VALUE;
     for (Map.Entry<ChunkHandle, Lease> one : known.entrySet()) {
       Lease lease = one.getValue();

@@ -121,9 +121,9 @@ public final class Reconfigurator {
 
   /** Does everything that is due by time. */
   public void tick(long now) {
-    long next = leases.beginForSilentHolders(now);
+    long next = leases.beginForUnresponsiveHolders(now);
     next = Math.min(next, driver.tick(now));
-    leases.endGivenBack();
+    leases.endReleased();
     failures.tick();
     next = Math.min(next, proposals.tick(now));
     nextDeadline = Math.min(next, leases.expireRevocations(now));

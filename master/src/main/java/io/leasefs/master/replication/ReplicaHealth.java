@@ -93,7 +93,8 @@ final class ReplicaHealth {
     int draining = (int) all.stream().filter(Server::draining).count();
     return Math.min(
         requested,
-        ReplicationPlanner.highestGoal(all.size(), draining, context.settings.replication()));
+        ReplicationPlanner.highestReplication(
+            all.size(), draining, context.settings.replication()));
   }
 
   /** Starts and stops the grace periods of members whose reports are behind the log. */

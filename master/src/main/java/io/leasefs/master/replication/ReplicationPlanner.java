@@ -123,8 +123,9 @@ public final class ReplicationPlanner {
    * servers count until they are drained or removed. Draining servers count as far as they are
    * needed for three replicas, or for the default if that is higher, so that such a drain waits.
    */
-  static int highestGoal(int servers, int draining, int defaultGoal) {
-    return Math.max(servers - draining, Math.min(servers, Math.max(DRAIN_FLOOR, defaultGoal)));
+  static int highestReplication(int servers, int draining, int defaultReplication) {
+    return Math.max(
+        servers - draining, Math.min(servers, Math.max(DRAIN_FLOOR, defaultReplication)));
   }
 
   /** Rotates through the sources as a copy takes longer. */

@@ -221,7 +221,9 @@ final class ChunkInspector {
       long left = leaseLeftNanos(context, chunk, lease);
       Server server = context.servers.find(lease.server());
       String silence =
-          server == null ? "" : ", which has been silent for " + seconds(now - server.heardNanos());
+          server == null
+              ? ""
+              : ", which has been silent for " + seconds(now - server.lastContactNanos());
       waits.add(
           new Wait(
               chunk,

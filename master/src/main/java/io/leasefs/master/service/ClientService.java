@@ -123,9 +123,9 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<SmallFiles.Reservation> reserveChunks(
       RequestId id, int count, int replication, List<ServerId> avoid) {
-    return Requests.isGoal(replication)
+    return Requests.isValidReplication(replication)
         ? smallFiles.reserve(id, count, replication, avoid)
-        : Requests.invalid(Requests.notAGoal(replication));
+        : Requests.invalid(Requests.invalidReplication(replication));
   }
 
   @Override

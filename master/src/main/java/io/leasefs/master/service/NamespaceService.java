@@ -118,8 +118,8 @@ final class NamespaceService {
   }
 
   CompletableFuture<FileStatus> setAttributes(RequestId id, FilePath path, Attributes attributes) {
-    if (!attributes.replication().map(Requests::isGoal).orElse(true)) {
-      return Requests.invalid(Requests.notAGoal(attributes.replication().orElseThrow()));
+    if (!attributes.replication().map(Requests::isValidReplication).orElse(true)) {
+      return Requests.invalid(Requests.invalidReplication(attributes.replication().orElseThrow()));
     }
     return requests.mutateFile(
         id,

@@ -73,8 +73,8 @@ final class OpenFileService {
   CompletableFuture<OpenFile> create(RequestId id, CreateFile request) {
     int goal = request.replication() == 0 ? settings.replication() : request.replication();
     long capacity = request.chunkBytes() == 0 ? settings.chunkBytes() : request.chunkBytes();
-    if (!Requests.isGoal(goal)) {
-      return Requests.invalid(Requests.notAGoal(goal));
+    if (!Requests.isValidReplication(goal)) {
+      return Requests.invalid(Requests.invalidReplication(goal));
     }
     if (capacity < ChunkSpec.MIN_CAPACITY || capacity > ChunkSpec.MAX_CAPACITY) {
       return Requests.invalid("the chunk size must be 1 MiB to 1 GiB: " + capacity);

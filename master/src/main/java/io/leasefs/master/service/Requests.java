@@ -92,11 +92,11 @@ final class Requests {
     return new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": no longer exists");
   }
 
-  static boolean isGoal(int replication) {
+  static boolean isValidReplication(int replication) {
     return replication >= 1 && replication <= MAX_REPLICATION;
   }
 
-  static String notAGoal(int replication) {
+  static String invalidReplication(int replication) {
     return "replication is 1 to " + MAX_REPLICATION + ", not " + replication;
   }
 

@@ -746,7 +746,7 @@ public final class MetadataState implements StateView {
   }
 
   @Override
-  public long folderCount() {
+  public long directoryCount() {
     return usage(FilePath.ROOT).folders() - 1;
   }
 
@@ -787,7 +787,7 @@ public final class MetadataState implements StateView {
   }
 
   @Override
-  public List<ChunkHandle> doomedChunksInUse(int limit) {
+  public List<ChunkHandle> deletedChunksInUse(int limit) {
     List<ChunkHandle> found = new ArrayList<>();
     NavigableSet<ChunkHandle> inUse = new TreeSet<>(chunks.unsealed());
     inUse.addAll(chunks.leased());

@@ -190,7 +190,7 @@ public interface StateView {
   /** The number of visible files, which excludes the trash and permanently deleted files. */
   long fileCount();
 
-  long folderCount();
+  long directoryCount();
 
   /** All files and directories in memory, including the trash and those not yet purged. */
   long inodeCount();
@@ -221,7 +221,7 @@ public interface StateView {
   ChunkReferences references();
 
   /** The chunks that keep deleted files from being purged: unsealed, leased or changing ones. */
-  List<ChunkHandle> doomedChunksInUse(int limit);
+  List<ChunkHandle> deletedChunksInUse(int limit);
 
   /** Replaces the id at the start of a path by the current path of that inode, if it has one. */
   FilePath canonical(FilePath path);

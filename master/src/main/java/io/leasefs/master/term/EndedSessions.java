@@ -8,7 +8,7 @@ import java.util.List;
 /** Tells chunkservers which sessions have ended: all up to a watermark, except listed live ones. */
 public final class EndedSessions {
   /** With more live sessions, the watermark stops at the oldest one that does not fit. */
-  static final int MAX_LIVING = 8192;
+  static final int MAX_LIVE_SESSIONS = 8192;
 
   /** Sessions below the watermark have ended, except those in {@code living}. */
   public record Notice(long watermark, List<SessionId> living) {
@@ -45,8 +45,8 @@ public final class EndedSessions {
 
   private static Notice read(StateView view) {
     List<SessionId> alive = view.sessions().stream().map(SessionEntry::session).toList();
-    return alive.size() <= MAX_LIVING
+    return alive.size() <= MAX_LIVE_SESSIONS
         ? new Notice(view.lastApplied(), alive)
-        : new Notice(alive.get(MAX_LIVING).value(), alive.subList(0, MAX_LIVING));
+        : new Notice(alive.get(MAX_LIVE_SESSIONS).value(), alive.subList(0, MAX_LIVE_SESSIONS));
   }
 }

@@ -31,13 +31,13 @@ public final class Outbox {
 
   private static final class Entry {
     final Command command;
-    final int sendsAtMost;
+    final int maxSends;
     long sentNanos;
     int sends;
 
-    Entry(Command command, int sendsAtMost) {
+    Entry(Command command, int maxSends) {
       this.command = command;
-      this.sendsAtMost = sendsAtMost;
+      this.maxSends = maxSends;
     }
   }
 
@@ -65,13 +65,13 @@ public final class Outbox {
   }
 
   /** Queues a command that is sent a limited number of times. */
-  public void put(ServerId server, Slot slot, Command command, int sendsAtMost) {
+  public void put(ServerId server, Slot slot, Command command, int maxSends) {
     ServerQueue queue = queue(server);
     Key key = new Key(command.chunk(), slot);
     Entry before = queue.unsent.containsKey(key) ? queue.unsent.get(key) : queue.sent.get(key);
     if (before == null || !before.command.equals(command)) {
       queue.sent.remove(key);
-      queue.unsent.putLast(key, new Entry(command, sendsAtMost));
+      queue.unsent.putLast(key, new Entry(command, maxSends));
       recipients.computeIfAbsent(key, _ -> new TreeSet<>()).add(server);
       news.add(server);
     }
@@ -110,19 +110,19 @@ public final class Outbox {
   }
 
   /** The servers that may have gained unsent commands since the last call. */
-  public List<ServerId> drainNews() {
+  public List<ServerId> drainUpdates() {
     List<ServerId> drained = List.copyOf(news);
     news.clear();
     return drained;
   }
 
   /** Whether a command has not been sent yet. */
-  public boolean hasNews(ServerId server) {
+  public boolean hasUpdates(ServerId server) {
     return !queue(server).unsent.isEmpty();
   }
 
   public boolean isEmpty(ServerId server) {
-    return !hasNews(server) && queue(server).sent.isEmpty();
+    return !hasUpdates(server) && queue(server).sent.isEmpty();
   }
 
   /** Marks all commands as unsent, after the server has reconnected. */
@@ -150,13 +150,13 @@ public final class Outbox {
       Entry entry = one.getValue();
       commands.add(entry.command);
       entry.sentNanos = now;
-      if (++entry.sends < entry.sendsAtMost) {
+      if (++entry.sends < entry.maxSends) {
         queue.sent.put(one.getKey(), entry);
       } else {
         drop(server, one.getKey().chunk(), one.getKey().slot());
       }
     }
-    if (hasNews(server)) {
+    if (hasUpdates(server)) {
       news.add(server);
     }
     return commands;

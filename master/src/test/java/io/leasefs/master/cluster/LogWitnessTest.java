@@ -14,7 +14,7 @@ class LogWitnessTest {
   private final LogWitness witness = new LogWitness();
 
   @Test
-  void logThatEndsWhereServersHaveHeardOfItIsWhole() {
+  void logThatReachesTheServersOrdinalsIsNotRolledBack() {
     witness.tell(A, 100, 3);
     witness.tell(B, 90, 2);
     assertThat(witness.ahead(100, 3)).isEmpty();
@@ -22,20 +22,20 @@ class LogWitnessTest {
   }
 
   @Test
-  void logThatEndsBeforeIsShortAndWhoHasHeardOfTheMostIsNamed() {
+  void rollbackNamesTheServerWithTheHighestOrdinal() {
     witness.tell(A, 101, 3);
     witness.tell(B, 120, 3);
     assertThat(witness.ahead(100, 3)).contains(new Heard(B, 120, 3));
   }
 
   @Test
-  void lowerTermThanWasHeardOfIsShortThoughTheLogHasGrownBeyond() {
+  void lowerTermThanReportedIsARollbackEvenIfTheLogHasGrown() {
     witness.tell(A, 100, 5);
     assertThat(witness.ahead(200, 4)).contains(new Heard(A, 100, 5));
   }
 
   @Test
-  void whatAServerTellsLaterTakesNothingBack() {
+  void laterReportDoesNotLowerAServersEarlierOne() {
     witness.tell(A, 120, 5);
     witness.tell(A, 100, 6);
     assertThat(witness.ahead(119, 9)).contains(new Heard(A, 120, 6));
@@ -44,7 +44,7 @@ class LogWitnessTest {
   }
 
   @Test
-  void nextGenerationLeadsAllThatAnybodyHasHeardOf() {
+  void nextGenerationIsAboveEveryReportedOne() {
     assertThat(witness.nextGeneration(0)).isEqualTo(1);
     witness.tell(A, Ordinal.of(2, 7), 5);
     assertThat(witness.nextGeneration(0)).isEqualTo(3);

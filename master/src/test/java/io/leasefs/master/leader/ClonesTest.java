@@ -15,7 +15,7 @@ class ClonesTest {
   private final Registration.Request clone = later(1);
 
   @Test
-  void cloneDisplacesNoServerThatIsHeardAndIsToldToEndAfterALease() {
+  void cloneDoesNotDisplaceALiveServerAndIsRefusedAfterALeasePeriod() {
     assertThat(world.refusal(world.loop.register(clone))).isEqualTo(ErrorCode.BUSY);
     world.pass(5 * SECOND);
     assertThat(world.refusal(world.loop.register(clone))).isEqualTo(ErrorCode.BUSY);

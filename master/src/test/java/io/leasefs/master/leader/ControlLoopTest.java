@@ -191,7 +191,7 @@ class ControlLoopTest {
 
   /** The session may be in the log of another, which leads already. */
   @Test
-  void serverIsToldThatItsSessionIsUnknownOnlyAfterABarrier() {
+  void unknownSessionIsAnsweredOnlyAfterABarrier() {
     World world = World.with("cs1", "cs2", "cs3");
     world.pass(SECOND);
     FakeServer server = world.servers.values().iterator().next();
@@ -348,7 +348,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void mastersOwnPauseEndsNobody() {
+  void mastersOwnPauseEndsNoSession() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
     world.pass(SECOND);
@@ -585,7 +585,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void learnerJoinsThoughAMemberTellsThatTheChunkHasGrownSinceItsCopy() {
+  void learnerJoinsEvenIfTheChunkHasGrownSinceItsCopy() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
     world.pass(SECOND);
@@ -665,7 +665,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void copyThatNobodyCanBeCopiedFromIsOrderedNoMore() {
+  void copyWithoutASourceIsNotCommandedAgain() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
     ChunkHandle chunk = closed(world, "/f");
     FakeServer fourth = outsider(world, chunk);
@@ -710,7 +710,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void sealedCopyThatIsGoneIsMadeAnewThoughTheOthersOfItsBirthAreThere() {
+  void lostSealedReplicaIsReplacedEvenIfTheOtherOriginalsRemain() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = closed(world, "/f");
     FakeServer emptied = secondary(world, chunk);
@@ -803,7 +803,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void openCopyThatIsGoneIsMadeAnewThoughNobodyWrites() {
+  void lostOpenReplicaIsReplacedEvenWithoutWrites() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
     world.pass(SECOND);
@@ -846,7 +846,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void damagedMemberOfAnOpenChunkThatNobodyWritesIsMadeAnewAtTheSameServer() {
+  void damagedMemberOfAnIdleOpenChunkIsReplacedOnTheSameServer() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
     world.pass(SECOND);
@@ -868,7 +868,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void damagedMemberOfAnOpenChunkStaysWhereTooFewOthersAreHeard() {
+  void damagedMemberOfAnOpenChunkStaysIfTooFewOthersRespond() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
     world.pass(SECOND);
@@ -951,7 +951,7 @@ class ControlLoopTest {
 
   /** Its copy of before was under way when it registered anew, and was given up for that. */
   @Test
-  void learnerWhoseServerHasAnOlderFinishedCopyKeepsNobodyFromMakingAnother() {
+  void learnerWithAnOlderFinishedReplicaDoesNotBlockAnotherCopy() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = closed(world, "/f");
     FakeServer third = secondary(world, chunk);
@@ -1086,7 +1086,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void memberThatDoesNotKnowThatItsSealIsCommittedIsTold() {
+  void memberIsNotifiedThatItsSealIsCommitted() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = closed(world, "/f");
     FakeServer late = secondary(world, chunk);
@@ -1222,7 +1222,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void strangersCopyIsDeletedWhileAPrimaryHasNobodyLeft() {
+  void nonMemberReplicaIsDeletedWhileAPrimaryHasNoSecondaryLeft() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
     world.pass(SECOND);
@@ -1286,7 +1286,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void oldCopyOfASealedChunkMakesRoomThoughOnlyOneMemberIsHeard() {
+  void staleReplicaOfASealedChunkIsDeletedForSpaceWithOneLiveMember() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = closedWithoutItsThird(world);
     FakeServer lost = world.server(memberNames(world, chunk).get(1));
@@ -1495,7 +1495,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void strangersCopyStaysWhereNoCertainMemberIsHeard() {
+  void nonMemberReplicaStaysIfNoCertainMemberResponds() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
     world.pass(SECOND);
@@ -1647,7 +1647,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void reassignmentThatStatusTellsIsOneToAnotherServer() {
+  void statusReportsOnlyReassignmentsToAnotherServer() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
     world.pass(SECOND);
@@ -1717,7 +1717,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void fewerServersThanTheGoalIsRepairedLater() {
+  void chunkOnTooFewServersIsRepairedLater() {
     World world = World.with("cs1", "cs2");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
     assertThat(world.chunk(chunk).active().members()).hasSize(2);
@@ -1885,7 +1885,7 @@ class ControlLoopTest {
     world.pass(3 * SECOND);
     FakeServer holder = primary(world, chunk);
     holder.freeze();
-    long lastHeard = holder.sentNanos;
+    long lastContact = holder.sentNanos;
     world.pass(3 * SECOND); // evidence against it
     var _ = world.get(close(world, open, Optional.empty()));
     world.pass(SECOND);
@@ -1893,7 +1893,7 @@ class ControlLoopTest {
     assertThat(world.chunk(chunk).lease().orElseThrow().revoked()).isTrue();
 
     var _ = world.client.openForWrite(world.request(), FilePath.parse("/f"), 0);
-    long gate = lastHeard + world.terms.grantorValidityNanos();
+    long gate = lastContact + world.terms.grantorValidityNanos();
     world.pass(gate - world.now - 10 * MILLIS);
     assertThat(world.chunk(chunk).isSealed()).isTrue();
     assertThat(holder.isValid(chunk)).isFalse();
@@ -1904,7 +1904,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void sealOfTheVersionBeforeIsNoNewsOfAReopenedChunk() {
+  void sealOfThePreviousVersionIsIgnoredForAReopenedChunk() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = closed(world, "/f");
     OpenFile open = world.get(world.client.openForWrite(world.request(), FilePath.parse("/f"), 0));
@@ -1946,7 +1946,7 @@ class ControlLoopTest {
   }
 
   @Test
-  void memberThatDoesNotKnowThatItsVersionIsActiveIsTold() {
+  void memberIsNotifiedThatItsVersionIsActive() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = closed(world, "/f");
     var _ = world.get(world.client.openForWrite(world.request(), FilePath.parse("/f"), 0));
@@ -1976,7 +1976,7 @@ class ControlLoopTest {
 
   /** A server that hears nothing leaves its stream; the first that it sent there may come yet. */
   @Test
-  void requestThatComesAfterNewerOnesByAnotherStreamIsNoNews() {
+  void lateRequestOnAnotherStreamIsIgnored() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = closed(world, "/f");
     FakeServer server = secondary(world, chunk);

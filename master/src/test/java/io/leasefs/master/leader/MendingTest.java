@@ -29,7 +29,7 @@ class MendingTest {
   }
 
   @Test
-  void copyThatIsMendedInTimeStaysAMember() {
+  void replicaRepairedInTimeStaysAMember() {
     rot(rotten);
     world.pass(3 * SECOND);
 
@@ -53,7 +53,7 @@ class MendingTest {
   }
 
   @Test
-  void copyThatIsNotMendedInTimeIsMadeAnewElsewhere() {
+  void replicaNotRepairedInTimeIsReplacedElsewhere() {
     rot(rotten);
     world.pass(20 * SECOND);
     assertThat(copies()).isZero();

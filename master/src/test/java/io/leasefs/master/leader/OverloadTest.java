@@ -41,7 +41,7 @@ class OverloadTest {
     mkdir("/cancelled").cancel(false);
 
     assertThat(world.refusal(expired)).isEqualTo(ErrorCode.BUSY);
-    assertThat(world.state.folderCount()).isZero();
+    assertThat(world.state.directoryCount()).isZero();
   }
 
   @Test

@@ -22,7 +22,7 @@ class ReplicationGoalTest {
   private World world = World.with("cs1", "cs2", "cs3", "cs4");
 
   @Test
-  void goalAboveTheNumberOfServersIsReportedButIsNoUnderReplication() {
+  void replicationAboveTheNumberOfServersIsReportedButNotAsUnderReplication() {
     ChunkHandle chunk = write(10);
 
     assertThat(members(chunk)).isEqualTo(4);
@@ -50,7 +50,7 @@ class ReplicationGoalTest {
   }
 
   @Test
-  void drainsLowerAHighGoalToThreeAndNoFurther() {
+  void drainsLowerHighReplicationToThreeAndNoFurther() {
     ChunkHandle chunk = write(10);
     drain("cs4");
     assertThat(world.server("cs4").copies).isEmpty();
@@ -61,7 +61,7 @@ class ReplicationGoalTest {
   }
 
   @Test
-  void drainTakesAServerOutOfAnOpenChunkWithAHighGoal() {
+  void drainRemovesAServerFromAnOpenChunkWithHighReplication() {
     ChunkHandle chunk = world.create("/f", 10).last().orElseThrow().handle();
     world.pass(SECOND);
     assertThat(members(chunk)).isEqualTo(4);
@@ -74,7 +74,7 @@ class ReplicationGoalTest {
   }
 
   @Test
-  void threeReplicasOnThreeServersStayUntilTheGoalIsLowered() {
+  void threeReplicasOnThreeServersStayUntilReplicationIsLowered() {
     world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = write(3);
     drain("cs3");

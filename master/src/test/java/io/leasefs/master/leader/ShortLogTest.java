@@ -89,7 +89,7 @@ class ShortLogTest {
   }
 
   @Test
-  void logIsShortAlsoWhereOnlyTheTermTellsIt() {
+  void rollbackIsDetectedFromTheTermAlone() {
     World world = World.with("cs1", "cs2", "cs3");
     world.server("cs2").highestTerm = 100;
     world.pass(2 * SECOND);

@@ -130,7 +130,7 @@ class LeaseTableTest {
   }
 
   @Test
-  void holderOfASealedChunksLeaseIsToldAndRenewedAllTheSame() {
+  void holderOfASealedChunksLeaseIsNotifiedAndStillRenewed() {
     table.open(S, 10 * SECOND, 0);
     table.granted(C1);
     answer(digest(C1));

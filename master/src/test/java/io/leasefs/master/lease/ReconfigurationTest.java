@@ -60,7 +60,7 @@ class ReconfigurationTest {
   private Reconfiguration change = new Reconfiguration(5, Set.of(), 0);
 
   @Test
-  void everyMemberIsToldToSealUntilItHasAnswered() {
+  void sealCommandIsRepeatedUntilEachMemberAnswers() {
     Plan plan = plan(begun(ChangeReason.PRIMARY_LOST), 0);
     assertThat(plan.commands()).containsOnlyKeys(id("p"), id("x"), id("y"));
     assertThat(plan.commands().values()).allMatch(command -> command instanceof SealCommand);
@@ -93,7 +93,7 @@ class ReconfigurationTest {
   }
 
   @Test
-  void noMoreGoOnThanTheGoalAsksForAndWhoIsBeingEmptiedGoesFirst() {
+  void surplusMembersAreDroppedStartingWithDrainingServers() {
     servers.draining.add(id("x"));
     sealed("p", 4, 12);
     sealed("x", 4, 10);
@@ -138,7 +138,7 @@ class ReconfigurationTest {
   }
 
   @Test
-  void memberWhoseDiskHadNoRoomForTheBirthIsAskedAgain() {
+  void memberThatLackedSpaceToCreateItsReplicaIsAskedAgain() {
     servers.suspects.add(id("p"));
     ChunkEntry born = bornAndBegun(ChangeReason.EARLY_SEAL);
     sealed("x", 0, 0, Certainty.UNKNOWN_CHUNK, 0);
@@ -305,10 +305,10 @@ class ReconfigurationTest {
   }
 
   @Test
-  void memberOfAChunkThatWasSealedOnceIsNotBornAgain() {
+  void memberOfAOnceSealedChunkIsNotCreatedAgain() {
     ChunkEntry chunk = bornAndBegun(ChangeReason.REOPEN);
-    assertThat(chunk.mayBeBorn(X)).isTrue();
-    assertThat(withSeal(chunk, new ChunkSeal(20, 4_000, 7)).mayBeBorn(X)).isFalse();
+    assertThat(chunk.mayBeCreated(X)).isTrue();
+    assertThat(withSeal(chunk, new ChunkSeal(20, 4_000, 7)).mayBeCreated(X)).isFalse();
   }
 
   private static ChunkEntry withSeal(ChunkEntry chunk, ChunkSeal seal) {
@@ -361,7 +361,7 @@ class ReconfigurationTest {
   }
 
   @Test
-  void seedIsToldToRecoverUntilAllHaveStarted() {
+  void recoverCommandIsRepeatedUntilAllHaveStarted() {
     ChunkEntry chunk = recovering(ChangeReason.PRIMARY_LOST, "x", "y");
     assertThat(plan(chunk, 0).commands().get(id("x"))).isInstanceOf(RecoverCommand.class);
 
@@ -502,7 +502,7 @@ class ReconfigurationTest {
   }
 
   @Test
-  void earlySealWaitsForTheGateWhereANewLeaderHasNotHeardTheSeed() {
+  void earlySealWaitsForTheOldLeaseIfANewLeaderHasNoAnswerFromTheSource() {
     // The leader before has named x, which may have an overwrite pending that never came to y.
     ChunkEntry chunk = withLease(recovering(ChangeReason.EARLY_SEAL, "x", "y"), "p", true);
     sealed("y", 4, 9);
@@ -524,7 +524,7 @@ class ReconfigurationTest {
   }
 
   @Test
-  void seedThatReachesNobodyIsPassedOverThoughItHasAcceptedMore() {
+  void isolatedRecoverySourceIsSkippedEvenIfItHasAcceptedMore() {
     change.blame(id("x")); // so p said
     ChunkEntry chunk = recovering(ChangeReason.MEMBER_FAILED, "p", "x", "y");
     started("p", 11);

@@ -68,7 +68,7 @@ class BarrierBatchTest {
   }
 
   @Test
-  void aFailureIsToldAndTheNextIsStillSent() {
+  void failureIsReportedAndTheNextIsStillSent() {
     CompletableFuture<Committed> first = barriers.barrier();
     CompletableFuture<Committed> second = barriers.barrier();
     appended.get(0).completeExceptionally(new IllegalStateException("lost"));

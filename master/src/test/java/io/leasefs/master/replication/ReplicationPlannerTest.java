@@ -64,7 +64,7 @@ class ReplicationPlannerTest {
   }
 
   @Test
-  void rottenCopyGoesOnlyWhenAWholeOneHasTakenItsPlace() {
+  void corruptReplicaIsDeletedOnlyAfterItsReplacement() {
     assertThat(plan(Health.GOOD, Health.GOOD, Health.REPAIRING)).isEmpty();
     assertThat(plan(Health.GOOD, Health.GOOD, Health.CORRUPT))
         .hasOnlyElementsOfType(AddCopy.class)
@@ -125,7 +125,7 @@ class ReplicationPlannerTest {
   }
 
   @Test
-  void oneMoreThanTheGoalIsDropped() {
+  void surplusReplicaIsDropped() {
     assertThat(plan(Health.GOOD, Health.GOOD, Health.GOOD, Health.GOOD))
         .hasOnlyElementsOfType(DropCopy.class)
         .hasSize(1);

@@ -622,7 +622,7 @@ class MetadataStateTest {
   }
 
   @Test
-  void aFileThatNobodyHasOpenIsListedUntilItsLastChunkIsSealed() {
+  void closedFileIsListedUntilItsLastChunkIsSealed() {
     Opened opened = create(FILE, A, B, C);
     ChunkHandle chunk = opened.chunk().orElseThrow();
     assertThat(state.chunksToClose()).isEmpty();
@@ -780,8 +780,8 @@ class MetadataStateTest {
     Ordered ordered = (Ordered) done(order);
     refused(ErrorCode.STALE_VERSION, order);
     assertThat(chunk(chunk).isReplaced(lost)).isTrue();
-    assertThat(chunk(chunk).mayBeBorn(lost)).isFalse();
-    assertThat(chunk(chunk).mayBeBorn(chunk(chunk).active().memberAt(C).orElseThrow())).isTrue();
+    assertThat(chunk(chunk).mayBeCreated(lost)).isFalse();
+    assertThat(chunk(chunk).mayBeCreated(chunk(chunk).active().memberAt(C).orElseThrow())).isTrue();
 
     Member copy = chunk(chunk).learnerAt(B).orElseThrow().member();
     assertThat(copy.replica()).isEqualTo(ordered.replica());
@@ -942,7 +942,7 @@ class MetadataStateTest {
     done(new Operation.Mkdir(call(WRITER), deep, true, 0755, 0));
     done(new Operation.Mkdir(call(WRITER), deep, true, 0755, 0));
     refused(ErrorCode.ALREADY_EXISTS, new Operation.Mkdir(call(WRITER), deep, false, 0755, 0));
-    assertThat(state.folderCount()).isEqualTo(3);
+    assertThat(state.directoryCount()).isEqualTo(3);
     create(FILE, A);
     refused(
         ErrorCode.NOT_A_DIRECTORY,
@@ -1060,7 +1060,7 @@ class MetadataStateTest {
   }
 
   @Test
-  void aFolderIsNotMovedIntoItself() {
+  void directoryIsNotMovedIntoItself() {
     done(new Operation.Mkdir(call(WRITER), new FilePath("/a/b"), true, 0755, 0));
     refused(
         ErrorCode.INVALID_ARGUMENT,
@@ -1103,12 +1103,12 @@ class MetadataStateTest {
   }
 
   @Test
-  void aDoomedFileIsPurgedOnceSealedAndFree() {
+  void deletedFileIsPurgedOnceSealedAndUnleased() {
     Opened opened = create(FILE, A, B, C);
     ChunkHandle chunk = opened.chunk().orElseThrow();
     done(new Operation.Delete(call(OTHER), FILE, false, true, 0));
     assertThat(state.purgeable(10)).isEmpty();
-    assertThat(state.doomedChunksInUse(10)).containsExactly(chunk);
+    assertThat(state.deletedChunksInUse(10)).containsExactly(chunk);
     refused(ErrorCode.NOT_FOUND, adding(opened.file(), 0, Optional.of(seal(5, 50))));
     begin(chunk, ChangeReason.DELETE, true);
     done(recovery(chunk, B, C));
@@ -1123,7 +1123,7 @@ class MetadataStateTest {
   }
 
   @Test
-  void aDoomedFolderGoesChildrenFirst() {
+  void deletedDirectoryIsPurgedChildrenFirst() {
     done(new Operation.Mkdir(call(WRITER), new FilePath("/a/b/c"), true, 0755, 0));
     refused(
         ErrorCode.NOT_EMPTY,
@@ -1135,7 +1135,7 @@ class MetadataStateTest {
       rounds++;
     }
     assertThat(rounds).isEqualTo(3);
-    assertThat(state.folderCount()).isZero();
+    assertThat(state.directoryCount()).isZero();
   }
 
   @Test

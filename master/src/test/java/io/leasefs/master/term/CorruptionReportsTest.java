@@ -38,7 +38,7 @@ class CorruptionReportsTest {
   }
 
   @Test
-  void aReaderThatTriesAgainTellsNothingNew() {
+  void retriedReadAddsNoNewReport() {
     assertThat(told.isNew(CHUNK, SERVER, copy(1, ReplicaState.OPEN), 3)).isTrue();
     assertThat(told.isNew(CHUNK, SERVER, copy(1, ReplicaState.OPEN), 3)).isFalse();
     assertThat(told.isNew(CHUNK, SERVER, copy(1, ReplicaState.OPEN), 4)).isTrue();

@@ -41,7 +41,7 @@ class EndedSessionsTest {
   }
 
   @Test
-  void sessionThatBeginsWhileOthersAreFoundDeadIsNotToldToBeDead() {
+  void sessionThatBeginsWhileOthersExpireIsNotReportedAsDead() {
     beginSession();
 
     ended.refresh();
@@ -70,7 +70,7 @@ class EndedSessionsTest {
 
   @Test
   void watermarkStopsAtTheFirstLiveSessionThatDoesNotFit() {
-    while (entries < EndedSessions.MAX_LIVING + 5) {
+    while (entries < EndedSessions.MAX_LIVE_SESSIONS + 5) {
       beginSession();
     }
     ended.refresh();
@@ -80,6 +80,6 @@ class EndedSessionsTest {
             .map(SessionEntry::session)
             .filter(session -> session.value() < notice.watermark())
             .toList();
-    assertThat(notice.living()).hasSize(EndedSessions.MAX_LIVING).isEqualTo(below);
+    assertThat(notice.living()).hasSize(EndedSessions.MAX_LIVE_SESSIONS).isEqualTo(below);
   }
 }

@@ -239,7 +239,7 @@ public final class CrashCheck {
           }
         };
     return ChunkStore.open(
-        new ChunkStore.Surroundings(
+        new ChunkStore.Dependencies(
             fork,
             id,
             tasks::add,

@@ -287,7 +287,7 @@ public final class ReplicaRules {
     ReplicaCore core = copy.core();
     return !(copy.stored() instanceof StoredChunk)
         && core.certainty() == Heartbeat.Certainty.DAMAGED
-        && !core.isMendable()
+        && !core.isRepairable()
         && core.snapshot().history().size() == 1;
   }
 

@@ -139,7 +139,7 @@ public final class SimulatedChunkServers {
     try {
       ChunkStore store =
           ChunkStore.open(
-              new ChunkStore.Surroundings(
+              new ChunkStore.Dependencies(
                   node.disk,
                   node.id,
                   diskPool,
@@ -191,7 +191,7 @@ public final class SimulatedChunkServers {
         ChunkServerConfig.of(node.id, "rack-" + node.id, boot, masters.addresses())
             .acceptingOldImage(node.acceptsOldImage);
     if (forgetNanos > 0) {
-      usual = usual.withForgetting(forgetNanos);
+      usual = usual.withResultRetention(forgetNanos);
     }
     return swarm.scrubs() ? usual.withScrubbing(SCRUB_BYTES_PER_SECOND, SCRUB_ROUND_NANOS) : usual;
   }

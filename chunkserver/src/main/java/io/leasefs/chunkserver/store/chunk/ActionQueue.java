@@ -43,10 +43,10 @@ public final class ActionQueue {
   private static final int MAX_BATCH = 512;
   private static final long MAX_BATCH_BYTES = 8 << 20;
 
-  /** Payload bytes above which {@link #isFull}. */
+  /** The queue is full above this many payload bytes; see {@link #isFull}. */
   static final long FULL_BYTES = 64 << 20;
 
-  /** Actions above which {@link #isFull}. */
+  /** The queue is full above this many actions; see {@link #isFull}. */
   static final int FULL_ACTIONS = 16_384;
 
   /** An action and its payload's reference counter. */
@@ -104,12 +104,18 @@ public final class ActionQueue {
     mail(() -> state.setReceiver(receiver));
   }
 
-  /** Takes actions in the order of their ids. Their payloads must never be reused. */
+  /**
+   * Queues actions, which must be in the order of their ids. Their payload buffers must never be
+   * reused.
+   */
   public void submit(List<? extends DiskAction> more) {
     submit(more, UNPOOLED);
   }
 
-  /** Takes actions in the order of their ids, and retains each payload until written or dropped. */
+  /**
+   * Queues actions, which must be in the order of their ids. Each payload buffer is retained until
+   * it is written or dropped.
+   */
   public void submit(List<? extends DiskAction> more, PayloadReferences payloads) {
     if (more.isEmpty()) {
       return;
@@ -152,11 +158,11 @@ public final class ActionQueue {
   }
 
   /** Whether the queue has stopped only for lack of space. */
-  public boolean waitsForRoom() {
+  public boolean waitsForSpace() {
     return state.isOutOfSpace();
   }
 
-  /** Notes, before the first action, that recovery ran out of space. */
+  /** Records that the replica's recovery ran out of disk space. Call it before the first action. */
   public void awaitRoom() {
     state.recoveryRanOutOfSpace();
   }
@@ -186,7 +192,10 @@ public final class ActionQueue {
     return fsyncs.dirty;
   }
 
-  /** Reports the current extent, to be passed to {@link #endFlush} after the disk is flushed. */
+  /**
+   * Passes on how far the files have been written. Give that value to {@link #endFlush} after the
+   * disk is flushed.
+   */
   public void beginFlush(Consumer<Extent> next) {
     fsyncs.dirty = false;
     mail(() -> next.accept(watermarks.extent(true)));
@@ -196,7 +205,7 @@ public final class ActionQueue {
   public void endFlush(Extent extent) {
     mail(
         () -> {
-          file.namesForced();
+          file.markDirectorySynced();
           watermarks.forced(extent);
           checkFilesExist();
         });
@@ -230,8 +239,8 @@ public final class ActionQueue {
   }
 
   /**
-   * Repairs a block between batches; see {@link ChunkContent#putBack}. A failed write does not fail
-   * the replica, whose other blocks are still useful.
+   * Rewrites a corrupt block between batches; see {@link ChunkContent#putBack}. A failed write does
+   * not fail the replica, whose other blocks are still useful.
    */
   public CompletableFuture<Boolean> putBack(int block, ByteBuffer bytes) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
@@ -254,14 +263,14 @@ public final class ActionQueue {
    * Compacts the journal, which makes everything durable, and then halts the queue. The chunk must
    * then be reopened. Reports on the queue's executor whether this succeeded.
    */
-  public void renew(Snapshot snapshot, Consumer<Boolean> told) {
+  public void renew(Snapshot snapshot, Consumer<Boolean> callback) {
     mail(
         () -> {
           boolean renewed = state.isRunning() && fsyncs.isIdle() && renewed(snapshot);
           if (renewed) {
             state.renewed();
           }
-          told.accept(renewed);
+          callback.accept(renewed);
         });
   }
 
@@ -290,7 +299,7 @@ public final class ActionQueue {
   }
 
   /** Requests a flush, because an earlier process may not have fsynced the files. */
-  public void toBeFlushed() {
+  public void markDirty() {
     fsyncs.dirty = true;
   }
 
@@ -325,11 +334,11 @@ public final class ActionQueue {
   }
 
   private void run() {
-    List<Runnable> letters;
+    List<Runnable> tasks;
     boolean waitsForDevice = false;
     List<Queued> batch = new ArrayList<>();
     synchronized (this) {
-      letters = new ArrayList<>(mail);
+      tasks = new ArrayList<>(mail);
       mail.clear();
       long bytes = 0;
       while (!actions.isEmpty() && batch.size() < MAX_BATCH && bytes < MAX_BATCH_BYTES) {
@@ -340,18 +349,19 @@ public final class ActionQueue {
         batch.add(next);
       }
     }
-    // A compaction's fsync or an uncached write would stall the event loop.
+    // Move to a thread that may block: a compaction's fsync or a direct write would stall the
+    // network event loop.
     if (waitsForDevice && !blocking.equals(executor)) {
-      blocking.execute(() -> run(letters, batch));
+      blocking.execute(() -> run(tasks, batch));
     } else {
-      run(letters, batch);
+      run(tasks, batch);
     }
   }
 
-  private void run(List<Runnable> letters, List<Queued> batch) {
+  private void run(List<Runnable> tasks, List<Queued> batch) {
     try {
-      for (Runnable letter : letters) {
-        letter.run();
+      for (Runnable queuedTask : tasks) {
+        queuedTask.run();
       }
       if (state.isRunning() && !batch.isEmpty()) {
         carryOut(batch);
@@ -415,7 +425,7 @@ public final class ActionQueue {
   /** Completes with whether everything written so far is durable. */
   private CompletableFuture<Boolean> syncNow() {
     if (state.isRunning()) {
-      state.runOrFail(file::forceNames);
+      state.runOrFail(file::syncDirectory);
     }
     return !state.isRunning()
         ? CompletableFuture.completedFuture(false)

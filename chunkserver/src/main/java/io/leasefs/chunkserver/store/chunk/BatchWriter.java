@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * task.
  */
 final class BatchWriter {
-  /** Actions that are reported together, once their fsyncs have finished. */
+  /** Actions whose completion is reported together, once their fsyncs have finished. */
   private static final class Group {
     final List<ReplicaEvent> events = new ArrayList<>(1);
     long throughId;
@@ -44,7 +44,10 @@ final class BatchWriter {
   private final boolean synced;
   private final ArrayDeque<Group> groups = new ArrayDeque<>();
 
-  /** Running fsyncs of the data file. Until they finish, its bytes do not count as durable. */
+  /**
+   * The number of running fsyncs of the data file. Until they finish, its bytes do not count as
+   * durable.
+   */
   private int dataForces;
 
   BatchWriter(
@@ -108,7 +111,7 @@ final class BatchWriter {
         case Cut cut -> {
           begin(cut.id(), false);
           flush();
-          file.forceNames();
+          file.syncDirectory();
           file.cut(cut.serial(), cut.lengthBytes());
           watermarks.cut(cut.serial());
           overwrites.expectMore(false);
@@ -135,7 +138,10 @@ final class BatchWriter {
       }
     }
 
-    /** Starts a new group, so that actions that need no fsync do not wait for a later one. */
+    /**
+     * Adds an action to the current group. One that needs an fsync starts a new group, so that
+     * earlier actions that need none do not wait for it.
+     */
     private void begin(long id, boolean force) {
       if (force && !group.forced && group.throughId > 0) {
         made.add(group);
@@ -178,7 +184,7 @@ final class BatchWriter {
   }
 
   private void force(Group group) throws IOException {
-    file.forceNames();
+    file.syncDirectory();
     boolean withData = synced && fsyncs.dataUnforced;
     Extent extent = watermarks.extent(withData || (synced && dataForces == 0));
     group.forcesLeft = withData ? 2 : 1;

@@ -40,10 +40,13 @@ import java.util.TreeSet;
  * files must not be written again.
  */
 public final class ChunkFile {
-  /** A larger journal is compacted when the chunk is idle or sealed. */
+  /** A journal larger than this is compacted when the chunk is idle or sealed. */
   static final long SMALL_JOURNAL = 64 << 10;
 
-  /** Up to this size, also writing a payload to the journal is cheaper than a second fsync. */
+  /**
+   * Up to this size, writing a payload to both files and fsyncing only the journal is cheaper than
+   * fsyncing both.
+   */
   static final int SMALL_PAYLOAD = 16 << 10;
 
   /** Payloads of at least this size come from streaming writes, and bypass the page cache. */
@@ -60,7 +63,7 @@ public final class ChunkFile {
   /** The uncommitted records, in serial order. */
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
-  /** The serial of the checkpoint. */
+  /** The serial of the journal's checkpoint, after which its records begin. */
   private long base;
 
   /** Element {@code i} is the journal position of record {@code base + 1 + i}. */
@@ -73,22 +76,31 @@ public final class ChunkFile {
   private long tailLength;
 
   /** The greatest committed length since the checkpoint. */
-  private long committedReach;
+  private long maxCommittedLength;
 
-  /** Disables in-place writes, because replaying the truncation would remove their payload. */
-  private boolean cutSinceCheckpoint;
+  /**
+   * Whether the chunk has been truncated since the checkpoint. If so, payload may not go directly
+   * into the data file, because replaying the truncation would remove it.
+   */
+  private boolean truncatedSinceCheckpoint;
 
   /** Blocks that committed overwrites have changed since the last {@link #overwritten}. */
   private final TreeSet<Integer> touched = new TreeSet<>();
 
-  /** Blocks returned by {@link #overwritten} whose {@link Applied} record is not written yet. */
-  private final TreeSet<Integer> toName = new TreeSet<>();
+  /**
+   * Overwritten blocks whose new checksums are not in the journal yet. The next {@link Applied}
+   * record lists them.
+   */
+  private final TreeSet<Integer> unjournaledBlocks = new TreeSet<>();
 
-  /** The serial of the journal's last {@link Applied} record. */
+  /**
+   * The serial of the journal's last {@link Applied} record, up to which overwrites may reach the
+   * data file.
+   */
   private long named;
 
   /** False for a new or recovered chunk until its directory has been fsynced. */
-  private boolean namesDurable = true;
+  private boolean directorySynced = true;
 
   public ChunkFile(
       Disk disk,
@@ -113,7 +125,7 @@ public final class ChunkFile {
     this.base = base.serial();
     this.lastSerial = base.serial();
     this.tailLength = base.lengthBytes();
-    this.committedReach = base.lengthBytes();
+    this.maxCommittedLength = base.lengthBytes();
   }
 
   JournalHeader header() {
@@ -160,10 +172,13 @@ public final class ChunkFile {
         && (mutation.kind() == MutationKind.APPEND || mutation.kind() == MutationKind.WRITE)
         && mutation.offset() == tailLength
         && mutation.offset() >= reach()
-        && !cutSinceCheckpoint;
+        && !truncatedSinceCheckpoint;
   }
 
-  /** A small payload that will be fsynced goes into both files, so one fsync is enough. */
+  /**
+   * Chooses where a payload is stored. A small one that will be fsynced goes into both files, so
+   * that one fsync is enough.
+   */
   private Place place(Mutation mutation, boolean inPlace, boolean syncExpected) {
     if (!inPlace) {
       return mutation.payloadBytes() > 0 ? Place.JOURNAL : Place.DATA_FILE;
@@ -174,11 +189,12 @@ public final class ChunkFile {
   }
 
   private long reach() {
-    // tailLength shrinks only through cut() or a TRUNCATE; the latter disables in-place writes.
-    return Math.max(committedReach, tailLength);
+    // tailLength shrinks only through cut(), or through a TRUNCATE, after which nothing is written
+    // directly to the data file.
+    return Math.max(maxCommittedLength, tailLength);
   }
 
-  /** Collects records and their payloads; data is written before its records. */
+  /** Batches journal records and their payloads. A payload is written before its record. */
   final class Appender {
     private final Journal.Batch batch;
     private final ByteBuffer scratch;
@@ -269,7 +285,7 @@ public final class ChunkFile {
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-  /** Tracks a new or replayed record. */
+  /** Adds a new or replayed record to the uncommitted ones in memory. */
   void track(Mutation mutation, int[] fragments, Place place, long position) {
     long payloadAt =
         place == Place.JOURNAL
@@ -280,18 +296,18 @@ public final class ChunkFile {
     lastSerial = mutation.serial();
     tailLength = mutation.chunkLength();
     if (mutation.kind() == MutationKind.TRUNCATE) {
-      cutSinceCheckpoint = true;
+      truncatedSinceCheckpoint = true;
     }
   }
 
-  /** Tracks a replayed record that the content already includes. */
+  /** Notes the position of a replayed record whose effect is already in the data file. */
   void trackApplied(Mutation mutation, long position) {
     positions.add(position);
     lastSerial = mutation.serial();
     tailLength = mutation.chunkLength();
-    committedReach = Math.max(committedReach, mutation.chunkLength());
+    maxCommittedLength = Math.max(maxCommittedLength, mutation.chunkLength());
     if (mutation.kind() == MutationKind.TRUNCATE) {
-      cutSinceCheckpoint = true;
+      truncatedSinceCheckpoint = true;
     }
   }
 
@@ -321,10 +337,10 @@ public final class ChunkFile {
    */
   boolean commit(long serial, ByteBuffer scratch) throws IOException {
     boolean overwrites = publishTo(content, serial, touched, scratch);
-    committedReach = Math.max(committedReach, content.length());
+    maxCommittedLength = Math.max(maxCommittedLength, content.length());
     while (!pending.isEmpty() && pending.peek().serial() <= serial) {
       Pending done = pending.remove();
-      committedReach = Math.max(committedReach, done.chunkLength());
+      maxCommittedLength = Math.max(maxCommittedLength, done.chunkLength());
     }
     return overwrites;
   }
@@ -344,9 +360,10 @@ public final class ChunkFile {
    */
   Applied overwritten() {
     BlockTable table = content.tableCopy();
-    toName.addAll(touched);
+    unjournaledBlocks.addAll(touched);
     touched.clear();
-    int[] blocks = toName.headSet(table.blocks()).stream().mapToInt(Integer::intValue).toArray();
+    int[] blocks =
+        unjournaledBlocks.headSet(table.blocks()).stream().mapToInt(Integer::intValue).toArray();
     int[] crcs = new int[blocks.length];
     for (int i = 0; i < blocks.length; i++) {
       crcs[i] = table.crc(blocks[i]);
@@ -359,14 +376,14 @@ public final class ChunkFile {
     if (entry.serial() > named) {
       var _ = journal.append(entry);
       named = entry.serial();
-      toName.clear();
+      unjournaledBlocks.clear();
     }
   }
 
   /** Applies all committed overwrites synchronously. */
-  void carryOutOverwrites() throws IOException {
+  void applyOverwritesNow() throws IOException {
     if (content.hasOverlays()) {
-      forceNames();
+      syncDirectory();
       data.force();
       name(overwritten());
       journal.file().force();
@@ -392,7 +409,10 @@ public final class ChunkFile {
     return overwrites;
   }
 
-  /** Returns the number of the newest committed overwrite, applied or not. */
+  /**
+   * Returns the number of the newest committed overwrite, whether or not it has reached the data
+   * file.
+   */
   long newestOverlay() {
     return content.newestOverlay();
   }
@@ -424,11 +444,12 @@ public final class ChunkFile {
     var _ = journal.append(new JournalRecord.Cut(serial, length));
     Watermark mark = journal.watermark();
     if (mark.dataSerial() > serial) {
-      // The dropped serials will be reused for payload that is not durable yet.
+      // Lower the durable watermark, because the dropped serials will be reused for payload that is
+      // not durable yet.
       journal.writeWatermark(mark.journalBytes(), serial);
     }
     journal.file().force();
-    carryOutOverwrites();
+    applyOverwritesNow();
     forget(serial, length);
     long end = expectedFileLength();
     if (data.size() > end) {
@@ -445,11 +466,14 @@ public final class ChunkFile {
     lastSerial = serial;
     tailLength = length;
     for (Pending record : pending) {
-      committedReach = Math.max(committedReach, record.chunkLength());
+      maxCommittedLength = Math.max(maxCommittedLength, record.chunkLength());
     }
   }
 
-  /** The data file's greatest valid length: committed bytes and pending in-place payload. */
+  /**
+   * The length that the data file should have at most: the committed bytes, plus uncommitted
+   * payload that was written directly to it.
+   */
   long expectedFileLength() {
     long end = content.length();
     for (Pending record : pending) {
@@ -538,7 +562,7 @@ public final class ChunkFile {
     ByteBuffer payload = ByteBuffer.allocate(mutation.payloadBytes());
     while (payload.hasRemaining()
         && data.read(payload, mutation.offset() + payload.position()) >= 0) {
-      // A read may be short.
+      // A read may return fewer bytes than requested.
     }
     return payload.flip();
   }
@@ -548,7 +572,7 @@ public final class ChunkFile {
   /**
    * Replaces the journal by one that begins with this snapshot; durable when it returns.
    *
-   * @param snapshot the state at the published serial
+   * @param snapshot the state at the last serial that readers can see
    * @return the old journal, to be closed once no fsync of it is running
    */
   DiskFile compact(Snapshot snapshot, ByteBuffer scratch) throws IOException {
@@ -562,7 +586,7 @@ public final class ChunkFile {
               + names.journal());
     }
     journal.file().force();
-    carryOutOverwrites();
+    applyOverwritesNow();
     data.force();
     String fresh = names.journal() + ChunkNames.NEW;
     disk.delete(fresh);
@@ -582,7 +606,7 @@ public final class ChunkFile {
     List<Pending> moved = new ArrayList<>();
     LongList movedTo = moveAbove(snapshot.serial(), batch, moved);
     batch.flush();
-    // The data file was just fsynced, so all pending in-place payload is durable too.
+    // The data file was just fsynced, so the uncommitted payload in it is durable too.
     next.writeWatermark(next.end(), lastSerial);
     file.force();
     disk.rename(fresh, names.journal());
@@ -595,10 +619,10 @@ public final class ChunkFile {
     pending
         .clear(); // Changed only now, because the old journal stays in use if a step above fails.
     pending.addAll(moved);
-    committedReach = snapshot.lengthBytes();
-    cutSinceCheckpoint = pending.stream().anyMatch(p -> p.kind() == MutationKind.TRUNCATE);
+    maxCommittedLength = snapshot.lengthBytes();
+    truncatedSinceCheckpoint = pending.stream().anyMatch(p -> p.kind() == MutationKind.TRUNCATE);
     touched.clear();
-    toName.clear();
+    unjournaledBlocks.clear();
     named = base;
     content.journalReplaced();
     return before.file();
@@ -631,24 +655,27 @@ public final class ChunkFile {
   }
 
   /** Notes that the files' directory entries may not be durable. */
-  public void namesNotForced() {
-    namesDurable = false;
+  public void markDirectoryUnsynced() {
+    directorySynced = false;
   }
 
   /** Notes that the whole file system has been flushed. */
-  void namesForced() {
-    namesDurable = true;
+  void markDirectorySynced() {
+    directorySynced = true;
   }
 
   /** Fsyncs the directory if necessary, so that the files' names survive a power failure. */
-  void forceNames() throws IOException {
-    if (!namesDurable) {
+  void syncDirectory() throws IOException {
+    if (!directorySynced) {
       disk.forceFolder(names.folder());
-      namesDurable = true;
+      directorySynced = true;
     }
   }
 
-  /** Fails if one of the files has been deleted, which an open descriptor does not show. */
+  /**
+   * Fails if one of the files has been deleted. Writes through an open descriptor would not notice
+   * that.
+   */
   void checkFilesExist() throws IOException {
     for (String name : List.of(names.data(), names.journal())) {
       if (!disk.exists(name)) {

@@ -25,7 +25,7 @@ final class Compactions {
   }
 
   void compact(Snapshot snapshot, ByteBuffer scratch) throws IOException {
-    file.forceNames();
+    file.syncDirectory();
     fsyncs.retire(file.compact(snapshot, scratch));
     fsyncs.dataUnforced = false;
     requestedAt = file.journal().end();

@@ -16,10 +16,15 @@ public final class Overwrites {
   /** The longest time between two applications of batched overwrites. */
   public static final long BATCH_NANOS = 1_000_000_000L;
 
-  /** A batch of this many overwrites is applied early, because every read scans it. */
+  /**
+   * Once this many overwrites are waiting, they are applied early, because every read scans them.
+   */
   public static final int BATCH_COUNT = 1024;
 
-  /** A batch of this many bytes is applied early, because applying it blocks the queue. */
+  /**
+   * Once overwrites of this many bytes are waiting, they are applied early, because applying them
+   * blocks the queue.
+   */
   public static final long BATCH_BYTES = 4 << 20;
 
   private final ChunkFile file;
@@ -31,7 +36,10 @@ public final class Overwrites {
   /** Whether overwrites were applied recently, so that new ones are batched. A timer clears it. */
   private boolean batching;
 
-  /** Whether the last record was an unsealed write, which more overwrites may follow. */
+  /**
+   * Whether the last record was a write that did not seal the chunk, so that more overwrites may
+   * follow.
+   */
   private boolean moreExpected;
 
   Overwrites(ChunkFile file, Fsyncs fsyncs, QueueState state, Scheduler timers) {
@@ -67,10 +75,13 @@ public final class Overwrites {
     state.runOrFail(this::applyIfDue);
   }
 
-  /** Starts the three steps that {@link ChunkFile#overwritten} describes. */
+  /**
+   * Starts moving committed overwrites from the journal to the data file, in the three steps that
+   * {@link ChunkFile#overwritten} describes.
+   */
   private void beginApplying() throws IOException {
     applying = true;
-    file.forceNames();
+    file.syncDirectory();
     Journal journal = file.journal();
     Applied overwritten = file.overwritten();
     long newest = file.newestOverlay();
@@ -83,7 +94,8 @@ public final class Overwrites {
   }
 
   private void name(Journal journal, Applied overwritten, long newest) throws IOException {
-    // If the journal was replaced, its compaction has already applied the overwrites.
+    // If the journal has been replaced meanwhile, that compaction has already applied the
+    // overwrites.
     if (file.journal() == journal) {
       file.name(overwritten);
     }

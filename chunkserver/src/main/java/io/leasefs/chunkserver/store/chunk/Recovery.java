@@ -43,12 +43,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Recovers one replica after a restart. Reads the journal, checks it for corruption, redoes
- * overwrites, truncates what was never acknowledged, and decides whether the replica is certain.
+ * overwrites, truncates what was never acknowledged, and decides whether acknowledged writes may be
+ * missing.
  *
  * <p>The journal ends at the first record that is invalid or whose payload is missing from the data
- * file. Below the watermark, that is corruption. Above it, a process crash can only leave a partly
- * written record at the end of the file, and anything else is corruption. After a power cut the
- * lost records may have been acknowledged, so the replica becomes uncertain.
+ * file. Below the watermark, up to which the journal is known to have been fsynced, that is
+ * corruption. Above it, a process crash can only leave a partly written record at the end of the
+ * file, and anything else is corruption. After a power cut the lost records may have been
+ * acknowledged, so the replica is marked as uncertain.
  *
  * <p>An instance is used once, and blocks on the disk.
  */
@@ -98,7 +100,10 @@ public final class Recovery {
   private boolean lostTail;
   private @Nullable String corruption;
 
-  /** Set by {@link #verifyMarked}: no payload is assumed to be intact. */
+  /**
+   * Whether every payload is verified, instead of only those that a power cut may have lost. Set by
+   * {@link #verifyMarked}.
+   */
   private boolean verifying;
 
   /**
@@ -249,7 +254,7 @@ public final class Recovery {
       case Promised promise -> promised = Math.max(promised, promise.version());
       case Cut cut -> {
         cutTo(cut.serial());
-        // The log is truncated below the commit point only after a power cut has lost committed
+        // A log is truncated below its commit point only after a power cut has lost committed
         // records.
         committed = Math.min(committed, cut.serial());
       }
@@ -366,7 +371,8 @@ public final class Recovery {
       long from = offset + at;
       at += part;
       if (from + part > truncatedAt || replaced.contains((int) (from / BlockTable.BLOCK))) {
-        continue; // verified with its block, once the overwrites have been redone
+        continue; // This part has been overwritten or truncated since. Its block is verified once
+        // the overwrites have been redone.
       }
       if (from + part > size
           || (suspect && Crc32c.of(Journal.read(data, from, part)) != fragment)) {
@@ -459,7 +465,7 @@ public final class Recovery {
     }
     try {
       if (file.commit(Math.max(committed, content.serial()))) {
-        file.carryOutOverwrites();
+        file.applyOverwritesNow();
       }
     } catch (CorruptBlockException e) {
       markCorrupt(String.valueOf(e.getMessage()));
@@ -473,12 +479,15 @@ public final class Recovery {
     if (changed || unforced) {
       data.force();
       journal.file().force();
-      file.forceNames();
+      file.syncDirectory();
     }
     return new Recovered(file, image(newStanding), false);
   }
 
-  /** Decides whether the replica is certain (protocol, section 6). */
+  /**
+   * Decides whether the replica may have lost acknowledged writes, which makes it uncertain
+   * (protocol, section 6).
+   */
   private Standing decideStanding() {
     boolean replicated = requireHeader().spec().durability() == Durability.REPLICATED;
     boolean uncertain = powerCut && (brokenTail || lostTail || (replicated && !endsSealed()));
@@ -580,7 +589,7 @@ public final class Recovery {
       ByteBuffer bytes = ByteBuffer.allocate(table.lengthOf(block));
       long start = (long) block * BlockTable.BLOCK;
       while (bytes.hasRemaining() && data.read(bytes, start + bytes.position()) >= 0) {
-        // a read may be short
+        // A read may return fewer bytes than requested.
       }
       if (bytes.hasRemaining() || Crc32c.of(bytes.flip()) != table.crc(block)) {
         markCorrupt("block " + block + " does not match its checksum");
@@ -601,7 +610,7 @@ public final class Recovery {
             newStanding,
             promised,
             snapshot);
-    file.namesNotForced();
+    file.markDirectoryUnsynced();
     return file;
   }
 

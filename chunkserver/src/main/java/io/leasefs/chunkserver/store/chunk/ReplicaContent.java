@@ -32,7 +32,7 @@ public interface ReplicaContent {
   /**
    * Whether the replica has been moved or deleted, so that a failed read does not mean corruption.
    */
-  boolean isLeft();
+  boolean isMovedOrDeleted();
 
   /**
    * Reads and verifies committed bytes; returns fewer at the end of the chunk or at the limit.

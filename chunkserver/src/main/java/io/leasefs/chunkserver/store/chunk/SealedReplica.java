@@ -36,9 +36,9 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A short-lived view of a replica in the pack store; its checksums are read when first needed. The
- * state in its pack record is a journal checkpoint record: the block checksums and the snapshot,
- * which includes the dedup table. Thread-safe.
+ * A short-lived view of a replica in the pack store; its checksums are read when first needed. Its
+ * pack record holds the same data as a journal checkpoint: the block checksums and the snapshot of
+ * the protocol state, which includes the deduplication table. Thread-safe.
  */
 public final class SealedReplica implements ReplicaContent {
   private interface PackRead<T> {
@@ -61,7 +61,7 @@ public final class SealedReplica implements ReplicaContent {
   }
 
   /**
-   * Encodes a sealed replica whose image has no tail.
+   * Encodes a sealed replica. Its image must have no records after the snapshot.
    *
    * @param content null if it stays in the chunk's data file
    */
@@ -88,7 +88,7 @@ public final class SealedReplica implements ReplicaContent {
     return summary.report(self.disk());
   }
 
-  /** Reads the state from which a core can be restored. */
+  /** Reads the persistent state from which the replica's state machine can be restored. */
   public ReplicaImage image() throws IOException {
     return image(
         summary.uncertain() ? Certainty.UNCERTAIN : Certainty.CERTAIN, checkpoint().snapshot());
@@ -125,7 +125,8 @@ public final class SealedReplica implements ReplicaContent {
     int count = (int) (Math.min(committedLength(), (long) BlockTable.blocks(end) * BLOCK) - start);
     ByteBuffer bytes = buffers.apply(count).clear().limit(count);
     try {
-      // The checksum of a single block is that of the seal, which saves a read.
+      // If the chunk has a single block, its checksum is the chunk's, so the block checksums need
+      // not be read.
       int[] crcs =
           committedLength() <= BLOCK
               ? new int[] {checksum()}
@@ -133,7 +134,7 @@ public final class SealedReplica implements ReplicaContent {
       readUnverified(bytes, start);
       return ChunkContent.verified("sealed content", crcs, bytes, offset, end);
     } catch (CorruptBlockException | EOFException e) {
-      if (isLeft()) {
+      if (isMovedOrDeleted()) {
         throw e;
       }
       throw new LeaseFsException(
@@ -144,7 +145,7 @@ public final class SealedReplica implements ReplicaContent {
     }
   }
 
-  /** Also verifies the replica's state. */
+  /** Also verifies the protocol state in the pack record. */
   @Override
   public List<Long> badBlocks(long firstBlock, long blocks) throws IOException {
     var _ = checkpoint();
@@ -186,7 +187,7 @@ public final class SealedReplica implements ReplicaContent {
     return known;
   }
 
-  /** Follows the record if compaction has moved it. */
+  /** Reads from the pack record, and retries at its new position if compaction has moved it. */
   private <T> T readPack(PackRead<T> read) throws IOException {
     while (true) {
       PackEntry tried = entry;
@@ -242,7 +243,7 @@ public final class SealedReplica implements ReplicaContent {
   }
 
   @Override
-  public boolean isLeft() {
+  public boolean isMovedOrDeleted() {
     PackEntry now = packs.find(handle());
     return now == null || !now.summary().equals(summary);
   }

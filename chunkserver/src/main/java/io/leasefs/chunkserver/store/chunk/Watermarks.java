@@ -20,7 +20,8 @@ final class Watermarks {
   private long dataForced;
 
   /**
-   * Counts journal truncations. An fsync that began before one does not cover the reused serials.
+   * Counts journal truncations. Serials are reused after one, and an fsync that began before it
+   * does not cover the new records.
    */
   private long cuts;
 

@@ -24,13 +24,13 @@ import java.util.Optional;
  */
 public record WholeChunk(
     ChunkSpec spec, ReplicaId replica, long promised, Snapshot snapshot, ByteBuffer content) {
-  /** A first replica of a chunk that was sealed by its only append. */
+  /** One of the initial replicas of a small chunk, which is written and sealed in one step. */
   public static WholeChunk created(ChunkSpec spec, ChunkSeal seal, ByteBuffer content) {
     return new WholeChunk(
         spec, new ReplicaId(spec.handle().value()), 1, snapshot(seal.serial(), 1, seal), content);
   }
 
-  /** A sealed state with a single version and an empty dedup table. */
+  /** The state of a sealed chunk that has had a single version and has nothing to deduplicate. */
   public static Snapshot snapshot(long serial, long version, ChunkSeal seal) {
     SealPoint point =
         new SealPoint(seal.serial(), seal.lengthBytes(), Optional.of(seal.checksum()));

@@ -31,22 +31,24 @@ public final class DescriptorCache {
   private final Disk disk;
   private final int limit;
 
-  /** Files with a handle, least recently used first; guarded by itself. */
+  /** The files that have a descriptor, least recently used first; guarded by itself. */
   private final Map<LazyFile, Boolean> open = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** A counter that numbers completed writes. */
+  /** Numbers the completed writes, so that a flush can record which ones it covers. */
   private final AtomicLong writes = new AtomicLong();
 
   /** Writes up to this number were made durable by {@link #forceAll}. */
   private final AtomicLong flushedThrough = new AtomicLong();
 
-  /** An fsync that failed during eviction, until {@link #forceAll} has reported it. */
+  /** The failure of an fsync during eviction, kept until {@link #forceAll} reports it. */
   private final AtomicReference<@Nullable IOException> evictionFailure = new AtomicReference<>();
 
   /** Whether {@link #forceAll} must fsync each written file to learn of errors. */
   private final boolean syncsEachFile;
 
-  /** If {@link #syncsEachFile}, the files written since the last flush; guarded by itself. */
+  /**
+   * The files written since the last flush, kept only if {@link #syncsEachFile}; guarded by itself.
+   */
   private final Set<LazyFile> written = new LinkedHashSet<>();
 
   public DescriptorCache(Disk disk, int limit) {
@@ -78,7 +80,10 @@ public final class DescriptorCache {
     return file;
   }
 
-  /** Closes a file from {@link #open} on leaving the block, unless it was {@link #renamed}. */
+  /**
+   * Returns a resource for try-with-resources that closes a file from {@link #open}, unless {@link
+   * #renamed} has been called for it.
+   */
   public Closeable closeUnlessRenamed(DiskFile file) {
     return () -> {
       if (!((LazyFile) file).renamed) {
@@ -87,7 +92,7 @@ public final class DescriptorCache {
     };
   }
 
-  /** Records that the file has its final name, so that it can be evicted and reopened. */
+  /** Records that the file now has its final name, so that it can be evicted and reopened. */
   public void renamed(DiskFile file) {
     LazyFile lazy = (LazyFile) file;
     lazy.renamed = true;
@@ -178,7 +183,10 @@ public final class DescriptorCache {
     /** Serializes fsyncs: the kernel reports an error to only one of two concurrent calls. */
     private final Object syncLock = new Object();
 
-    /** Outlives the descriptor; guarded by {@link #syncLock}. */
+    /**
+     * The first failed fsync, remembered even after the descriptor is closed; guarded by {@link
+     * #syncLock}.
+     */
     private @Nullable IOException syncFailure;
 
     LazyFile(String name) {

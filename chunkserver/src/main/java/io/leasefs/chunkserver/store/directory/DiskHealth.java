@@ -21,7 +21,10 @@ public final class DiskHealth {
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskHealth.class);
 
-  /** A failed write switches to a new pack. This many failures in a row fail the whole disk. */
+  /**
+   * After a failed write the store switches to a new pack file. This many failures in a row fail
+   * the whole disk.
+   */
   private static final int MAX_PACK_FAILURES = 16;
 
   private final Disk disk;
@@ -32,8 +35,8 @@ public final class DiskHealth {
   private volatile long totalBytes;
 
   /**
-   * The errors since the last successful write. Callers that shared a write report the same error.
-   * Guarded by this.
+   * The distinct errors since the last successful pack write. A set, because callers that shared a
+   * write report the same error. Guarded by this.
    */
   private final Set<Throwable> packErrors = new HashSet<>();
 

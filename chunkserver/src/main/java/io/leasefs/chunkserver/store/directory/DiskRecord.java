@@ -34,11 +34,15 @@ public final class DiskRecord {
   private final Set<ChunkHandle> unmarked = new TreeSet<>();
 
   /**
-   * Replicas not yet recovered from the power cut. While there are any, the old boot id is kept.
+   * Replicas whose recovery from a power cut has been postponed. While there are any, the old boot
+   * id is kept, so that the next start also treats it as a power cut.
    */
   private final Set<ChunkHandle> unsettled = new TreeSet<>();
 
-  /** True if a transient error postponed the check of a {@link DiskState#legacyMarks} replica. */
+  /**
+   * Whether a transient error postponed the check of a replica that an older release marked as
+   * failed; see {@link DiskState#legacyMarks}.
+   */
   private boolean legacyMarksLeft;
 
   private boolean outdated;
@@ -110,7 +114,10 @@ public final class DiskRecord {
     write(incarnation(), clean);
   }
 
-  /** Stores changed marks; a failure is retried by the next call. */
+  /**
+   * Writes the state file if its list of failed replicas has changed. A failure is retried by the
+   * next call.
+   */
   public synchronized void writeIfOutdated() {
     try {
       if (outdated) {
@@ -124,7 +131,10 @@ public final class DiskRecord {
     }
   }
 
-  /** Marks a replica as failed with a marker file or, failing that, with the next write. */
+  /**
+   * Marks a replica as failed with a marker file. If that cannot be created, the next write of the
+   * state file lists the replica.
+   */
   public void distrust(ChunkHandle handle) {
     try {
       new ChunkNames(handle).markFailed(disk);
@@ -137,7 +147,7 @@ public final class DiskRecord {
     }
   }
 
-  public void distrustNow(ChunkHandle handle) {
+  public void markFailedNow(ChunkHandle handle) {
     distrust(handle);
     writeIfOutdated();
   }
@@ -146,7 +156,9 @@ public final class DiskRecord {
     return unmarked.contains(handle);
   }
 
-  /** Drops marks of deleted or readmitted replicas with the next write. */
+  /**
+   * Removes deleted or verified replicas from the list of failed ones. The next write stores that.
+   */
   public synchronized void dropMarks(Predicate<ChunkHandle> which) {
     outdated |= unmarked.removeIf(which);
   }
@@ -155,7 +167,10 @@ public final class DiskRecord {
     legacyMarksLeft = state.legacyMarks();
   }
 
-  /** Ends the readmission of open replicas that an older release marked as failed. */
+  /**
+   * From now on, open replicas that an older release marked as failed are no longer verified and
+   * returned to service.
+   */
   public synchronized void endLegacyMarks() throws IOException {
     if (state.legacyMarks()) {
       legacyMarksLeft = false;

@@ -3,11 +3,14 @@ package io.leasefs.chunkserver.store.directory;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.model.Lineage;
 
-/** A server's incarnation number and its lineage, as every data directory stores them. */
+/**
+ * A server's incarnation number, which rises with each registration, and the record of past
+ * registrations (its lineage). Every data directory stores them.
+ */
 public record Incarnation(long number, Lineage lineage) {
   /**
-   * Returns a later incarnation. The first one after a confirmed incarnation gets a new random
-   * mark.
+   * Returns a higher incarnation. The first one after a successful registration gets a new random
+   * mark, by which the master tells diverged copies of a disk apart.
    */
   public Incarnation raised(long by, RandomSource random) {
     if (by < 1) {

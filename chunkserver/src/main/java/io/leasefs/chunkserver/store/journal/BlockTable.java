@@ -55,7 +55,7 @@ public final class BlockTable {
     return crcs[block];
   }
 
-  /** Extends the table by an appended payload, given the checksum of its part in each block. */
+  /** Extends the table by an appended payload, given the checksums of its {@link Fragments}. */
   public void append(int payloadLength, int[] fragments) {
     long start = length;
     int at = 0;

@@ -48,14 +48,21 @@ public final class ChunkContent {
 
   private final DiskFile data;
 
-  // Changed under the lock; the writer reads them without it.
+  // Changed under this object's lock. Only the writing thread changes them, so it reads them
+  // without the lock.
   private final BlockTable table;
   private final List<Overlay> overlays = new ArrayList<>();
 
-  /** The number of overlays applied so far. Writer only. */
+  /**
+   * The number of overlays that have been written to the data file. Used only by the writing
+   * thread.
+   */
   private long overlaysApplied;
 
-  /** The payload bytes of all overlays. Writer only. */
+  /**
+   * The payload bytes of the overlays that are still only in the journal. Used only by the writing
+   * thread.
+   */
   private long overlayBytes;
 
   private long epoch;
@@ -67,7 +74,7 @@ public final class ChunkContent {
     this.serial = serial;
   }
 
-  /** Returns an independent copy of this state. Writer only. */
+  /** Returns an independent copy of this state. Only the writing thread may call it. */
   public ChunkContent fork() {
     ChunkContent fork = new ChunkContent(data, table.copy(), serial);
     fork.overlays.addAll(overlays);
@@ -212,7 +219,10 @@ public final class ChunkContent {
     return Crc32c.of(bytes.slice(0, newBytes));
   }
 
-  /** Returns the number of the newest overlay, for {@link #applyOverlays}. Writer only. */
+  /**
+   * Returns the number of the newest overlay, for {@link #applyOverlays}. Only the writing thread
+   * may call it.
+   */
   public long newestOverlay() {
     return overlaysApplied + overlays.size();
   }
@@ -263,7 +273,10 @@ public final class ChunkContent {
     return true;
   }
 
-  /** Called before the journal that old overlays refer to is closed. */
+  /**
+   * Makes reads in progress retry. Called before a compaction closes the journal that their
+   * overlays refer to.
+   */
   public synchronized void journalReplaced() {
     epoch++;
   }
@@ -318,7 +331,8 @@ public final class ChunkContent {
   }
 
   /**
-   * Verifies the whole blocks around a range and checksums the range for sending, in one pass.
+   * Verifies the whole blocks that contain a range and, in the same pass, computes the checksums
+   * with which the range is sent.
    *
    * @param data names the source in errors
    */
@@ -364,7 +378,7 @@ public final class ChunkContent {
     int count = into.remaining();
     ByteBuffer file = into.slice();
     while (file.hasRemaining() && data.read(file, start + file.position()) >= 0) {
-      // A read may be short.
+      // A read may return fewer bytes than requested.
     }
     zero(into, base + file.position(), base + count);
     for (Overlay overlay : over) {

@@ -35,7 +35,10 @@ public final class Fragments {
     return Math.min(length - at, Math.min(toPiece, toBlock));
   }
 
-  /** Returns the fragment checksums of a payload whose piece checksums have been verified. */
+  /**
+   * Returns a payload's fragment checksums. It reuses the client's checksums, which must have been
+   * verified, where the boundaries coincide.
+   */
   public static int[] of(long offset, ByteBuffer payload, Checksums checksums) {
     int length = payload.remaining();
     int count = count(offset, length);
@@ -70,7 +73,10 @@ public final class Fragments {
     }
   }
 
-  /** Combines fragment checksums into the checksums of the payload's pieces. */
+  /**
+   * Combines fragment checksums into the checksums that the client computed, one per 64 KiB of
+   * payload.
+   */
   static Checksums pieces(long offset, int length, int[] crcs) {
     int[] pieces = new int[(length + BLOCK - 1) / BLOCK];
     int at = 0;

@@ -46,7 +46,8 @@ public final class Journal {
   }
 
   /**
-   * Writes the watermark to the two sectors alternately, so that a torn write leaves one intact.
+   * Records how much of the journal and the data file is durable. Two sectors are written
+   * alternately, so that a torn write leaves one intact.
    */
   public void writeWatermark(long journalBytes, long dataSerial) throws IOException {
     Watermark mark = new Watermark(written.sequence() + 1, journalBytes, dataSerial);

@@ -168,7 +168,7 @@ public final class JournalCodec {
       }
     }
     if (newest == null && isZero(sectors)) {
-      return Watermark.NONE; // lost in a power cut before the first fsync
+      return Watermark.NONE; // A power cut before the first fsync leaves both sectors empty.
     }
     if (newest == null) {
       throw new IOException("both watermarks are corrupt");
@@ -290,8 +290,8 @@ public final class JournalCodec {
   }
 
   /**
-   * Decodes one complete record. If the payload is inline and wanted, the mutation gets a view of
-   * it.
+   * Decodes one complete record. If the payload is in the journal and {@code payloadWanted} is set,
+   * the mutation gets a view of it.
    *
    * @param bytes starts at the record's length field
    * @throws IOException if the record is invalid

@@ -48,7 +48,7 @@ public final class JournalReader {
   }
 
   /**
-   * Reads a record. Its payload is omitted if it is chunk content.
+   * Reads a record. The payload of a write is left out; that of other mutations is kept.
    *
    * @throws CorruptBlockException if the record is invalid
    */

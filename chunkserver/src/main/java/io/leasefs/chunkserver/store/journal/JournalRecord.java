@@ -34,7 +34,7 @@ public sealed interface JournalRecord {
     BOTH
   }
 
-  /** The replica has promised this version. */
+  /** The replica has promised to reject all versions below this one. */
   record Promised(long version) implements JournalRecord {}
 
   /** A truncation of the log: all mutations above the serial are discarded. */
@@ -48,7 +48,7 @@ public sealed interface JournalRecord {
   record Applied(long serial, long lengthBytes, int[] blocks, int[] crcs)
       implements JournalRecord {}
 
-  /** The replica's certainty, and whether it is a learner. */
+  /** Whether the replica may be missing acknowledged writes, and whether it is a learner. */
   record Standing(Certainty certainty, boolean learner) implements JournalRecord {}
 
   /**
@@ -58,7 +58,10 @@ public sealed interface JournalRecord {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Checkpoint(ReplicaImage.Snapshot snapshot, int[] blockCrcs) implements JournalRecord {}
 
-  /** Whether the lengths and offsets from which recovery sizes its tables fit in a chunk. */
+  /**
+   * Whether the record's lengths and offsets fit in a chunk. Recovery checks this before it sizes
+   * its tables by them.
+   */
   default boolean isWithinLimits() {
     return switch (this) {
       case Mutated mutated ->

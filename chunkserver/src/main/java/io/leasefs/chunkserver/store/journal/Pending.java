@@ -34,7 +34,7 @@ public record Pending(
         payloadAt);
   }
 
-  /** Whether the mutation writes bytes that are already in the data file. */
+  /** Whether the mutation's payload was written directly to the data file. */
   public boolean isInPlace() {
     return writes() && payloadAt == IN_PLACE;
   }

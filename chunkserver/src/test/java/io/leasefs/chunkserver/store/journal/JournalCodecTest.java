@@ -195,7 +195,7 @@ class JournalCodecTest {
   }
 
   @Test
-  void aFormatThatRottedIsDamageAndNoNewerFormat() {
+  void corruptFormatNumberIsNotMistakenForANewerFormat() {
     for (int bit = 0; bit < 16; bit++) {
       ByteBuffer sector = JournalCodec.header(HEADER);
       sector.put(8 + bit / 8, (byte) (sector.get(8 + bit / 8) ^ 1 << (bit % 8)));

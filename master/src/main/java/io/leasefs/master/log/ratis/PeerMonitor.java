@@ -34,7 +34,7 @@ final class PeerMonitor implements AutoCloseable {
   private static final class Peer {
     final PeerLink link;
     volatile PeerStatus status;
-    volatile long heardNanos = System.nanoTime();
+    volatile long lastContactNanos = System.nanoTime();
     volatile boolean reachable;
     volatile boolean failed;
 
@@ -103,7 +103,7 @@ final class PeerMonitor implements AutoCloseable {
 
   private void heard(Peer peer, PeerStatus status) {
     peer.status = status;
-    peer.heardNanos = System.nanoTime();
+    peer.lastContactNanos = System.nanoTime();
     peer.reachable = true;
     if (peer.failed) {
       peer.failed = false;
@@ -151,7 +151,7 @@ final class PeerMonitor implements AutoCloseable {
                 status.term(),
                 status.appliedIndex(),
                 Math.max(0, newest - status.appliedIndex()),
-                peer == null ? 0 : System.nanoTime() - peer.heardNanos));
+                peer == null ? 0 : System.nanoTime() - peer.lastContactNanos));
       }
     }
     return masters;

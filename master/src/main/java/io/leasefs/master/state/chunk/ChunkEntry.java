@@ -192,19 +192,19 @@ public record ChunkEntry(
    * Whether the member may create an empty replica when it is asked to promise. That is never so
    * once the chunk has been sealed, because every member had a replica then.
    */
-  public boolean mayBeBorn(Member member) {
+  public boolean mayBeCreated(Member member) {
     return active.version() == 1
         && seal.isEmpty()
         && birth.stream().anyMatch(one -> one.member().equals(member));
   }
 
-  public ChunkEntry withActive(Configuration configuration, List<Participant> newBirth) {
+  public ChunkEntry withActive(Configuration configuration, List<Participant> newInitialMembers) {
     return new ChunkEntry(
         spec,
         index,
         lastVersion,
         configuration,
-        newBirth,
+        newInitialMembers,
         pending,
         lease,
         seal,

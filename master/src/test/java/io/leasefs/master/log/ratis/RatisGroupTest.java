@@ -106,7 +106,7 @@ class RatisGroupTest {
             log ->
                 log.division().getId().toString().equals("c")
                     && log.division().getRaftLog().getSnapshotIndex() > 0);
-    assertThat(late.<Long>read(StateView::folderCount)).isEqualTo(made);
+    assertThat(late.<Long>read(StateView::directoryCount)).isEqualTo(made);
     assertThat(late.<Object>read(StateView::sessions)).isEqualTo(first.read(StateView::sessions));
     late.invariant();
     assertThat(fatal).isEmpty();
@@ -194,7 +194,7 @@ class RatisGroupTest {
       Thread.sleep(20);
     }
     assertThat(fatal).isEmpty();
-    assertThat(late.<Long>read(StateView::folderCount)).isEqualTo(4);
+    assertThat(late.<Long>read(StateView::directoryCount)).isEqualTo(4);
   }
 
   private RatisOperationLog lead(String name) throws InterruptedException {

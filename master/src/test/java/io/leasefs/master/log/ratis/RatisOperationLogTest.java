@@ -103,7 +103,7 @@ class RatisOperationLogTest {
 
   /** As Ratis tells it: whoever believed that the log is damaged would put an older one back. */
   @Test
-  void fullDiskIsToldAsSuchAndNotAsDamage() {
+  void fullDiskIsNotReportedAsCorruption() {
     LeaseFsException refusal =
         StartupChecks.refusal(
             RatisSettings.alone(SELF, folder),
@@ -169,7 +169,7 @@ class RatisOperationLogTest {
 
     RatisOperationLog again = open(1_000_000);
     assertThat(again.role().term()).isGreaterThan(term);
-    assertThat(state.<Long>read(view -> view.folderCount())).isEqualTo(200);
+    assertThat(state.<Long>read(view -> view.directoryCount())).isEqualTo(200);
     assertThat(get(again.append(mkdir("/after"))).ordinal()).isGreaterThan(last);
     state.invariant();
   }
@@ -186,7 +186,7 @@ class RatisOperationLogTest {
     log.close();
     folder = copy;
     open(1_000_000);
-    assertThat(state.<Long>read(view -> view.folderCount())).isEqualTo(50);
+    assertThat(state.<Long>read(view -> view.directoryCount())).isEqualTo(50);
     byte[] after = checkpoint();
     assertThat(after).hasSameSizeAs(before);
     deleteFolder(copy);
@@ -222,7 +222,7 @@ class RatisOperationLogTest {
           .hasSize(2);
     }
     open(100);
-    assertThat(state.<Long>read(view -> view.folderCount())).isEqualTo(1000);
+    assertThat(state.<Long>read(view -> view.directoryCount())).isEqualTo(1000);
     state.invariant();
   }
 
@@ -325,11 +325,11 @@ class RatisOperationLogTest {
     TornTail.cut(folder);
     assertThat(Files.size(segment)).isLessThan(sector);
     RatisOperationLog again = open(1_000_000);
-    assertThat(state.<Long>read(view -> view.folderCount())).isEqualTo(20);
+    assertThat(state.<Long>read(view -> view.directoryCount())).isEqualTo(20);
     assertThat(get(again.append(mkdir("/after"))).result().isApplied()).isTrue();
     again.close();
     open(1_000_000);
-    assertThat(state.<Long>read(view -> view.folderCount())).isEqualTo(21);
+    assertThat(state.<Long>read(view -> view.directoryCount())).isEqualTo(21);
     deleteFolder(copy);
   }
 
@@ -388,7 +388,7 @@ class RatisOperationLogTest {
   }
 
   @Test
-  void aFolderInUseIsRefused() throws Exception {
+  void directoryInUseIsRefused() throws Exception {
     open(1_000_000);
     assertThatThrownBy(() -> openUnready(1_000_000))
         .isInstanceOfSatisfying(
@@ -461,7 +461,7 @@ class RatisOperationLogTest {
     Path partial = Files.writeString(file.resolveSibling("snapshot.1_999.tmp"), "LEASE");
     open(1_000_000).close();
     open(1_000_000).close();
-    assertThat(state.<Long>read(StateView::folderCount)).isEqualTo(1);
+    assertThat(state.<Long>read(StateView::directoryCount)).isEqualTo(1);
     assertThat(digest).doesNotExist();
     assertThat(partial).doesNotExist();
   }
@@ -479,7 +479,7 @@ class RatisOperationLogTest {
     assertThat(fatal).isEmpty();
     Files.delete(checkpoints);
     open(10);
-    assertThat(state.<Long>read(StateView::folderCount)).isEqualTo(25);
+    assertThat(state.<Long>read(StateView::directoryCount)).isEqualTo(25);
   }
 
   @Test
