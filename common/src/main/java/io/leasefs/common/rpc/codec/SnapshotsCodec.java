@@ -16,7 +16,7 @@ import io.leasefs.proto.v1.SnapshotStatusProto;
 import java.util.List;
 import java.util.Optional;
 
-/** Converts the values of {@link SnapshotApi} to and from their messages. */
+/** Converts the values of {@code SnapshotApi} to and from their messages. */
 public final class SnapshotsCodec {
   private static final EnumTable<CloneMode, CloneModeProto> CLONE_MODE =
       new EnumTable<>(CloneMode.class, CloneModeProto.class, "CLONE_MODE_");
