@@ -169,7 +169,7 @@ class BadInputTest {
     mustBeTold(shell.run("-o", "zip", "ls"), "--output: 'zip' is none of: table, wide, json");
     mustBeTold(shell.run("ls", "--timeout"), "--timeout: its DURATION is missing");
     mustBeTold(shell.run("wait"), "--for WHAT is required");
-    mustBeTold(shell.run("test", "/file"), "one of these is required: -e, -f, -d, -s, -z");
+    mustBeTold(shell.run("test", "/file"), "one of these is required: -e, -f, -d, -L, -s, -z");
     mustBeTold(shell.run("test", "-e", "-d", "/file"), "only one of these can be given");
     mustBeTold(shell.run("test", "-e", "/file", "/more"), "'/more' is an unexpected argument");
     mustBeTold(shell.run("help", "nosuch"), "unknown command: nosuch", "hint: see 'leasefs help'");

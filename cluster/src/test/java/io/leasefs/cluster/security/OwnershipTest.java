@@ -28,6 +28,7 @@ import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.checksum.Checksums;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -74,7 +75,8 @@ class OwnershipTest {
   private static final String NAME_NO_OWNED_OBJECT =
       """
       Greet Stat List Usage Trash ListTrash IsFileClosed CheckAccess GetQuota OpenLockSession
-      GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Calls
+      GetLock ListLocks Status Nodes ListMasters WhoAmI Offer OfferData Calls ListSnapshots
+      DiffSnapshots
       """;
 
   /** {@link RpcAccessTest} refuses these to users, and to servers that give another's name. */
@@ -83,6 +85,7 @@ class OwnershipTest {
       SetQuota Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
       DeleteQuarantined CacheHolders Rebalance MoveLease AddMaster RemoveMaster TransferLeader
       CreateBackup ReadBackup ListRevoked SetRevoked Register Heartbeat Peer Copy ServerEvents Fault
+      GetStatistics
       """;
 
   private static final FilePath PATH = new FilePath("/shared/new");
@@ -142,6 +145,11 @@ class OwnershipTest {
     withRequestId("SetOwner", id -> master.setOwner(id, PATH, Optional.empty(), Optional.empty()));
     withRequestId(
         "ChangePath", id -> master.changePath(id, PATH, new PathChange.CreateSymlink("x")));
+    withRequestId("CreateSnapshot", id -> master.createSnapshot(id, PATH, "a"));
+    withRequestId("DeleteSnapshot", id -> master.deleteSnapshot(id, PATH, "a"));
+    withRequestId("RenameSnapshot", id -> master.renameSnapshot(id, PATH, "a", "b"));
+    withRequestId("RestoreSnapshot", id -> master.restoreSnapshot(id, PATH, "a"));
+    withRequestId("Clone", id -> master.cloneTree(id, path(writable), PATH, CloneMode.CREATE));
     withRequestId("ReserveChunks", id -> master.reserveChunks(id, 1, 1, List.of()));
     withRequestId(
         "WriteFiles",
@@ -201,6 +209,11 @@ class OwnershipTest {
         () ->
             master.changePath(
                 next(OTHER_ID), FilePath.ofId(file(secret)), new PathChange.Hold(true)));
+    add(
+        "Clone",
+        "file id",
+        () ->
+            master.cloneTree(next(OTHER_ID), FilePath.ofId(file(secret)), PATH, CloneMode.CREATE));
     add("Layout", "file id", () -> master.layout(file(secret), 0, 1));
     add("ChunkLayout", "handle", () -> master.chunkLayout(handle(secret), 0, 0));
     add("ChunkLayout", "handle, waiting", () -> master.chunkLayout(handle(secret), 0, 1));

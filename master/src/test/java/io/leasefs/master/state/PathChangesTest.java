@@ -164,6 +164,17 @@ class PathChangesTest {
     assertThat(OperationCodec.decode(logged)).isEqualTo(delete);
   }
 
+  @Test
+  void removingAnUnfinishedPutKeepsTheTimesOfItsDirectory() {
+    ok(
+        etl.create("/open/" + FilePath.HIDDEN_PREFIX + "1", 0644, false),
+        admin.run(call -> new Operation.ChangePath(call, path("/open"), SET_TAG, 5_000)));
+    FileStatus before = admin.stat("/open");
+    endSessions();
+    assertThat(state.purgeable(9)).hasSize(1);
+    assertThat(admin.stat("/open")).isEqualTo(before);
+  }
+
   private void endSessions() {
     List<SessionId> clients =
         state.sessions().stream()

@@ -107,8 +107,7 @@ final class ServedRead<Q, P, E, H extends MessageLite> extends ServerCall.Listen
       fail(new LeaseFsException(ErrorCode.INVALID_ARGUMENT, kind.name() + " without a request"));
       return;
     }
-    var unused =
-        UnaryReply.start(() -> kind.method().apply(asked, this)).whenComplete(this::finish);
+    var _ = UnaryReply.start(() -> kind.method().apply(asked, this)).whenComplete(this::finish);
   }
 
   private void finish(@Nullable E end, @Nullable Throwable failure) {
