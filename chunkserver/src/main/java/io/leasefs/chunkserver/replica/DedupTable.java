@@ -254,7 +254,10 @@ final class DedupTable {
     return forgottenExceptions.stream().map(SessionId::new).toList();
   }
 
-  /** Encodes the payload of a FORGET: the sessions that are still live, as big-endian longs. */
+  /**
+   * Encodes the live client sessions, as big-endian longs, for the mutation that discards the
+   * stored results of all others.
+   */
   static ByteBuffer encodeSessions(List<SessionId> sessions) {
     ByteBuffer bytes = ByteBuffer.allocate(sessions.size() * Long.BYTES);
     sessions.forEach(s -> bytes.putLong(s.value()));

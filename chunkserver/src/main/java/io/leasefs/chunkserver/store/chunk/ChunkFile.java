@@ -84,7 +84,7 @@ public final class ChunkFile {
    */
   private boolean truncatedSinceCheckpoint;
 
-  /** Blocks that committed overwrites have changed since the last {@link #overwritten}. */
+  /** Blocks that committed overwrites have changed since the last call of {@link #overwritten}. */
   private final TreeSet<Integer> touched = new TreeSet<>();
 
   /**
