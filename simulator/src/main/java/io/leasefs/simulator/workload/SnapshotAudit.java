@@ -1,5 +1,6 @@
 package io.leasefs.simulator.workload;
 
+import java.util.ArrayList;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileStatus;
@@ -30,14 +31,15 @@ public final class SnapshotAudit {
 
   /** Reads every file of every copy and of the {@link CloneWorkload}s, until that succeeds. */
   public void read(Runnable done) {
-    CompletableFuture<?> reads =
-        copies.read(rules.kept().stream().flatMap(copy -> copy.files().stream()).toList());
+    List<CompletableFuture<?>> reads = new ArrayList<>();
+    // Concurrently, because there may be hundreds of files and a round trip may take 0.1 s.
+    rules.kept().forEach(copy -> copy.files().forEach(file -> reads.add(copies.read(List.of(file)))));
     for (FileStatus file : world.state().read(view -> Trees.below(view, CloneWorkload.ROOT))) {
       if (!file.isDirectory()) {
-        reads = reads.thenCompose(_ -> copies.readWritable(file));
+        reads.add(copies.readWritable(file));
       }
     }
-    Futures.onDone(reads, _ -> done.run(), _ -> retry(() -> read(done)));
+    Futures.onDone(CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new)), _ -> done.run(), _ -> retry(() -> read(done)));
   }
 
   /** Deletes all copies that must still exist, so that their chunks have to be freed. */
