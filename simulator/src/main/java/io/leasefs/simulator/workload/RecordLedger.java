@@ -389,16 +389,30 @@ public final class RecordLedger {
     return held;
   }
 
-  /** A restored file holds only its own records, each where it was acknowledged or read. */
-  void checkRestored(FilePath file, ByteBuffer content) {
+  /**
+   * A restored file holds only its own records, each where it was acknowledged or read.
+   *
+   * @param complete false if the read failed, in which case it may have stopped inside a record
+   */
+  void checkRestored(FilePath file, ByteBuffer content, boolean complete) {
     for (int at = 0; records.containsKey(file) && at < content.limit(); ) {
       Entry record = recordAt(file, content, at);
+      if (record == null && !complete && endsInsideRecord(file, content, at)) {
+        return;
+      }
       if (record == null || !record.mayBeAt(at)) {
         loop.violated(RestoreRules.NAME, file + " has at " + at + " a wrong record: " + record);
         return;
       }
       at += record.length();
     }
+  }
+
+  /** Whether the rest of the content is the beginning of a record that may be at this offset. */
+  private boolean endsInsideRecord(FilePath file, ByteBuffer content, int at) {
+    ByteBuffer rest = content.slice(at, content.limit() - at);
+    return records.getOrDefault(file, List.of()).stream()
+        .anyMatch(record -> record.mayBeAt(at) && record.bytes().mismatch(rest) == rest.limit());
   }
 
   private static long name(int writer, int number) {

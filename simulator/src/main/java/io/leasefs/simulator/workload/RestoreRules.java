@@ -126,7 +126,7 @@ final class RestoreRules implements Checks.LogObserver {
         ledger.checkRestored(file, content, backupStep);
       }
     }
-    records.checkRestored(file.path(), content);
+    records.checkRestored(file.path(), content, complete);
     if (snapshots != null) {
       snapshots.readRestored(file, content, complete);
     }
