@@ -11,6 +11,7 @@ import io.leasefs.chunkserver.replica.ReplicaAction.StorePromise;
 import io.leasefs.chunkserver.replica.ReplicaAction.StoreStanding;
 import io.leasefs.chunkserver.replica.ReplicaEvent;
 import io.leasefs.chunkserver.store.chunk.ActionQueue.Extent;
+import io.leasefs.common.api.MutationKind;
 import io.leasefs.common.model.Durability;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -91,12 +92,16 @@ final class BatchWriter {
         case Append append -> {
           begin(append.id(), append.force());
           overwrites.expectMore(append.mutation().payloadBytes() > 0 && !append.mutation().seals());
+          if (append.mutation().kind() == MutationKind.VERSION_START) {
+            watermarks.promise(append.mutation().version());
+          }
           appender()
               .add(append.mutation(), fsyncs.explicit.expectedAfter(append.mutation().serial()));
         }
         case StorePromise promise -> {
           begin(promise.id(), true);
           overwrites.expectMore(false);
+          watermarks.promise(promise.version());
           file.promise(promise.version(), appender());
         }
         case StoreStanding standing -> {

@@ -50,7 +50,8 @@ import org.slf4j.LoggerFactory;
  * file. Below the watermark, up to which the journal is known to have been fsynced, that is
  * corruption. Above it, a process crash can only leave a partly written record at the end of the
  * file, and anything else is corruption. After a power cut the lost records may have been
- * acknowledged, so the replica is marked as uncertain.
+ * acknowledged, so the replica is marked as uncertain. A promise among them is restored from the
+ * watermark.
  *
  * <p>An instance is used once, and blocks on the disk.
  */
@@ -440,6 +441,11 @@ public final class Recovery {
     }
     if (lostTail) {
       var _ = journal.append(new Cut(lastSerial(), tailLength()));
+      changed = true;
+    }
+    if (watermark.promised() > promised) {
+      promised = watermark.promised();
+      var _ = journal.append(new Promised(promised));
       changed = true;
     }
     boolean dataFileShort = isDataFileShort(data);

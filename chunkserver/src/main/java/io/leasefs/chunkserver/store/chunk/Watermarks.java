@@ -16,7 +16,6 @@ final class Watermarks {
   private final Fsyncs fsyncs;
   private final QueueState state;
   private final Scheduler timers;
-  private long journalForced;
   private long dataForced;
 
   /**
@@ -52,12 +51,12 @@ final class Watermarks {
     if (extent.journal() != journal || !state.isRunning()) {
       return; // A journal that was compacted meanwhile has its own watermark.
     }
-    journalForced = Math.max(journalForced, extent.journalBytes());
+    journal.forced(extent.journalBytes());
     if (extent.cuts() == cuts) {
       dataForced = Math.max(dataForced, extent.dataSerial());
     }
     due =
-        journalForced > journal.watermark().journalBytes()
+        journal.forcedBytes() > journal.watermark().journalBytes()
             || dataForced > journal.watermark().dataSerial();
   }
 
@@ -79,10 +78,23 @@ final class Watermarks {
 
   void writeIfDue() throws IOException {
     if (due) {
-      due = false;
-      Journal journal = file.journal();
-      long bytes = Math.max(journalForced, journal.watermark().journalBytes());
-      journal.writeWatermark(Math.min(bytes, journal.end()), dataForced);
+      write(file.journal().watermark().promised());
     }
+  }
+
+  /**
+   * Copies a promise into the watermark, to be fsynced with its record. That record is above the
+   * watermark at first, where recovery discards it if it or an earlier record is corrupt.
+   */
+  void promise(long version) throws IOException {
+    if (version > Math.max(1, file.journal().watermark().promised())) {
+      write(version);
+    }
+  }
+
+  private void write(long promised) throws IOException {
+    due = false;
+    Journal journal = file.journal();
+    journal.writeWatermark(journal.forcedBytes(), dataForced, promised);
   }
 }

@@ -16,6 +16,7 @@ public final class Journal {
   private final DiskFile file;
   private long end;
   private Watermark written;
+  private long forcedBytes;
 
   /** Wraps an existing journal, to be appended to at {@code end}. */
   public Journal(DiskFile file, long end, Watermark written) {
@@ -45,12 +46,27 @@ public final class Journal {
     return written;
   }
 
+  /** The length that is known to be durable. The watermark may not say so yet. */
+  public long forcedBytes() {
+    return Math.max(forcedBytes, written.journalBytes());
+  }
+
+  /** Notes that an fsync has covered this length. */
+  public void forced(long bytes) {
+    forcedBytes = Math.max(forcedBytes, bytes);
+  }
+
   /**
    * Records how much of the journal and the data file is durable. Two sectors are written
    * alternately, so that a torn write leaves one intact.
    */
   public void writeWatermark(long journalBytes, long dataSerial) throws IOException {
-    Watermark mark = new Watermark(written.sequence() + 1, journalBytes, dataSerial);
+    writeWatermark(journalBytes, dataSerial, written.promised());
+  }
+
+  /** Like {@link #writeWatermark(long, long)}, and also records a promise. */
+  public void writeWatermark(long journalBytes, long dataSerial, long promised) throws IOException {
+    Watermark mark = new Watermark(written.sequence() + 1, journalBytes, dataSerial, promised);
     long at = JournalCodec.SECTOR * (1 + mark.sequence() % 2);
     file.write(JournalCodec.watermark(mark), at);
     written = mark;

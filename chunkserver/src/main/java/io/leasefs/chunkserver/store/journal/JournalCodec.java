@@ -35,7 +35,8 @@ import java.nio.charset.StandardCharsets;
  * header    = "LFSJRNL" 0x0a  format:u16  handle:i64 file:i64 capacity:i64 durability:u8
  *             replica:i64 text(server) text(disk)  zeros  crc:u32      512 bytes
  * text      = length:u8 utf8
- * watermark = sequence:i64 journalBytes:i64 dataSerial:i64  zeros  crc:u32   512 bytes each
+ * watermark = sequence:i64 journalBytes:i64 dataSerial:i64 promised:i64
+ *             zeros  crc:u32                                           512 bytes each
  * record    = length:u32 crc:u32 fields payload?
  *             length counts fields and payload; crc covers length and fields
  *             (the payload is covered by its fragments' checksums, which are fields)
@@ -83,9 +84,13 @@ public final class JournalCodec {
 
   private JournalCodec() {}
 
-  /** How much of the journal and of the data file is known to be durable. */
-  public record Watermark(long sequence, long journalBytes, long dataSerial) {
-    public static final Watermark NONE = new Watermark(0, 0, 0);
+  /**
+   * How much of the journal and of the data file is known to be durable.
+   *
+   * @param promised a copy of the highest promise appended to this journal, or 0
+   */
+  public record Watermark(long sequence, long journalBytes, long dataSerial, long promised) {
+    public static final Watermark NONE = new Watermark(0, 0, 0, 0);
   }
 
   // ---------------------------------------------------------------- header and watermarks
@@ -154,6 +159,7 @@ public final class JournalCodec {
   static ByteBuffer watermark(Watermark mark) {
     ByteBuffer sector = ByteBuffer.allocate(SECTOR);
     sector.putLong(mark.sequence()).putLong(mark.journalBytes()).putLong(mark.dataSerial());
+    sector.putLong(mark.promised());
     return withChecksum(sector);
   }
 
@@ -163,7 +169,11 @@ public final class JournalCodec {
     for (int at = 0; at + SECTOR <= sectors.limit(); at += SECTOR) {
       if (hasValidChecksum(sectors, at)) {
         Watermark mark =
-            new Watermark(sectors.getLong(at), sectors.getLong(at + 8), sectors.getLong(at + 16));
+            new Watermark(
+                sectors.getLong(at),
+                sectors.getLong(at + 8),
+                sectors.getLong(at + 16),
+                sectors.getLong(at + 24));
         newest = newest == null || mark.sequence() > newest.sequence() ? mark : newest;
       }
     }

@@ -208,11 +208,11 @@ class JournalCodecTest {
   @Test
   void theNewerWholeWatermarkCounts() throws IOException {
     ByteBuffer sectors = ByteBuffer.allocate(1024);
-    sectors.put(JournalCodec.watermark(new Watermark(4, 2000, 9)));
-    sectors.put(JournalCodec.watermark(new Watermark(5, 3000, 11))).flip();
-    assertThat(JournalCodec.readWatermarks(sectors)).isEqualTo(new Watermark(5, 3000, 11));
+    sectors.put(JournalCodec.watermark(new Watermark(4, 2000, 9, 0)));
+    sectors.put(JournalCodec.watermark(new Watermark(5, 3000, 11, 7))).flip();
+    assertThat(JournalCodec.readWatermarks(sectors)).isEqualTo(new Watermark(5, 3000, 11, 7));
     sectors.put(600, (byte) 1);
-    assertThat(JournalCodec.readWatermarks(sectors)).isEqualTo(new Watermark(4, 2000, 9));
+    assertThat(JournalCodec.readWatermarks(sectors)).isEqualTo(new Watermark(4, 2000, 9, 0));
     sectors.put(100, (byte) 1);
     assertThatThrownBy(() -> JournalCodec.readWatermarks(sectors))
         .hasMessageContaining("both watermarks");
