@@ -98,9 +98,7 @@ final class LearnerTracker {
     Optional<ReplicaReport> report = context.replicas.find(chunk, server);
     boolean isLearnerReplica =
         report.isPresent() && report.get().replica().equals(learner.member().replica());
-    if (isLearnerReplica
-        && report.get().state() == ReplicaState.SEALED
-        && ReplicaFacts.isWhole(entry, report.get())) {
+    if (isLearnerReplica && holdsLoggedSeal(entry, report.get())) {
       membership.promote(chunk, learner, entry.seal().orElseThrow());
       return Optional.empty();
     }
@@ -159,10 +157,13 @@ final class LearnerTracker {
       return report.get().accepted() >= version
           && !ReplicaFacts.isMember(entry, learner.member().server(), report.get().replica());
     }
-    ReplicaState state = report.get().state();
-    boolean early = state != ReplicaState.SEALED || report.get().accepted() < version;
+    boolean early = !holdsLoggedSeal(entry, report.get()) || report.get().accepted() < version;
     boolean sealed = entry.seal().isPresent() && entry.pending().isEmpty();
-    return state == ReplicaState.DAMAGED || (sealed && early);
+    return report.get().state() == ReplicaState.DAMAGED || (sealed && early);
+  }
+
+  private static boolean holdsLoggedSeal(ChunkEntry entry, ReplicaReport report) {
+    return report.state() == ReplicaState.SEALED && ReplicaFacts.isWhole(entry, report);
   }
 
   private boolean isSameIncarnation(Learner learner) {

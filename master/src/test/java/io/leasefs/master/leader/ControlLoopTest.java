@@ -609,6 +609,32 @@ class ControlLoopTest {
     assertThat(world.chunk(chunk).active().memberAt(fourth.id)).isPresent();
   }
 
+  /** A learner that starts a reopened version, but does not join it, still holds the old seal. */
+  @Test
+  void learnerWithAnEarlierSealIsReplaced() {
+    World world = World.with("cs1", "cs2", "cs3", "cs4");
+    ChunkHandle chunk = closed(world, "/f");
+    FakeServer fourth = outsider(world, chunk);
+    fourth.makesCopies = false;
+    secondary(world, chunk).kill();
+    world.pass(60 * SECOND);
+    ChunkSeal seal = world.chunk(chunk).seal().orElseThrow();
+    World.Copy stale = new World.Copy(world.chunk(chunk).spec());
+    stale.replica = world.chunk(chunk).learners().get(0).member().replica();
+    stale.accepted = world.chunk(chunk).active().version();
+    stale.state = Heartbeat.ReplicaState.SEALED;
+    stale.sealed = true;
+    stale.seal = Optional.of(new ChunkSeal(seal.serial() - 1, seal.lengthBytes(), seal.checksum()));
+    fourth.copies.put(chunk, stale);
+    fourth.makesCopies = true;
+
+    world.pass(30 * SECOND);
+
+    assertThat(world.chunk(chunk).learners()).isEmpty();
+    assertThat(world.chunk(chunk).active().memberAt(fourth.id)).isPresent();
+    assertThat(fourth.copy(chunk).seal).contains(seal);
+  }
+
   @Test
   void copyOfAPurgedFileIsOrderedNoMore() {
     World world = World.with("cs1", "cs2", "cs3", "cs4");
