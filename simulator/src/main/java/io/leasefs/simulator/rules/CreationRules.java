@@ -8,6 +8,7 @@ import io.leasefs.simulator.disk.SimulatedDisk;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -24,13 +25,18 @@ public final class CreationRules {
   /** The journals with at least one record that each server has had since then. */
   private final Map<ServerId, Set<String>> kept = new HashMap<>();
 
+  /** The handles that were reserved for a copy on write, and in no file yet, at that time. */
+  private final Map<ServerId, Set<ChunkHandle>> reserved = new HashMap<>();
+
   CreationRules(EventLoop loop) {
     this.loop = loop;
   }
 
   /** Records what remains on a server's disk after a power failure without fsync. */
-  public void lostPower(ServerId server, long lastApplied, SimulatedDisk disk) {
+  public void lostPower(
+      ServerId server, long lastApplied, List<ChunkHandle> reservedCopies, SimulatedDisk disk) {
     cutAt.put(server, lastApplied);
+    reserved.put(server, Set.copyOf(reservedCopies));
     Set<String> journals = new HashSet<>(disk.names());
     journals.removeIf(
         name -> !name.endsWith(JournalParser.JOURNAL) || JournalParser.read(disk, name).isEmpty());
@@ -51,8 +57,18 @@ public final class CreationRules {
         && chunk.value() <= cutAt.getOrDefault(server, 0L)
         && core.self().replica().value() == chunk.value()
         && journals.add(JournalParser.nameOf(chunk))
-        && core.certainty() == Certainty.CERTAIN) {
+        && core.certainty() == Certainty.CERTAIN
+        && !isCopyOnWrite(server, core)) {
       loop.violated("I6", server + " has lost chunk " + chunk + " in a power cut, and is certain");
     }
+  }
+
+  /**
+   * Whether the replica is a complete copy whose handle was only reserved when the power failed.
+   * Such a chunk had no lease, so the server cannot have acknowledged any mutation of it.
+   */
+  private boolean isCopyOnWrite(ServerId server, ReplicaCore core) {
+    return reserved.getOrDefault(server, Set.of()).contains(core.report().spec().handle())
+        && core.report().seal().isPresent();
   }
 }

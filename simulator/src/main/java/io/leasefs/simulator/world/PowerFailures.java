@@ -52,7 +52,11 @@ public final class PowerFailures {
     node.disk.cutPower();
     if (swarm.durability() == Durability.REPLICATED) {
       checks.acknowledgements.forgets(node.id);
-      checks.creations.lostPower(node.id, masters.state().read(StateView::lastApplied), node.disk);
+      checks.creations.lostPower(
+          node.id,
+          masters.state().read(StateView::lastApplied),
+          masters.state().read(StateView::reservedCopies),
+          node.disk);
     }
   }
 
