@@ -1,5 +1,6 @@
 package io.leasefs.fuse;
 
+import io.leasefs.fuse.kernel.ReadAhead;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
@@ -71,7 +72,7 @@ final class MountCommand extends BaseCommand {
     try (ClusterFileSystem served = new ClusterFileSystem(fs, directory, identity, session)) {
       session.mount(target, mountOptions(identity.isPresent()), served);
       try {
-        announce(target, directory);
+        ReadAhead.tryRaise(target); announce(target, directory);
         session.awaitUnmount();
       } catch (InterruptedException signalled) {
         // A signal is a regular way to unmount. The open files are still to be flushed.

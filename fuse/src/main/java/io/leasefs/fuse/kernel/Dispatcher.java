@@ -17,7 +17,7 @@ final class Dispatcher {
   static final long TABLE_BYTES = 43L * Long.BYTES;
 
   /** The largest read or write. It is also the largest record, so an append is never split. */
-  private static final int MAX_IO_BYTES = 1 << 20;
+  static final int MAX_IO_BYTES = 1 << 20;
 
   private static final int MAX_LOCK_WAITERS = 500;
 
