@@ -1,6 +1,5 @@
 package io.leasefs.fuse;
 
-import io.leasefs.fuse.kernel.ReadAhead;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
@@ -14,6 +13,7 @@ import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import io.leasefs.fuse.kernel.FuseSession;
+import io.leasefs.fuse.kernel.ReadAhead;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -72,7 +72,8 @@ final class MountCommand extends BaseCommand {
     try (ClusterFileSystem served = new ClusterFileSystem(fs, directory, identity, session)) {
       session.mount(target, mountOptions(identity.isPresent()), served);
       try {
-        ReadAhead.tryRaise(target); announce(target, directory);
+        ReadAhead.tryRaise(target);
+        announce(target, directory);
         session.awaitUnmount();
       } catch (InterruptedException signalled) {
         // A signal is a regular way to unmount. The open files are still to be flushed.

@@ -33,6 +33,9 @@ import picocli.CommandLine.Option;
           leasefs s3 --listen 0.0.0.0:9000 --keys s3.keys --https-cert s3.crt --https-key s3.key
         """)
 public final class S3Command extends BaseCommand {
+  /** Lets the chunkserver read its disk while the gateway waits for the HTTP client. */
+  private static final int READ_AHEAD_MEBIBYTES = 16;
+
   @Option(
       names = "--listen",
       paramLabel = "HOST:PORT",
@@ -120,7 +123,7 @@ public final class S3Command extends BaseCommand {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, "--upload-expiry must be at least 1s, not " + uploadExpiry);
     }
-    LeaseFsConfig cluster = settings().clientConfig();
+    LeaseFsConfig cluster = settings().clientConfig().withReadAheadParts(READ_AHEAD_MEBIBYTES);
     if (timeoutNanos() > 0) {
       cluster = cluster.withTimeout(Duration.ofNanos(timeoutNanos()));
     }
