@@ -56,7 +56,10 @@ final class Replica {
   private boolean waitingForSpace;
 
   private boolean nearlyFull;
-  private boolean sealReported;
+
+  /** The serial of the last seal that was reported, or 0. */
+  private long reportedSealSerial;
+
   private long checksumId;
   private long checksumSerial;
 
@@ -261,7 +264,6 @@ final class Replica {
     disk.append(
         mutation, force || reseals || spec.durability() == Durability.SYNCED, now, whenDone);
     if (mutation.seals()) {
-      sealReported = false;
       checksumSerial = mutation.serial();
       checksumId = disk.checksum(mutation.serial(), mutation.chunkLength(), now);
     }
@@ -311,8 +313,8 @@ final class Replica {
 
   private void reportSeal() {
     SealPoint seal = log.committedSeal();
-    if (seal != null && seal.checksum().isPresent() && !sealReported) {
-      sealReported = true;
+    if (seal != null && seal.checksum().isPresent() && seal.serial() != reportedSealSerial) {
+      reportedSealSerial = seal.serial();
       emit(new ReplicaAction.ReportReplica(report()));
       disk.compact(log.snapshot(), now);
     }
@@ -328,7 +330,7 @@ final class Replica {
       long asOf = Math.max(seal.serial(), log.committedSerial());
       checksumId = disk.checksum(asOf, seal.lengthBytes(), now);
     } else if (seal != null && checksumId == 0) {
-      sealReported = true;
+      reportedSealSerial = seal.serial();
     }
   }
 

@@ -77,6 +77,22 @@ class ReopeningTest {
     assertThat(restarted.core.report().seal()).contains(seal);
   }
 
+  /** The new seal's checksum is ready while the committed seal is still the old one. */
+  @Test
+  void sealAfterAnUncommittedReopeningIsReportedWhenItCommits() {
+    chain.recover("a", 3, true, false, "b", "c");
+    chain.deliverAll();
+
+    for (Node node : List.of(a, b, c)) {
+      node.actions.clear();
+      node.step(new ReplicaEvent.Commanded(new SettledCommand(CHUNK, 3, 4)));
+
+      assertThat(node.all(ReplicaAction.ReportReplica.class))
+          .extracting(action -> action.report().seal().orElseThrow().serial())
+          .containsExactly(4L);
+    }
+  }
+
   /** A replica that ends with a seal counts as certain after a power cut. */
   @Test
   void earlierReopeningIsFsyncedByAReplicaThatCatchesUp() {
