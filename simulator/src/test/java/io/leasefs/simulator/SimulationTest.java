@@ -33,6 +33,7 @@ import java.util.concurrent.Future;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -115,6 +116,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void failureIsCutDownToItsSmallestPrefixAndThenToFewerFaults() {
     // What is looked for need not be a bug: here it is so many records, and then so many faults.
     Outcome whole = Simulation.run(2);
@@ -173,12 +175,14 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void clocksTasksWaysAndJournalsFailAndNothingAcknowledgedIsLost() {
     assertThat(runUntilInjected(WALL_STEP, SUSPEND, GC_PAUSE, PAUSE_INSIDE, CLOG, JOURNAL_ROT))
         .allSatisfy(SimulationTest::assertPassed);
   }
 
   @Test
+  @Tag("slow")
   void sameSeedIsTheSameRunAlsoWhereTasksAreStoppedInTheMiddle() throws Exception {
     List<Long> seeds = new ArrayList<>();
     Set<String> points = new TreeSet<>();
