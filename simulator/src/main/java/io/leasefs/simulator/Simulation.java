@@ -32,6 +32,7 @@ import io.leasefs.simulator.workload.ExclusiveWorkload;
 import io.leasefs.simulator.workload.LockWorkload;
 import io.leasefs.simulator.workload.QuotaRules;
 import io.leasefs.simulator.workload.QuotaWorkload;
+import io.leasefs.simulator.workload.RangeLockWorkload;
 import io.leasefs.simulator.workload.RawFile;
 import io.leasefs.simulator.workload.RecordLedger;
 import io.leasefs.simulator.workload.RestoreWorkload;
@@ -110,6 +111,7 @@ public final class Simulation {
   private static final long SNAPSHOTS = 0x736e617073000000L;
   private static final long CLONES = 0x636c6f6e65730000L;
   private static final long ATTRIBUTES = 0x7861747472730000L;
+  private static final long RANGE_LOCKS = 0x72616e6765730000L;
 
   /** In some seeds, clients take this file over from each other with increasing fencing tokens. */
   private static final FilePath TAKEN_OVER = FilePath.parse("/taken-over");
@@ -132,6 +134,7 @@ public final class Simulation {
 
   private final Random crashChecking;
   private final LockWorkload locks;
+  private final RangeLockWorkload rangeLocks;
   private final CacheRules cacheRules;
   private final CrashCheck crashCheck;
   private final boolean keepsReaders;
@@ -186,6 +189,8 @@ public final class Simulation {
     this.world = new SimulatedWorld(loop, swarm, masters);
     this.records = new RecordLedger(loop);
     this.locks = new LockWorkload(loop, world, swarm.clocksInBound(), new SplitMixRandom(~seed));
+    this.rangeLocks =
+        new RangeLockWorkload(loop, world, swarm.clocksInBound(), streamOf(RANGE_LOCKS));
     this.cacheRules = new CacheRules(loop, world.masters());
     this.crashChecking = new SplitMixRandom(seed ^ CRASH_CHECKS);
     this.crashCheck = new CrashCheck(loop, world.checks(), swarm, crashChecking);
@@ -409,6 +414,7 @@ public final class Simulation {
     }
     long healed = loop.now();
     locks.finish();
+    rangeLocks.finish();
     clients.values().forEach(client -> client.easeOff(healed));
     awaitWritable(healed);
     if (!unrecoverable) {
@@ -593,6 +599,9 @@ public final class Simulation {
     if (runs(Workload.LOCKS)) {
       locks.start(process);
     }
+    if (runs(Workload.RANGE_LOCKS)) {
+      rangeLocks.start(process);
+    }
     if (edited != null) {
       client.edit(edited, streamOf(EDITS));
     }
@@ -700,6 +709,9 @@ public final class Simulation {
   private void rest() {
     if (!pass(30 * SECOND, locks::isDone) && !loop.isOver()) {
       loop.violated("I19", "the lock is still held or awaited");
+    }
+    if (!pass(30 * SECOND, rangeLocks::isDone) && !loop.isOver()) {
+      loop.violated("I19", "a range is still locked or awaited");
     }
     clients.values().forEach(SimulatedClient::leave);
     SimulatedClient reader = clients.values().iterator().next();

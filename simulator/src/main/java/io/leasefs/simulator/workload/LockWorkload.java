@@ -6,7 +6,6 @@ import io.leasefs.client.lock.LockClaim;
 import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
-import io.leasefs.common.edge.Clock;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
@@ -29,15 +28,7 @@ public final class LockWorkload {
   private static final long MILLI = 1_000_000;
   private static final int CONTENDERS = 3;
 
-  /**
-   * @param suspendedNanos how long the host had been suspended when its client started
-   */
-  private record Holder(LockClaim claim, long token, Host host, long suspendedNanos) {
-    /** A client's clock stops while its machine is suspended; only fencing covers that. */
-    boolean hasReliableClock() {
-      return suspended(host) == suspendedNanos;
-    }
-  }
+  private record Holder(LockClaim claim, long token, Host host, HostClock clock) {}
 
   private final EventLoop loop;
   private final SimulatedWorld world;
@@ -74,9 +65,9 @@ public final class LockWorkload {
 
   private void check(Holder holder) {
     loop.note(holder.host() + " holds the lock with token " + holder.token());
-    if (clocksInBound && holder.hasReliableClock()) {
+    if (clocksInBound && holder.clock().isReliable()) {
       for (Holder earlier : holders.values()) {
-        if (earlier.hasReliableClock() && earlier.claim().isHeld()) {
+        if (earlier.clock().isReliable() && earlier.claim().isHeld()) {
           loop.violated("I1", earlier.host() + " and " + holder.host() + " both hold the lock");
         }
         if (earlier.token() > holder.token()) {
@@ -89,37 +80,17 @@ public final class LockWorkload {
     }
   }
 
-  private static long suspended(Host host) {
-    return host.bootNanos() - host.monotonicNanos();
-  }
-
-  /**
-   * Unlike the clock of a {@link SimulatedProcess}, reading this one never pauses a task, so checks
-   * can use it.
-   */
-  private record HostClock(SimulatedProcess process) implements Clock {
-    @Override
-    public long nanos() {
-      return process.host().monotonicNanos();
-    }
-
-    @Override
-    public long wallMillis() {
-      return process.wallMillis();
-    }
-  }
-
   private final class Contender {
     private final SimulatedProcess process;
     private final MasterRouter router;
     private final LockClient client;
     private final LockClient.Settings settings;
-    private final long suspendedNanos;
+    private final HostClock clock;
 
     Contender(SimulatedProcess process) {
       this.process = process;
-      ClientEdges edges =
-          new ClientEdges(new HostClock(process), process, process, world.clientNetwork(process));
+      clock = new HostClock(process);
+      ClientEdges edges = new ClientEdges(clock, process, process, world.clientNetwork(process));
       router =
           new MasterRouter(
               world.masters().addresses(),
@@ -129,7 +100,6 @@ public final class LockWorkload {
               20_000 * MILLI);
       client = new LockClient(edges, router);
       settings = new LockClient.Settings(process.host().name(), 1_000 * MILLI + upTo(2_000), false);
-      suspendedNanos = suspended(process.host());
     }
 
     void next() {
@@ -164,7 +134,7 @@ public final class LockWorkload {
         next();
         return;
       }
-      check(new Holder(claim, token, process.host(), suspendedNanos));
+      check(new Holder(claim, token, process.host(), clock));
       switch (finishing ? -1 : random.nextInt(8)) {
         case 0 -> process.after(upTo(500), this::disconnect);
         case 1 -> {

@@ -29,7 +29,9 @@ public enum Workload {
   /** Snapshots and clones of all files, and writes to files that share chunks. */
   SNAPSHOTS(3),
   /** Extended attributes, symbolic links and conditional puts. */
-  ATTRIBUTES(4);
+  ATTRIBUTES(4),
+  /** Shared and range locks. They run in the seeds that draw {@link #LOCKS}. */
+  RANGE_LOCKS(1);
 
   private static final long STREAM = 0x776f726b6c6f6164L;
 
@@ -48,6 +50,9 @@ public enum Workload {
       if (random.nextInt(workload.oneIn) == 0) {
         drawn.add(workload);
       }
+    }
+    if (!drawn.contains(LOCKS)) {
+      drawn.remove(RANGE_LOCKS);
     }
     return drawn;
   }

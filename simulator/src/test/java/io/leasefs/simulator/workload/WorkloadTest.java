@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How seeds draw their workloads. */
 class WorkloadTest {
   private static final int SEEDS = 2_000;
+  private static final Set<Workload> TOGETHER = Set.of(Workload.LOCKS, Workload.RANGE_LOCKS);
 
   @ParameterizedTest
   @ValueSource(longs = {1, 20_000_001})
@@ -19,7 +21,7 @@ class WorkloadTest {
         LongStream.range(first, first + SEEDS).mapToObj(Workload::draw).toList();
     for (Workload one : Workload.values()) {
       for (Workload other : Workload.values()) {
-        if (one != other) {
+        if (one != other && !TOGETHER.equals(Set.of(one, other))) {
           double expected = share(draws, Set.of(one)) * share(draws, Set.of(other));
           assertThat(share(draws, Set.of(one, other)))
               .as("%s with %s", one, other)
@@ -28,6 +30,12 @@ class WorkloadTest {
         }
       }
     }
+  }
+
+  @Test
+  void rangeLocksRunInExactlyTheSeedsThatDrawLocks() {
+    assertThat(LongStream.rangeClosed(1, SEEDS).mapToObj(Workload::draw))
+        .allMatch(drawn -> drawn.contains(Workload.LOCKS) == drawn.contains(Workload.RANGE_LOCKS));
   }
 
   private static double share(List<Set<Workload>> draws, Set<Workload> together) {
