@@ -34,9 +34,10 @@ import picocli.CommandLine.Parameters;
         throttled to about 1,200,000 records.
 
         Beside record appends it runs streams, small files, overwrites, truncates, concats,
-        renames, the trash, quotas, locks, cached stat, replication changes, drains and
-        rebalancing, and with --secure permission checks. A short run is extended until every
-        fault and operation has run.
+        renames, the trash, quotas, snapshots, locks, range locks, extended attributes, symbolic
+        links, paths by id, held files, growing files, conditional puts, cached stat, replication
+        changes, drains and rebalancing, and with --secure permission checks. A short run is
+        extended until every fault and operation has run.
 
         Exit 0: no record was lost, duplicated or reordered, reads were consistent, no two
         primaries overlapped, replicas match, all replies, files and totals match a model, every

@@ -67,6 +67,17 @@ sealed interface Change {
     }
   }
 
+  /** A change that requires a file to have this content. */
+  record IfUnchanged(String name, Content expected, Change change) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      if (!require(tree.files(), name).equals(expected)) {
+        throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, name);
+      }
+      return change.apply(tree);
+    }
+  }
+
   record Delete(String name, boolean skipTrash) implements Change {
     @Override
     public Tree apply(Tree tree) {

@@ -59,8 +59,11 @@ public final class WorkloadMix implements AutoCloseable {
                 new SnapshotWorkload(),
                 new SnapshotAllWorkload(clients, root),
                 new AttributeWorkload(),
+                new FileIdWorkload(),
+                new PublishRaceWorkload(clients),
                 new QuotaWorkload(clients),
                 new LockWorkload(clients),
+                new RangeLockWorkload(clients),
                 new CacheWorkload(clients),
                 new ReplicationWorkload(cluster.chunkServers().size()),
                 new MaintenanceWorkload(clients)));

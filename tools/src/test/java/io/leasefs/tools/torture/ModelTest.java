@@ -161,6 +161,24 @@ class ModelTest {
     cannotSee(Map.of("a", "a", "b", ""), "b has 0 bytes, expected a link to a");
   }
 
+  @Test
+  void exactlyOneConditionalPutWins() {
+    Change one = ifUnchanged("one");
+    Change two = ifUnchanged("two");
+    impossible(ok(one), ok(two));
+    impossible(reply(one, ErrorCode.ALREADY_EXISTS), reply(two, ErrorCode.ALREADY_EXISTS));
+    model.record(
+        List.of(reply(one, ErrorCode.ALREADY_EXISTS), reply(two, ErrorCode.OUTCOME_UNKNOWN)));
+    sees(Map.of("a", "two", "b", "xy"));
+    cannotSee(Map.of("a", "one", "b", "xy"), "differs from byte 0");
+    cannotSee(INITIAL, "a has 4 bytes, expected 3");
+  }
+
+  private static Change ifUnchanged(String text) {
+    return new Change.IfUnchanged(
+        "a", content("abcd"), new Change.Put("a", content(text), IfExists.DELETE));
+  }
+
   private void applied(Change change) {
     model.record(List.of(ok(change)));
   }
