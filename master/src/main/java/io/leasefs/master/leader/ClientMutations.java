@@ -102,7 +102,7 @@ final class ClientMutations {
       return;
     }
     pending.add(request);
-    if (context.writePauses.covers(made)) {
+    if (context.writePauses.delays(made)) {
       context.writePauses.await(
           resumed -> {
             pending.remove(request);

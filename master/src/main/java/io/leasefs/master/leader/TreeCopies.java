@@ -61,12 +61,17 @@ public final class TreeCopies {
     final Request request;
     final CompletableFuture<OperationResult> result = new CompletableFuture<>();
     final long begunNanos;
+
+    /** The time limit starts again with the pause, so that waiting for it leaves time to seal. */
+    long timedFromNanos;
+
     @Nullable FileId paused;
     boolean announced;
 
     Job(Request request, long begunNanos) {
       this.request = request;
       this.begunNanos = begunNanos;
+      this.timedFromNanos = begunNanos;
     }
   }
 
@@ -166,20 +171,17 @@ public final class TreeCopies {
     Usage usage = source.usage();
     boolean large = usage.files() + usage.folders() + usage.chunks() > context.settings.copySlice();
     if (large && staging != null && staging != job) {
-      retry(
-          job,
-          new LeaseFsException(
-              ErrorCode.TIMED_OUT,
-              job.request.source + ": waits for another large snapshot or clone"));
+      resume(job);
+      retry(job, waitsFor(job, "another large snapshot or clone"));
+      return;
+    }
+    if (!pause(job, source.tree())) {
+      endStaging(job);
+      retry(job, waitsFor(job, "the writers that an earlier snapshot or clone has delayed"));
       return;
     }
     if (large) {
       staging = job;
-    }
-    if (job.paused == null || !job.paused.equals(source.tree())) {
-      resume(job);
-      job.paused = source.tree();
-      context.writePauses.pause(source.tree());
     }
     if (!job.announced
         && (large
@@ -195,6 +197,21 @@ public final class TreeCopies {
     } else {
       commit(job);
     }
+  }
+
+  private boolean pause(Job job, FileId tree) {
+    if (!tree.equals(job.paused)) {
+      resume(job);
+      if (context.writePauses.tryPause(tree)) {
+        job.paused = tree;
+        job.timedFromNanos = context.clock.nanos();
+      }
+    }
+    return job.paused != null;
+  }
+
+  private static LeaseFsException waitsFor(Job job, String what) {
+    return new LeaseFsException(ErrorCode.TIMED_OUT, job.request.source + ": waits for " + what);
   }
 
   private void seal(Job job, List<ChunkEntry> unsettled) {
@@ -287,7 +304,7 @@ public final class TreeCopies {
   }
 
   private boolean isLate(Job job) {
-    return context.clock.nanos() - job.begunNanos
+    return context.clock.nanos() - job.timedFromNanos
         > context.settings.terms().grantorValidityNanos() + SEAL_NANOS;
   }
 

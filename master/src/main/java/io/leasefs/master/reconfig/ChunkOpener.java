@@ -65,7 +65,7 @@ public final class ChunkOpener {
   /** Another writer may add a chunk while an open waits, or before it is retried. */
   private boolean mayReopen(ChunkEntry entry) {
     return !context.isImmutable(entry)
-        && !context.writePauses.covers(entry.spec().file())
+        && !context.writePauses.delays(entry.spec().file())
         && context.read(
             view ->
                 view.file(entry.spec().file())

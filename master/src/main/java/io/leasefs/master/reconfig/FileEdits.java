@@ -52,7 +52,7 @@ public final class FileEdits {
     if (chunk == null
         || !context.serving()
         || isTruncating(file)
-        || context.writePauses.covers(file)) {
+        || context.writePauses.delays(file)) {
       then.run();
       return;
     }

@@ -6,8 +6,11 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.state.namespace.SnapshotReads;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -20,7 +23,24 @@ public final class WritePauses {
   /** After this, the client is told to send its request again. */
   private static final long WAIT_NANOS = 1_000_000_000L;
 
-  private final Multiset<FileId> trees = LinkedHashMultiset.create();
+  /** Long enough for a client's longest retry pause, a new lease and a write. */
+  private static final long MAX_TURN_NANOS = 2_000_000_000L;
+
+  private static final class Pause {
+    final long begunNanos;
+    int copies;
+    boolean delayedWriters;
+
+    Pause(long begunNanos) {
+      this.begunNanos = begunNanos;
+    }
+  }
+
+  private final Map<FileId, Pause> pauses = new LinkedHashMap<>();
+
+  /** The trees whose writers have been delayed, and have not had their turn yet. */
+  private final Multiset<FileId> writersFirst = LinkedHashMultiset.create();
+
   private final Set<Consumer<Boolean>> waiting = new LinkedHashSet<>();
   private final LeaderContext context;
 
@@ -28,24 +48,47 @@ public final class WritePauses {
     this.context = context;
   }
 
-  public void pause(FileId tree) {
-    trees.add(tree);
+  /**
+   * Returns false if the tree overlaps one whose writers come first. Otherwise a series of copies
+   * could keep them waiting indefinitely.
+   */
+  public boolean tryPause(FileId tree) {
+    boolean overlaps =
+        context.read(
+            view ->
+                writersFirst.elementSet().stream()
+                    .anyMatch(
+                        other ->
+                            view.snapshots().isWithin(tree, other)
+                                || view.snapshots().isWithin(other, tree)));
+    if (!overlaps) {
+      pauses.computeIfAbsent(tree, _ -> new Pause(context.clock.nanos())).copies++;
+    }
+    return !overlaps;
   }
 
+  /** Writers that the pause has delayed then get a turn that is as long, up to a limit. */
   public void resume(FileId tree) {
-    trees.remove(tree);
+    Pause pause = Objects.requireNonNull(pauses.get(tree));
+    if (--pause.copies == 0) {
+      pauses.remove(tree);
+      if (pause.delayedWriters) {
+        long turn = Math.min(MAX_TURN_NANOS, context.clock.nanos() - pause.begunNanos);
+        context.after(turn, () -> writersFirst.remove(tree));
+      }
+    }
     release(true);
   }
 
-  /** Whether the file's chunks should stay sealed. */
-  public boolean covers(FileId file) {
-    return anyTree((snapshots, tree) -> snapshots.isWithin(file, tree));
+  /** Whether the file's chunks should stay sealed. If so, its writer counts as delayed. */
+  public boolean delays(FileId file) {
+    return delaysAt((snapshots, tree) -> snapshots.isWithin(file, tree));
   }
 
   /** Whether the operation should wait. Copies do not, or two could wait for each other. */
-  public boolean covers(Operation operation) {
+  public boolean delays(Operation operation) {
     return !(operation instanceof CopyTree)
-        && anyTree((snapshots, tree) -> snapshots.changes(operation, tree));
+        && delaysAt((snapshots, tree) -> snapshots.changes(operation, tree));
   }
 
   /** Calls back once: with true when some pause ends, or with false after a while. */
@@ -70,10 +113,17 @@ public final class WritePauses {
     released.forEach(waiter -> waiter.accept(resumed));
   }
 
-  private boolean anyTree(BiPredicate<SnapshotReads, FileId> test) {
-    return !trees.isEmpty()
-        && context.read(
-            view ->
-                trees.elementSet().stream().anyMatch(tree -> test.test(view.snapshots(), tree)));
+  private boolean delaysAt(BiPredicate<SnapshotReads, FileId> test) {
+    boolean delayed = false;
+    for (Map.Entry<FileId, Pause> paused : pauses.entrySet()) {
+      if (context.read(view -> test.test(view.snapshots(), paused.getKey()))) {
+        delayed = true;
+        if (!paused.getValue().delayedWriters) {
+          paused.getValue().delayedWriters = true;
+          writersFirst.add(paused.getKey());
+        }
+      }
+    }
+    return delayed;
   }
 }

@@ -55,6 +55,45 @@ class SnapshotScenariosTest {
   }
 
   @Test
+  void writersThatWereHeldBackGetAsLongBeforeTheNextSnapshot() {
+    FakeServer frozen = primary(handle(open("/d/f")));
+    frozen.freeze();
+    CompletableFuture<FileStatus> first =
+        world.client.createSnapshot(unacknowledging(50), DIR, "s");
+    world.pass(10 * MILLIS);
+    CompletableFuture<FileStatus> held =
+        world.client.mkdir(unacknowledging(51), DIR.child("a"), false, 0755);
+    CompletableFuture<FileStatus> second =
+        world.client.createSnapshot(unacknowledging(52), FilePath.ROOT, "s");
+    world.pass(190 * MILLIS);
+    assertThat(held).isNotDone();
+
+    frozen.thaw();
+    world.get(first);
+    world.get(held);
+    world.pass(100 * MILLIS);
+    assertThat(second).isNotDone();
+    assertThat(world.state.exists(world.get(second).path().child("d").child("a"))).isTrue();
+  }
+
+  @Test
+  void snapshotThatHeldNobodyBackDoesNotDelayTheNext() {
+    FakeServer frozen = primary(handle(open("/d/f")));
+    frozen.freeze();
+    CompletableFuture<FileStatus> first = world.client.createSnapshot(world.request(), DIR, "s");
+    world.pass(200 * MILLIS);
+    frozen.thaw();
+    world.get(first);
+    CompletableFuture<FileStatus> second = world.client.createSnapshot(world.request(), DIR, "t");
+    world.pass(10 * MILLIS);
+    assertThat(second).isCompleted();
+  }
+
+  private RequestId unacknowledging(long sequence) {
+    return new RequestId(world.clientId, sequence, 1, 0);
+  }
+
+  @Test
   void deadPrimaryDoesNotDelayASnapshotUntilItsLeaseEnds() {
     primary(handle(open("/d/f"))).kill();
     long start = world.now;
