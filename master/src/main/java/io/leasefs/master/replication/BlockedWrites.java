@@ -57,6 +57,7 @@ final class BlockedWrites {
                 mayDelete
                     ? changes.driver().isLost(entry.handle(), member)
                         || isUnrecoverable(entry, member)
+                        || isOutdated(entry, member)
                     : canRefill(entry, member))
         .findFirst();
   }
@@ -66,6 +67,20 @@ final class BlockedWrites {
         .driver()
         .moving(entry.handle())
         .filter(change -> change.canRefill(member, context))
+        .isPresent();
+  }
+
+  /**
+   * Whether the member never started the active version and cannot catch up, as after a restore.
+   * Although it is certain, it can never be the recovery source.
+   */
+  private boolean isOutdated(ChunkEntry entry, Member member) {
+    return changes
+        .driver()
+        .moving(entry.handle())
+        .filter(change -> change.needsCopy(member))
+        .flatMap(change -> change.answerOf(member.server()))
+        .filter(answer -> answer.accepted() < entry.active().version())
         .isPresent();
   }
 

@@ -1218,6 +1218,28 @@ class ControlLoopTest {
   }
 
   @Test
+  void certainMemberWithoutTheActiveVersionIsReplacedIfItCannotCatchUp() {
+    World world = World.with("cs1", "cs2");
+    ChunkHandle chunk = world.create("/f", 2).last().orElseThrow().handle();
+    world.pass(SECOND);
+    FakeServer primary = primary(world, chunk);
+    FakeServer behind = secondary(world, chunk);
+    primary.blame(chunk, 1, behind);
+    world.pass(5 * SECOND);
+    long version = world.chunk(chunk).active().version();
+    assertThat(version).isGreaterThan(1);
+    Member outdated = world.chunk(chunk).active().memberAt(behind.id).orElseThrow();
+    behind.copy(chunk).accepted = 1;
+    behind.copy(chunk).needsCopy = true;
+    primary.blame(chunk, version, behind);
+
+    world.pass(20 * SECOND);
+
+    assertThat(world.chunk(chunk).pending()).isEmpty();
+    assertThat(world.chunk(chunk).active().members()).hasSize(2).doesNotContain(outdated);
+  }
+
+  @Test
   void strangersCopyIsDeletedWhileAChangeLacksMembers() {
     World world = World.with("cs1", "cs2", "cs3");
     ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
