@@ -1,6 +1,5 @@
 package io.leasefs.simulator.workload;
 
-import java.util.ArrayList;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileStatus;
@@ -9,6 +8,7 @@ import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.simulator.world.SimulatedWorld;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -33,13 +33,18 @@ public final class SnapshotAudit {
   public void read(Runnable done) {
     List<CompletableFuture<?>> reads = new ArrayList<>();
     // Concurrently, because there may be hundreds of files and a round trip may take 0.1 s.
-    rules.kept().forEach(copy -> copy.files().forEach(file -> reads.add(copies.read(List.of(file)))));
+    rules
+        .kept()
+        .forEach(copy -> copy.files().forEach(file -> reads.add(copies.read(List.of(file)))));
     for (FileStatus file : world.state().read(view -> Trees.below(view, CloneWorkload.ROOT))) {
       if (!file.isDirectory()) {
         reads.add(copies.readWritable(file));
       }
     }
-    Futures.onDone(CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new)), _ -> done.run(), _ -> retry(() -> read(done)));
+    Futures.onDone(
+        CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new)),
+        _ -> done.run(),
+        _ -> retry(() -> read(done)));
   }
 
   /** Deletes all copies that must still exist, so that their chunks have to be freed. */
