@@ -1,0 +1,246 @@
+package io.leasefs.master.log;
+
+import static io.leasefs.master.log.OperationCodec.each;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.master.log.Operation.ChangeReason;
+import io.leasefs.master.log.Operation.LeaseId;
+import io.leasefs.master.log.Operation.Participant;
+import io.leasefs.master.log.Operation.Seed;
+import io.leasefs.proto.v1.OperationProto;
+import java.util.Optional;
+
+/** Encodes the operations on chunks, their replicas and their leases. */
+final class ChunkOperationCodec {
+  private static final String REASON = "CHANGE_REASON_";
+
+  private ChunkOperationCodec() {}
+
+  static OperationProto.BeginChange toProto(Operation.BeginChange o) {
+    OperationProto.BeginChange.Builder to =
+        OperationProto.BeginChange.newBuilder()
+            .setChunk(o.chunk().value())
+            .setVersion(o.version())
+            .setReason(OperationProto.ChangeReason.valueOf(REASON + o.reason().name()))
+            .setRevoke(o.revoke())
+            .setSeal(o.seal());
+    o.seed().ifPresent(seed -> to.setSeed(toProto(seed)));
+    return to.build();
+  }
+
+  static Operation toModel(OperationProto.BeginChange from) {
+    return new Operation.BeginChange(
+        new ChunkHandle(from.getChunk()),
+        from.getVersion(),
+        reason(from.getReason()),
+        from.getRevoke(),
+        from.getSeal(),
+        from.hasSeed() ? Optional.of(toModel(from.getSeed())) : Optional.empty());
+  }
+
+  static OperationProto.RecoverChange toProto(Operation.RecoverChange o) {
+    return OperationProto.RecoverChange.newBuilder()
+        .setChunk(o.chunk().value())
+        .setVersion(o.version())
+        .setSeed(toProto(o.seed()))
+        .addAllTargets(each(o.targets(), ChunkOperationCodec::toProto))
+        .build();
+  }
+
+  static Operation toModel(OperationProto.RecoverChange from) {
+    return new Operation.RecoverChange(
+        new ChunkHandle(from.getChunk()),
+        from.getVersion(),
+        toModel(from.getSeed()),
+        each(from.getTargetsList(), ChunkOperationCodec::toModel));
+  }
+
+  static OperationProto.Activate toProto(Operation.Activate o) {
+    return OperationProto.Activate.newBuilder()
+        .setChunk(o.chunk().value())
+        .setVersion(o.version())
+        .setPrimary(o.primary().value())
+        .addAllMembers(each(o.members(), ChunkOperationCodec::toProto))
+        .setFirstSerial(o.firstSerial())
+        .setMinReplicas(o.minReplicas())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.Activate from) {
+    return new Operation.Activate(
+        new ChunkHandle(from.getChunk()),
+        from.getVersion(),
+        new SessionId(from.getPrimary()),
+        each(from.getMembersList(), ChunkOperationCodec::toModel),
+        from.getFirstSerial(),
+        from.getMinReplicas());
+  }
+
+  static OperationProto.SealChunk toProto(Operation.SealChunk o) {
+    return OperationProto.SealChunk.newBuilder()
+        .setChunk(o.chunk().value())
+        .setVersion(o.version())
+        .setSeal(ProtoCodec.toProto(o.seal()))
+        .addAllMembers(each(o.members(), ChunkOperationCodec::toProto))
+        .setFirstSerial(o.firstSerial())
+        .setMinReplicas(o.minReplicas())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.SealChunk from) {
+    return new Operation.SealChunk(
+        new ChunkHandle(from.getChunk()),
+        from.getVersion(),
+        ProtoCodec.toModel(from.getSeal()),
+        each(from.getMembersList(), ChunkOperationCodec::toModel),
+        from.getFirstSerial(),
+        from.getMinReplicas(),
+        from.getWallMillis());
+  }
+
+  static OperationProto.AbandonChange toProto(Operation.AbandonChange o) {
+    return OperationProto.AbandonChange.newBuilder()
+        .setChunk(o.chunk().value())
+        .setVersion(o.version())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.AbandonChange from) {
+    return new Operation.AbandonChange(new ChunkHandle(from.getChunk()), from.getVersion());
+  }
+
+  static OperationProto.RevokeLease toProto(Operation.RevokeLease o) {
+    return OperationProto.RevokeLease.newBuilder().setLease(toProto(o.lease())).build();
+  }
+
+  static Operation toModel(OperationProto.RevokeLease from) {
+    return new Operation.RevokeLease(toModel(from.getLease()));
+  }
+
+  static OperationProto.EndLeases toProto(Operation.EndLeases o) {
+    return OperationProto.EndLeases.newBuilder()
+        .setTerm(o.term())
+        .addAllLeases(each(o.leases(), ChunkOperationCodec::toProto))
+        .build();
+  }
+
+  static Operation toModel(OperationProto.EndLeases from) {
+    return new Operation.EndLeases(
+        from.getTerm(), each(from.getLeasesList(), ChunkOperationCodec::toModel));
+  }
+
+  static OperationProto.ExpireRevocation toProto(Operation.ExpireRevocation o) {
+    return OperationProto.ExpireRevocation.newBuilder()
+        .setTerm(o.term())
+        .setLease(toProto(o.lease()))
+        .build();
+  }
+
+  static Operation toModel(OperationProto.ExpireRevocation from) {
+    return new Operation.ExpireRevocation(from.getTerm(), toModel(from.getLease()));
+  }
+
+  static OperationProto.OrderReplica toProto(Operation.OrderReplica o) {
+    return OperationProto.OrderReplica.newBuilder()
+        .setChunk(o.chunk().value())
+        .setPlace(OperationCodec.toProto(o.place()))
+        .setSealed(o.sealed())
+        .setReplaces(o.replaces().map(ReplicaId::value).orElse(0L))
+        .setTerm(o.term())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.OrderReplica from) {
+    return new Operation.OrderReplica(
+        from.getTerm(),
+        new ChunkHandle(from.getChunk()),
+        OperationCodec.toModel(from.getPlace()),
+        from.getReplaces() == 0 ? Optional.empty() : Optional.of(new ReplicaId(from.getReplaces())),
+        from.getSealed());
+  }
+
+  static OperationProto.JoinReplica toProto(Operation.JoinReplica o) {
+    return OperationProto.JoinReplica.newBuilder()
+        .setChunk(o.chunk().value())
+        .setServer(o.server().name())
+        .setReplica(o.replica().value())
+        .setIncarnation(o.incarnation())
+        .setLengthBytes(o.lengthBytes())
+        .setChecksum(o.checksum())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.JoinReplica from) {
+    return new Operation.JoinReplica(
+        new ChunkHandle(from.getChunk()),
+        new ServerId(from.getServer()),
+        new ReplicaId(from.getReplica()),
+        from.getIncarnation(),
+        from.getLengthBytes(),
+        from.getChecksum());
+  }
+
+  static OperationProto.RemoveReplica toProto(Operation.RemoveReplica o) {
+    return OperationProto.RemoveReplica.newBuilder()
+        .setChunk(o.chunk().value())
+        .setServer(o.server().name())
+        .setReplica(o.replica().value())
+        .setTerm(o.term())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.RemoveReplica from) {
+    return new Operation.RemoveReplica(
+        from.getTerm(),
+        new ChunkHandle(from.getChunk()),
+        new ServerId(from.getServer()),
+        new ReplicaId(from.getReplica()));
+  }
+
+  private static OperationProto.Participant toProto(Participant participant) {
+    return OperationProto.Participant.newBuilder()
+        .setMember(ProtoCodec.toProto(participant.member()))
+        .setIncarnation(participant.incarnation())
+        .build();
+  }
+
+  private static Participant toModel(OperationProto.Participant from) {
+    return new Participant(ProtoCodec.toModel(from.getMember()), from.getIncarnation());
+  }
+
+  private static OperationProto.Seed toProto(Seed seed) {
+    return OperationProto.Seed.newBuilder()
+        .setServer(seed.server().name())
+        .setIncarnation(seed.incarnation())
+        .build();
+  }
+
+  private static Seed toModel(OperationProto.Seed from) {
+    return new Seed(new ServerId(from.getServer()), from.getIncarnation());
+  }
+
+  private static OperationProto.LeaseId toProto(LeaseId lease) {
+    return OperationProto.LeaseId.newBuilder()
+        .setChunk(lease.chunk().value())
+        .setVersion(lease.version())
+        .setSession(lease.session().value())
+        .build();
+  }
+
+  private static LeaseId toModel(OperationProto.LeaseId from) {
+    return new LeaseId(
+        new ChunkHandle(from.getChunk()), from.getVersion(), new SessionId(from.getSession()));
+  }
+
+  private static ChangeReason reason(OperationProto.ChangeReason from) {
+    if (from == OperationProto.ChangeReason.UNRECOGNIZED) {
+      throw new IllegalArgumentException("a change reason that this version does not know");
+    }
+    return ChangeReason.valueOf(from.name().substring(REASON.length()));
+  }
+}

@@ -1,0 +1,401 @@
+package io.leasefs.master.log;
+
+import static io.leasefs.master.log.OperationCodec.each;
+
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.SealedChunk;
+import io.leasefs.common.rpc.codec.DetailsCodec;
+import io.leasefs.common.rpc.codec.ProtoCodec;
+import io.leasefs.common.rpc.codec.SmallFilesCodec;
+import io.leasefs.proto.v1.OperationProto;
+import java.util.Optional;
+
+/** Encodes the operations on files and directories. */
+final class FileOperationCodec {
+  private FileOperationCodec() {}
+
+  static OperationProto.CreateFile toProto(Operation.CreateFile o) {
+    return OperationProto.CreateFile.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setPath(o.path().text())
+        .setParents(o.parents())
+        .setReplication(o.replication())
+        .setChunkBytes(o.chunkBytes())
+        .setDurability(ProtoCodec.toProto(o.durability()))
+        .setMode(o.mode())
+        .addAllFirstChunk(each(o.firstChunk(), OperationCodec::toProto))
+        .setWallMillis(o.wallMillis())
+        .setTerm(o.term())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.CreateFile from) {
+    return new Operation.CreateFile(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        from.getParents(),
+        from.getReplication(),
+        from.getChunkBytes(),
+        ProtoCodec.toModel(from.getDurability()),
+        from.getMode(),
+        each(from.getFirstChunkList(), OperationCodec::toModel),
+        from.getWallMillis(),
+        from.getTerm());
+  }
+
+  static OperationProto.OpenForWrite toProto(Operation.OpenForWrite o) {
+    OperationProto.OpenForWrite.Builder to =
+        OperationProto.OpenForWrite.newBuilder()
+            .setCall(OperationCodec.toProto(o.call()))
+            .setPath(o.path().text())
+            .setToken(o.token())
+            .setWallMillis(o.wallMillis());
+    o.expected().ifPresent(file -> to.setExpectedFile(file.value()));
+    return to.build();
+  }
+
+  static Operation toModel(OperationProto.OpenForWrite from) {
+    return new Operation.OpenForWrite(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        from.getToken(),
+        from.getWallMillis(),
+        from.hasExpectedFile()
+            ? Optional.of(new FileId(from.getExpectedFile()))
+            : Optional.empty());
+  }
+
+  static OperationProto.AddChunk toProto(Operation.AddChunk o) {
+    OperationProto.AddChunk.Builder to =
+        OperationProto.AddChunk.newBuilder()
+            .setCall(OperationCodec.toProto(o.call()))
+            .setFile(o.file().value())
+            .setAfterIndex(o.afterIndex())
+            .addAllPlacements(each(o.placements(), OperationCodec::toProto))
+            .setWallMillis(o.wallMillis());
+    o.seal().ifPresent(seal -> to.setSeal(ProtoCodec.toProto(seal)));
+    return to.build();
+  }
+
+  static Operation toModel(OperationProto.AddChunk from) {
+    return new Operation.AddChunk(
+        OperationCodec.toModel(from.getCall()),
+        new FileId(from.getFile()),
+        from.getAfterIndex(),
+        from.hasSeal() ? Optional.of(ProtoCodec.toModel(from.getSeal())) : Optional.empty(),
+        each(from.getPlacementsList(), OperationCodec::toModel),
+        from.getWallMillis());
+  }
+
+  static OperationProto.CloseFile toProto(Operation.CloseFile o) {
+    OperationProto.CloseFile.Builder to =
+        OperationProto.CloseFile.newBuilder()
+            .setCall(OperationCodec.toProto(o.call()))
+            .setFile(o.file().value())
+            .setOpenNumber(o.openNumber())
+            .setEndSession(o.endSession())
+            .setWallMillis(o.wallMillis());
+    o.sealed()
+        .ifPresent(
+            it -> to.setSealedChunk(it.chunk().value()).setSeal(ProtoCodec.toProto(it.seal())));
+    o.publication().ifPresent(it -> to.setPublication(ProtoCodec.toProto(it)));
+    return to.build();
+  }
+
+  static Operation toModel(OperationProto.CloseFile from) {
+    return new Operation.CloseFile(
+        OperationCodec.toModel(from.getCall()),
+        new FileId(from.getFile()),
+        from.getOpenNumber(),
+        from.hasSeal()
+            ? Optional.of(
+                new SealedChunk(
+                    new ChunkHandle(from.getSealedChunk()), ProtoCodec.toModel(from.getSeal())))
+            : Optional.empty(),
+        from.hasPublication()
+            ? Optional.of(ProtoCodec.toModel(from.getPublication()))
+            : Optional.empty(),
+        from.getEndSession(),
+        from.getWallMillis());
+  }
+
+  static OperationProto.ReserveChunks toProto(Operation.ReserveChunks o) {
+    return OperationProto.ReserveChunks.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setCount(o.count())
+        .addAllPlacements(each(o.placements(), OperationCodec::toProto))
+        .build();
+  }
+
+  static Operation toModel(OperationProto.ReserveChunks from) {
+    return new Operation.ReserveChunks(
+        OperationCodec.toModel(from.getCall()),
+        from.getCount(),
+        each(from.getPlacementsList(), OperationCodec::toModel));
+  }
+
+  static OperationProto.WriteFiles toProto(Operation.WriteFiles o) {
+    return OperationProto.WriteFiles.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setBatch(SmallFilesCodec.toProto(o.batch()))
+        .setNoSpace(o.noSpace())
+        .setWallMillis(o.wallMillis())
+        .setTerm(o.term())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.WriteFiles from) {
+    return new Operation.WriteFiles(
+        OperationCodec.toModel(from.getCall()),
+        SmallFilesCodec.toModel(from.getBatch()),
+        from.getNoSpace(),
+        from.getWallMillis(),
+        from.getTerm());
+  }
+
+  static OperationProto.Mkdir toProto(Operation.Mkdir o) {
+    return OperationProto.Mkdir.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setPath(o.path().text())
+        .setParents(o.parents())
+        .setMode(o.mode())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.Mkdir from) {
+    return new Operation.Mkdir(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        from.getParents(),
+        from.getMode(),
+        from.getWallMillis());
+  }
+
+  static OperationProto.Rename toProto(Operation.Rename o) {
+    return OperationProto.Rename.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setFrom(o.from().text())
+        .setTo(o.to().text())
+        .setReplace(o.replace())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.Rename from) {
+    return new Operation.Rename(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getFrom()),
+        new FilePath(from.getTo()),
+        from.getReplace(),
+        from.getWallMillis());
+  }
+
+  static OperationProto.Delete toProto(Operation.Delete o) {
+    return OperationProto.Delete.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setPath(o.path().text())
+        .setRecursive(o.recursive())
+        .setSkipTrash(o.skipTrash())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.Delete from) {
+    return new Operation.Delete(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        from.getRecursive(),
+        from.getSkipTrash(),
+        from.getWallMillis());
+  }
+
+  static OperationProto.Restore toProto(Operation.Restore o) {
+    return OperationProto.Restore.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setPath(o.path().text())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.Restore from) {
+    return new Operation.Restore(
+        OperationCodec.toModel(from.getCall()), new FilePath(from.getPath()), from.getWallMillis());
+  }
+
+  static OperationProto.SetAttributes toProto(Operation.SetAttributes o) {
+    OperationProto.SetAttributes.Builder to =
+        OperationProto.SetAttributes.newBuilder()
+            .setCall(OperationCodec.toProto(o.call()))
+            .setPath(o.path().text())
+            .setWallMillis(o.wallMillis());
+    o.replication().ifPresent(to::setReplication);
+    o.mode().ifPresent(to::setMode);
+    o.modifiedMillis().ifPresent(to::setModifiedMillis);
+    return to.build();
+  }
+
+  static Operation toModel(OperationProto.SetAttributes from) {
+    return new Operation.SetAttributes(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        from.hasReplication() ? Optional.of(from.getReplication()) : Optional.empty(),
+        from.hasMode() ? Optional.of(from.getMode()) : Optional.empty(),
+        from.hasModifiedMillis() ? Optional.of(from.getModifiedMillis()) : Optional.empty(),
+        from.getWallMillis());
+  }
+
+  static OperationProto.Truncate toProto(Operation.Truncate o) {
+    return OperationProto.Truncate.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setFile(o.file().value())
+        .setLengthBytes(o.lengthBytes())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.Truncate from) {
+    return new Operation.Truncate(
+        OperationCodec.toModel(from.getCall()),
+        new FileId(from.getFile()),
+        from.getLengthBytes(),
+        from.getWallMillis());
+  }
+
+  static OperationProto.OpenExclusive toProto(Operation.OpenExclusive o) {
+    return OperationProto.OpenExclusive.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setPath(o.path().text())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.OpenExclusive from) {
+    return new Operation.OpenExclusive(
+        OperationCodec.toModel(from.getCall()), new FilePath(from.getPath()));
+  }
+
+  static OperationProto.RecoverLease toProto(Operation.RecoverLease o) {
+    return OperationProto.RecoverLease.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setPath(o.path().text())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.RecoverLease from) {
+    return new Operation.RecoverLease(
+        OperationCodec.toModel(from.getCall()), new FilePath(from.getPath()));
+  }
+
+  static OperationProto.Concat toProto(Operation.Concat o) {
+    return OperationProto.Concat.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setTarget(o.target().text())
+        .addAllSources(o.sources().stream().map(FilePath::text).toList())
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.Concat from, boolean countsMoves) {
+    return new Operation.Concat(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getTarget()),
+        from.getSourcesList().stream().map(FilePath::new).toList(),
+        from.getWallMillis(),
+        countsMoves);
+  }
+
+  static OperationProto.Move toProto(Operation.Move o) {
+    return OperationProto.Move.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setFrom(o.from().text())
+        .setTo(o.to().text())
+        .setMode(ProtoCodec.toProto(o.mode()))
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.Move from) {
+    return new Operation.Move(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getFrom()),
+        new FilePath(from.getTo()),
+        ProtoCodec.toModel(from.getMode()),
+        from.getWallMillis());
+  }
+
+  static OperationProto.SetOwner toProto(Operation.SetOwner o) {
+    OperationProto.SetOwner.Builder to =
+        OperationProto.SetOwner.newBuilder()
+            .setCall(OperationCodec.toProto(o.call()))
+            .setPath(o.path().text());
+    o.owner().ifPresent(to::setOwner);
+    o.group().ifPresent(to::setGroup);
+    return to.setWallMillis(o.wallMillis()).build();
+  }
+
+  static Operation toModel(OperationProto.SetOwner from) {
+    return new Operation.SetOwner(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        from.hasOwner() ? Optional.of(from.getOwner()) : Optional.empty(),
+        from.hasGroup() ? Optional.of(from.getGroup()) : Optional.empty(),
+        from.getWallMillis());
+  }
+
+  static OperationProto.ChangePath toProto(Operation.ChangePath o) {
+    return OperationProto.ChangePath.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setPath(o.path().text())
+        .setChange(DetailsCodec.toProto(o.change()))
+        .setWallMillis(o.wallMillis())
+        .build();
+  }
+
+  static Operation toModel(OperationProto.ChangePath from) {
+    return new Operation.ChangePath(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        DetailsCodec.toModel(from.getChange()),
+        from.getWallMillis());
+  }
+
+  static OperationProto.SetQuota toProto(Operation.SetQuota o) {
+    return OperationProto.SetQuota.newBuilder()
+        .setCall(OperationCodec.toProto(o.call()))
+        .setPath(o.path().text())
+        .setQuota(ProtoCodec.toProto(o.quota()))
+        .build();
+  }
+
+  static Operation toModel(OperationProto.SetQuota from) {
+    return new Operation.SetQuota(
+        OperationCodec.toModel(from.getCall()),
+        new FilePath(from.getPath()),
+        ProtoCodec.toModel(from.getQuota()));
+  }
+
+  static OperationProto.EmptyTrash toProto(Operation.EmptyTrash o) {
+    OperationProto.EmptyTrash.Builder to =
+        OperationProto.EmptyTrash.newBuilder().setDeletedBeforeMillis(o.deletedBeforeMillis());
+    o.call().ifPresent(call -> to.setCall(OperationCodec.toProto(call)));
+    return to.build();
+  }
+
+  static Operation toModel(OperationProto.EmptyTrash from) {
+    return new Operation.EmptyTrash(
+        from.hasCall() ? Optional.of(OperationCodec.toModel(from.getCall())) : Optional.empty(),
+        from.getDeletedBeforeMillis());
+  }
+
+  static OperationProto.PurgeFiles toProto(Operation.PurgeFiles o) {
+    return OperationProto.PurgeFiles.newBuilder()
+        .addAllFiles(each(o.files(), FileId::value))
+        .build();
+  }
+
+  static Operation toModel(OperationProto.PurgeFiles from) {
+    return new Operation.PurgeFiles(each(from.getFilesList(), FileId::new));
+  }
+}
