@@ -28,7 +28,7 @@ public record Failures(List<String> safety, List<String> speed) {
     String verdicts = describe("safety", safety) + "\n" + describe("speed ", speed);
     return safety.isEmpty() && !speed.isEmpty()
         ? verdicts
-            + "\nThe data is safe; only a time limit was missed. A busy machine causes this:"
+            + "\nThe data is safe; only a time limit was missed. A busy machine can cause this:"
             + "\nrun the demo again on an idle one."
         : verdicts;
   }

@@ -24,6 +24,9 @@ final class WarmUp {
   private static final int RECORDS_PER_PRIMARY = 100;
   private static final int DRAINS = 3;
 
+  /** A reconfiguration runs most of its code once, so it takes many to get that code compiled. */
+  private static final int ROTATIONS_PER_DRAIN = 12;
+
   private final LeaseFsConfig config;
   private final LeaseFs client;
   private final String path;
@@ -80,7 +83,9 @@ final class WarmUp {
       throws InterruptedException {
     rehearsal.killAndRestart(secondaries().getFirst().name());
     for (int i = 0; i < DRAINS; i++) {
-      awaitSteadyRate(writers::count);
+      for (int rotation = 0; rotation < ROTATIONS_PER_DRAIN; rotation++) {
+        rotatePrimary(writers);
+      }
       Configuration before = chunk().configuration();
       ServerId primary = before.members().getFirst().server();
       LeaseFs.join(client.admin().drain(primary, false));
