@@ -64,6 +64,9 @@ record BadUsage(String message, String hint, boolean similar) {
     if (option) {
       spec.options().forEach(each -> known.addAll(List.of(each.names())));
       message = "unknown option: " + word;
+      if (isAfterCommandToRun(spec)) {
+        return new BadUsage(message, "put '--' before the command to pass options to it", false);
+      }
     } else if (spec.subcommands().isEmpty()) {
       return new BadUsage(
           "'" + word + "' is an unexpected argument", "see '" + command + " --help'", false);
@@ -87,6 +90,12 @@ record BadUsage(String message, String hint, boolean similar) {
             message,
             meant.stream().map(each -> command + " " + each).collect(Collectors.joining(" or ")),
             true);
+  }
+
+  /** Whether the parser has passed the name of the command that {@code lock run} is to run. */
+  private static boolean isAfterCommandToRun(CommandSpec spec) {
+    return spec.qualifiedName().equals("leasefs lock run")
+        && !spec.positionalParameters().getLast().originalStringValues().isEmpty();
   }
 
   private static String missing(MissingParameterException error) {

@@ -1,5 +1,7 @@
 package io.leasefs.cli.lock;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.FencedLock;
@@ -54,6 +56,10 @@ final class LockRunCommand extends AcquiringCommand {
 
   @Override
   int run(LockOptions options) throws Exception {
+    List<String> all = requireNonNull(spec).root().commandLine().getParseResult().originalArgs();
+    for (String option : MisplacedOptions.check(all, command)) {
+      warn("'" + option + "' is read by lock run; put '--' before the command to pass it on");
+    }
     long graceNanos = Quantities.parseDuration(grace);
     // The next holder can start a tenth of the TTL after the loss.
     long lossGraceNanos = options.ttl().dividedBy(20).toNanos();

@@ -166,6 +166,14 @@ class LocksTest {
             "test $LEASEFS_FENCING_TOKEN -gt " + token + " && exit 42")
         .mustBe(42);
     shell.run("lock", "run", "cli", "--", "/no/such/program").mustFail(2, "cannot run");
+    shell.run("lock", "run", "cli", "true", "-v", "x").mustFail(2, "'-v' could be an option");
+    shell.run("lock", "run", "cli", "true", "x", "--quiet").mustFail(2, "'--quiet' could be");
+    assertThat(shell.run("lock", "run", "cli", "true", "-d").mustBe(2).err())
+        .contains("put '--' before");
+    assertThat(shell.run("lock", "run", "cli", "true", "--wait", "0").mustBe(0).err())
+        .contains("'--wait' is read by lock run");
+    assertThat(shell.run("lock", "run", "cli", "--", "true", "-v", "--wait").mustBe(0).err())
+        .isEmpty();
     shell.run("lock", "get", "cli").mustFail(3, "nobody holds cli");
     shell.run("lock", "acquire", "cli", "--ttl", "2h").mustFail(2, "between 1s and 1h");
     shell.run("lock", "acquire", "a\nb").mustFail(2, "control characters");
