@@ -11,6 +11,7 @@ import static io.leasefs.s3.TestGateways.put;
 import static io.leasefs.s3.TestGateways.s3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.model.Quota;
 import io.leasefs.s3.checksum.Digests;
@@ -174,6 +175,21 @@ class ObjectsTest {
       put(bucket, "key", bytes(1, 5));
       assertThat(Arrays.equals(download.readAllBytes(), content)).isTrue();
     }
+  }
+
+  @Test
+  void aFailedUploadNamesItsKey() {
+    fs.setQuota("/" + bucket, new Quota(1 << 10, Quota.UNLIMITED));
+    assertThatThrownBy(() -> put(bucket, "too-large", new byte[2 << 20]))
+        .hasMessageContainingAll("too-large", "quota exceeded")
+        .hasMessageNotContaining(".leasefs-");
+  }
+
+  @Test
+  void aBucketWithOnlyALinkSaysWhyItCannotBeDeleted() {
+    fs.createSymlink("/" + bucket + "/link", "elsewhere");
+    assertThatThrownBy(() -> s3.deleteBucket(request -> request.bucket(bucket)))
+        .hasMessageContaining("symbolic links");
   }
 
   @Test

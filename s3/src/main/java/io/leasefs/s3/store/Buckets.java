@@ -91,17 +91,19 @@ public final class Buckets {
   /** Deletes a bucket that has no objects, with its multipart uploads. */
   public void delete(Bucket bucket) {
     require(bucket);
-    S3Exception notEmpty =
-        S3Error.BUCKET_NOT_EMPTY.exception("The bucket '" + bucket.name() + "' is not empty.");
+    String notEmpty = "The bucket '" + bucket.name() + "' is not empty.";
     if (new KeyCursor(fs, bucket, "", "", false, 1).next().isPresent()) {
-      throw notEmpty;
+      throw S3Error.BUCKET_NOT_EMPTY.exception(notEmpty);
     }
     StagingName.list(fs, bucket).forEach(entry -> Lookups.discard(fs, entry.path().text()));
     try {
       fs.delete(bucket.path(), false, true);
     } catch (LeaseFsException failure) {
       throw switch (failure.code()) {
-        case NOT_EMPTY -> notEmpty;
+        case NOT_EMPTY ->
+            S3Error.BUCKET_NOT_EMPTY.exception(
+                notEmpty
+                    + " It may hold snapshots or symbolic links, which S3 does not list; see 'leasefs snapshot ls' and 'leasefs ls'.");
         case NOT_FOUND -> bucket.missing();
         default -> failure;
       };

@@ -74,6 +74,7 @@ final class Publisher {
     Lookups.requireBucket(fs, key.bucket());
     return withStagingPath(
         key.bucket(),
+        key.text(),
         path -> {
           String byId = FilePath.ofId(source.status().id()).text();
           fs.clone(byId, path);
@@ -107,6 +108,7 @@ final class Publisher {
     }
     return withStagingPath(
         bucket,
+        key,
         path -> {
           try (AtomicPut put =
               Lookups.ifPresent(() -> fs.put(path, CreateOptions.DEFAULT, false))
@@ -121,7 +123,9 @@ final class Publisher {
         });
   }
 
-  private StoredObject withStagingPath(Bucket bucket, Function<String, StoredObject> work) {
+  /** Failures name the key instead of the staging path, which is deleted. */
+  private StoredObject withStagingPath(
+      Bucket bucket, String key, Function<String, StoredObject> work) {
     String path = StagingName.path(bucket, StagingName.newId());
     try {
       return work.apply(path);
@@ -131,7 +135,9 @@ final class Publisher {
       } catch (LeaseFsException leftToExpire) {
         failure.addSuppressed(leftToExpire);
       }
-      throw failure;
+      throw failure instanceof LeaseFsException named
+          ? named.saying(String.valueOf(named.getMessage()).replace(path, key))
+          : failure;
     }
   }
 
