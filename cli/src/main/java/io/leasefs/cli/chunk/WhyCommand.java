@@ -60,7 +60,7 @@ final class WhyCommand extends BaseCommand {
       out()
           .line(
               handles.isEmpty()
-                  ? "nothing is blocked"
+                  ? "nothing is blocked at this path, which has no chunks; 'leasefs fsck' checks the files in a directory"
                   : "nothing is blocked: "
                       + Quantities.count(handles.size(), "chunk", "chunks")
                       + " can be read and written, and replication is complete");

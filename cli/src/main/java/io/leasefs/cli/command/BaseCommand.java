@@ -79,7 +79,7 @@ public abstract class BaseCommand implements Callable<Integer> {
     } catch (Exception e) {
       LeaseFsException cause = current.reason().orElseGet(() -> ErrorReport.explain(e));
       LeaseFsException failure =
-          withOutcome(
+          explained(
               MasterRouter.isUnanswered(cause)
                   ? settings().contextHint().map(cause::hinting).orElse(cause)
                   : cause);
@@ -90,6 +90,10 @@ public abstract class BaseCommand implements Callable<Integer> {
       abandonClient();
       throw failure;
     }
+  }
+
+  private LeaseFsException explained(LeaseFsException failure) {
+    return withOutcome(GlobOption.explain(failure, Objects.requireNonNull(spec)));
   }
 
   /** Closes the client after a failure, without waiting for unfinished writes to time out. */
@@ -382,7 +386,7 @@ public abstract class BaseCommand implements Callable<Integer> {
           throw failure; // The remaining paths would fail too.
         }
         failed++;
-        report(withOutcome(failure));
+        report(explained(failure));
       }
     }
     return failed == 0 ? ExitCode.DONE : ExitCode.FAILED;

@@ -121,7 +121,7 @@ public final class ErrorReport {
       case TOO_FEW_SERVERS -> "start more chunkservers; see 'leasefs node ls'";
       case CORRUPT -> "see which replicas are bad with 'leasefs fsck'";
       case LOG_SHORT ->
-          "restore the newest backup of the master's directory; if there is none,"
+          "restore the newest backup of the master's directory; after that, or if there is none,"
               + " 'leasefs masters raise-generation' accepts the loss";
       case OUTCOME_UNKNOWN -> "it may have taken effect: check before retrying";
       case STARTING, NOT_LEADER, BUSY -> "try again in a moment";

@@ -2,11 +2,15 @@ package io.leasefs.cli.command;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
 /** The {@code --glob} option, which expands patterns in paths as a shell does. */
@@ -20,6 +24,17 @@ public final class GlobOption {
 
   public boolean isEnabled() {
     return enabled;
+  }
+
+  /** Keeps a command that has expanded its patterns from suggesting this option. */
+  static LeaseFsException explain(LeaseFsException error, CommandSpec command) {
+    OptionSpec option = command.findOption("--glob");
+    return option != null
+            && Boolean.TRUE.equals(option.getValue())
+            && error.reason() == ErrorReason.NO_SUCH_PATH
+            && ErrorSubjects.path(error).filter(NamePattern::looksLikePattern).isPresent()
+        ? error.hinting("the pattern matches nothing")
+        : error;
   }
 
   /** Replaces each pattern by its matches in order, or keeps it if there is none. */

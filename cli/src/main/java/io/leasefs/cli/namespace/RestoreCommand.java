@@ -34,10 +34,13 @@ class RestoreCommand extends BaseCommand {
             if (e.code() == ErrorCode.NOT_FOUND
                 && e.hint() == null
                 && !client().exists(path.parent().text())) {
+              String parent = Printable.shellWord(path.parent().text());
               throw e.hinting(
-                  "a directory is restored with its contents: restore "
-                      + Printable.shellWord(path.parent().text())
-                      + " or one above it; see 'leasefs trash ls'");
+                  "restore "
+                      + parent
+                      + " or one above it if 'leasefs trash ls' lists it; otherwise run 'leasefs mkdir -p "
+                      + parent
+                      + "' first");
             }
             throw e.code() == ErrorCode.ALREADY_EXISTS && e.hint() == null
                 ? e.hinting("move it away first: 'leasefs mv " + path + " OTHER'")

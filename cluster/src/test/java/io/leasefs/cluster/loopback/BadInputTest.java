@@ -79,6 +79,8 @@ class BadInputTest {
     assertThat(shell.run("stat", "/no/such").err()).contains("hint: see 'leasefs ls /no'");
     assertThat(shell.run("ls", "/*.log").err())
         .contains("hint: names are literal; --glob expands patterns");
+    assertThat(shell.run("ls", "--glob", "/*.log").mustBe(3).err())
+        .contains("hint: the pattern matches nothing");
   }
 
   @Test

@@ -70,6 +70,12 @@ class FamiliarCommandsTest {
     assertThat(run("trash restore /removed/e/f").mustBe(3).err()).contains("or one above it");
     run("trash restore /removed").mustBe(0);
     assertThat(run("cat /removed/e/f").out()).isEqualTo("f");
+
+    run("rm /removed/e/f").mustBe(0);
+    run("rm -r --yes --skip-trash /removed/e").mustBe(0);
+    assertThat(run("restore /removed/e/f").mustBe(3).err()).contains("mkdir -p /removed/e");
+    run("mkdir -p /removed/e").mustBe(0);
+    run("restore /removed/e/f").mustBe(0);
   }
 
   @Test

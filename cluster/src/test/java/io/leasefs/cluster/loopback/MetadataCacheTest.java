@@ -62,7 +62,7 @@ class MetadataCacheTest {
       assertCaches(reader, "/b/f", "xz");
       assertThatThrownBy(() -> reader.open("/b")).hasMessageContaining("is a directory");
       assertThat(cluster.shell().run("why", "/b").mustBe(0).out())
-          .contains("web-1 holds 2 cache leases");
+          .contains("web-1 holds 2 cache leases", "'leasefs fsck' checks the files");
       reader.delete("/b/f");
       assertThat(reader.find("/b/f")).isEmpty();
       assertThat(reader.stat("/b")).isEqualTo(writer.stat("/b"));

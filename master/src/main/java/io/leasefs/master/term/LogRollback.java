@@ -45,7 +45,7 @@ public record LogRollback(String reason, long sinceNanos) {
     return new LeaseFsException(
         ErrorCode.LOG_SHORT,
         line(),
-        "restore the newest backup of the master's directory; if there is none,"
+        "restore the newest backup of the master's directory; after that, or if there is none,"
             + " 'leasefs masters raise-generation' continues without the lost entries");
   }
 
