@@ -62,12 +62,13 @@ public final class Truncation {
               + " bytes: the file has "
               + end);
     }
-    if (shortened != null) {
-      chunks.put(shortened);
-    }
+    // Retained chunks record their offsets, so they leave before an earlier chunk is shortened.
     if (!removed.isEmpty()) {
       namespace.references().truncate(file, file.chunks.length - removed.size(), ordinal);
       namespace.writers().markTruncated(operation.file());
+    }
+    if (shortened != null) {
+      chunks.put(shortened);
     }
     if (length < end) {
       namespace.edit(file).setModified(operation.wallMillis());

@@ -15,6 +15,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RequestId;
@@ -164,6 +165,24 @@ class SnapshotScenariosTest {
                 world.request(), open.status().id(), 0, Optional.of(new ChunkSeal(99, 100, 5))));
     assertThat(next.layout().handle()).isEqualTo(copy);
     assertThat(world.chunk(copy).isSealed()).isFalse();
+  }
+
+  /** An appender whose answer was lost computes its record's offset from this layout. */
+  @Test
+  void chunkThatIsTruncatedAwayKeepsItsOffsetWhenAnEarlierChunkIsShortened() {
+    OpenFile open = open("/d/f");
+    FileId file = open.status().id();
+    var seal = Optional.of(new ChunkSeal(1, 100, 5));
+    ChunkHandle second =
+        world.get(world.client.addChunk(world.request(), file, 0, seal)).layout().handle();
+    world.pass(SECOND);
+    replicas(second).forEach(server -> server.copy(second).length = 100);
+    snapshot();
+
+    world.get(world.client.truncate(world.request(), file, 60));
+
+    assertThat(chunks(FILE)).doesNotContain(second);
+    assertThat(world.get(world.client.chunkLayout(second, 1, 0)).fileOffset()).isEqualTo(100);
   }
 
   /** A client takes NOT_FOUND to mean that its write was applied before a truncation. */
