@@ -203,8 +203,10 @@ final class ClientMutations {
     if (operation instanceof Operation.CloseFile close) {
       edits.fileChanged(close.file());
     }
-    if (operation instanceof Operation.Concat
-        || (operation instanceof CopyTree copy && copy.kind() == CopyTree.Kind.CLONE_INTO_EMPTY)
+    if (operation instanceof Operation.Concat) {
+      // The entries just before it may have sealed these chunks, and found their files gone.
+      chunks.forEach(changes::sync);
+    } else if ((operation instanceof CopyTree copy && copy.kind() == CopyTree.Kind.CLONE_INTO_EMPTY)
         || (operation instanceof SetAttributes set && set.replication().isPresent())) {
       chunks.forEach(context::chunkChanged);
     }

@@ -7,6 +7,8 @@ import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
@@ -14,6 +16,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.SealedChunk;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.replicated.Checkpoint;
 import java.io.ByteArrayInputStream;
@@ -75,6 +78,36 @@ class AppliedChangeTest {
     assertThat(Checkpoint.read(new ByteArrayInputStream(checkpoint.toByteArray())).result(id))
         .isPresent()
         .isEqualTo(world.state.result(id));
+  }
+
+  @Test
+  void leaseEndsIfAConcatMovesTheChunkBeforeTheLeaderHandlesItsSeal() {
+    world.writeSmallFiles(List.of("/all"));
+    OpenFile open = world.get(client.create(world.request(), newFile(true)));
+    world.pass(World.SECOND);
+    ChunkHandle chunk = open.last().orElseThrow().handle();
+    var primary = world.server(world.chunk(chunk).active().primary().orElseThrow().name());
+    assertThat(primary.held).containsKey(chunk);
+
+    world.log.loseQuorum();
+    var sealed = Optional.of(new SealedChunk(chunk, new ChunkSeal(1, 100, 5)));
+    var closed =
+        client.close(
+            world.request(),
+            open.status().id(),
+            open.openNumber(),
+            sealed,
+            Optional.empty(),
+            false);
+    world.settle();
+    var joined = client.concat(world.request(), FilePath.parse("/all"), List.of(NEXT, SOURCE));
+    world.settle();
+    world.log.regainQuorum();
+    world.get(closed);
+    assertThat(world.get(joined).lengthBytes()).isEqualTo(102);
+
+    world.pass(2 * World.SECOND);
+    assertThat(primary.held).doesNotContainKey(chunk);
   }
 
   @Test
