@@ -26,7 +26,6 @@ import org.slf4j.LoggerFactory;
  * How strong the simulator is: bugs planted in production classes, one at a time, each of which it
  * must find. Minutes of work: not part of every build, {@code mvn -Pplanted verify} runs it.
  */
-@Tag("planted")
 class PlantedBugsTest {
   private static final int MOST_SEEDS = 2_000;
   private static final int AT_LEAST = 30;
@@ -56,6 +55,12 @@ class PlantedBugsTest {
   @TempDir Path folder;
 
   @Test
+  void everyPlantedBugMatchesTheSource() {
+    assertThat(PlantedBug.all()).isNotEmpty().allSatisfy(PlantedBug::check);
+  }
+
+  @Test
+  @Tag("planted")
   void everyPlantedBugIsFound() throws Exception {
     ((Logger) LoggerFactory.getLogger("io.leasefs")).setLevel(Level.OFF);
     List<PlantedBug> bugs =
