@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the published example against three masters, and kills the leading one. */
 @Tag("slow")
+@Tag("nightly")
 @Timeout(240)
 class ElectionExampleTest {
   @Test

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A real master is paused, and later killed, while many clients create files. */
 @Tag("slow")
+@Tag("nightly")
 @Timeout(180)
 class MasterOutageTest {
   private static final int WRITERS = 64;

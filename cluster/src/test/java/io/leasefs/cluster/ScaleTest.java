@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Many files on real server processes with small heaps. */
 @Tag("slow")
+@Tag("nightly")
 @Timeout(400)
 class ScaleTest {
   private static final CreateOptions OPTIONS = CreateOptions.DEFAULT.withParents(true);

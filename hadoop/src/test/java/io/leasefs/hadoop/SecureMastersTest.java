@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** The connector on a secure cluster with three masters, addressed by a logical name. */
 @Tag("slow")
+@Tag("nightly")
 @Timeout(120)
 class SecureMastersTest {
   static final URI CLUSTER = URI.create("leasefs://prod");

@@ -117,6 +117,7 @@ class SimulationTest {
 
   @Test
   @Tag("slow")
+  @Tag("nightly")
   void failureIsCutDownToItsSmallestPrefixAndThenToFewerFaults() {
     // What is looked for need not be a bug: here it is so many records, and then so many faults.
     Outcome whole = Simulation.run(2);
@@ -176,6 +177,7 @@ class SimulationTest {
 
   @Test
   @Tag("slow")
+  @Tag("nightly")
   void clocksTasksWaysAndJournalsFailAndNothingAcknowledgedIsLost() {
     assertThat(runUntilInjected(WALL_STEP, SUSPEND, GC_PAUSE, PAUSE_INSIDE, CLOG, JOURNAL_ROT))
         .allSatisfy(SimulationTest::assertPassed);
@@ -183,6 +185,7 @@ class SimulationTest {
 
   @Test
   @Tag("slow")
+  @Tag("nightly")
   void sameSeedIsTheSameRunAlsoWhereTasksAreStoppedInTheMiddle() throws Exception {
     List<Long> seeds = new ArrayList<>();
     Set<String> points = new TreeSet<>();

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * while.
  */
 @Tag("slow")
+@Tag("nightly")
 @Timeout(300)
 class AddressChangeTest {
   @TempDir Path directory;

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A channel writes without asking the master, while the file changes in other ways. */
 @Tag("slow")
+@Tag("nightly")
 @Timeout(300)
 class CachedWriteLayoutsTest {
   private static final int MIB = 1 << 20;

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code demo --here} on a cluster that holds a user's files. */
 @Tag("slow")
+@Tag("nightly")
 @Timeout(300)
 class DemoHereTest {
   @TempDir Path home;

@@ -35,6 +35,7 @@ import picocli.CommandLine.Model.CommandSpec;
  * save a JVM start per line, {@code leasefs} is a shell function that calls back into this test.
  */
 @Tag("slow")
+@Tag("nightly")
 @Timeout(120)
 class HelpExamplesTest {
   /** These start or signal whole processes. They are parsed here and run by their own tests. */

@@ -313,6 +313,7 @@ class LocalFilesTest {
 
   @Test
   @Tag("slow")
+  @Tag("nightly")
   void deepTreesAndLongNonAsciiPathsWork() throws Exception {
     String deep = "d/".repeat(1200) + ("名".repeat(85) + "/").repeat(4);
     bash("mkdir -p t/" + deep + "; echo x >t/" + deep + "f");
@@ -331,6 +332,7 @@ class LocalFilesTest {
 
   @Test
   @Tag("slow")
+  @Tag("nightly")
   void treeCopyStopsWhenTheMasterIsGoneAndSyncResumesIt() throws Exception {
     bash("mkdir t; cd t; seq 12000 | split -l 1 -a 4");
     var put = CompletableFuture.supplyAsync(() -> run("put -r --timeout 5s t /outage"));

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One client process with a small heap overloads a default mini-cluster. */
 @Tag("slow")
+@Tag("nightly")
 @Timeout(600)
 class ManyWritersTest {
   private static final int WRITERS = 1_000;

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** How {@code leasefs mini} ends: a real process with real servers. */
 @Timeout(120)
 @Tag("slow")
+@Tag("nightly")
 class MiniEndTest {
   @TempDir Path local;
   private final List<ProcessHandle> started = new ArrayList<>();

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** How the program ends when its reader goes or its user presses Ctrl-C: real processes. */
 @Timeout(60)
 @Tag("slow")
+@Tag("nightly")
 class ProcessEndTest {
   private static InProcessCluster cluster;
 

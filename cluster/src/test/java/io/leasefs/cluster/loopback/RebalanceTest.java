@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A fifth chunkserver joins four that hold data; all are real processes. */
 @Tag("slow")
+@Tag("nightly")
 class RebalanceTest {
   private static final int FILES = 100;
 

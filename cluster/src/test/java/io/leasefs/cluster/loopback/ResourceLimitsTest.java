@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The server with a file's only replica runs out of a resource; nothing is lost or marked. */
 @Tag("slow")
+@Tag("nightly")
 @Timeout(200)
 class ResourceLimitsTest {
   @TempDir Path directory;

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("slow")
+@Tag("nightly")
 class SyncTest {
   @RegisterExtension
   static final LeaseFsExtension CLUSTER = new LeaseFsExtension(3, "--chunk-size", "1MiB");

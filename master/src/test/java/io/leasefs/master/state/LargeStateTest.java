@@ -31,6 +31,7 @@ class LargeStateTest {
 
   @Test
   @Tag("slow")
+  @Tag("nightly")
   void fileWithItsChunkTakesAtMost180Bytes() throws JMException {
     load.fill(1000);
     long before = liveBytes();

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Uses {@code java.nio.file} as an ordinary user of a secure cluster with three masters. */
 @Tag("slow")
+@Tag("nightly")
 class SecureProviderTest {
   private static MiniCluster cluster;
   private static FileSystem files;
