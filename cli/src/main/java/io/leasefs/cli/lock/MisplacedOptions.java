@@ -8,7 +8,7 @@ import java.util.Set;
 
 /** Finds the options that the parser took from the arguments of a command given without "--". */
 final class MisplacedOptions {
-  /** Scripts may rely on these there, to choose the cluster and the terms of the lock. */
+  /** Existing scripts may give these after the command, to choose the cluster and lock terms. */
   private static final Set<String> ACCEPTED =
       Set.of(
           "--",
