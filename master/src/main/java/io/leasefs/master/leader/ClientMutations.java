@@ -205,7 +205,7 @@ final class ClientMutations {
     }
     if (operation instanceof Operation.Concat) {
       // The entries just before it may have sealed these chunks, and found their files gone.
-      chunks.forEach(changes::sync);
+      chunks.forEach(changes::syncIfTracked);
     } else if ((operation instanceof CopyTree copy && copy.kind() == CopyTree.Kind.CLONE_INTO_EMPTY)
         || (operation instanceof SetAttributes set && set.replication().isPresent())) {
       chunks.forEach(context::chunkChanged);

@@ -65,8 +65,8 @@ public final class LeaderState {
     changes = new Reconfigurator(context);
     locks = new LockManager(context);
     placer = new ReplicaPlacer(context, environment.placement(), environment.random());
-    opener = new ChunkOpener(context, changes);
     closer = new ChunkCloser(context, changes);
+    opener = new ChunkOpener(context, changes, closer);
     edits = new FileEdits(context, changes, closer);
     sessions = new SessionMonitor(context, changes, closer);
     mutations = new ClientMutations(context, changes, closer, edits, sessions);

@@ -1,5 +1,6 @@
 package io.leasefs.master.reconfig;
 
+import java.util.TreeMap;
 import io.leasefs.common.api.Heartbeat.CloseCommand;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.log.Operation.ChangeReason;
@@ -13,7 +14,8 @@ import java.util.TreeSet;
 
 /** Seals open chunks that no client is writing any more. */
 public final class ChunkCloser {
-  private final Set<ChunkHandle> closing = new TreeSet<>();
+  /** The version in which each chunk is being sealed. */
+  private final Map<ChunkHandle, Long> closing = new TreeMap<>();
   private final LeaderContext context;
   private final Reconfigurator changes;
 
@@ -24,7 +26,7 @@ public final class ChunkCloser {
 
   /** Checks all open chunks. */
   public void closeChunks() {
-    Set<ChunkHandle> chunks = new TreeSet<>(closing);
+    Set<ChunkHandle> chunks = new TreeSet<>(closing.keySet());
     chunks.addAll(context.read(StateView::chunksToClose));
     chunks.forEach(this::closeIfUnused);
   }
@@ -33,13 +35,19 @@ public final class ChunkCloser {
   public void closeIfUnused(ChunkHandle chunk) {
     ChunkEntry entry = context.chunk(chunk);
     if (entry != null && !entry.isSealed() && hasNoWriter(entry)) {
-      closing.add(chunk);
+      closing.put(chunk, entry.active().version());
       if (entry.pending().isEmpty()) {
         sealUnused(entry, ChangeReason.CLOSE);
       }
-    } else if (closing.remove(chunk)) {
+    } else if (closing.remove(chunk) != null) {
       context.outbox.replace(chunk, Outbox.Slot.HOLDER, Map.of());
     }
+  }
+
+  /** Whether the chunk's seal has been requested and is not logged yet. */
+  boolean isSealing(ChunkEntry entry) {
+    Long version = closing.get(entry.handle());
+    return version != null && version == entry.active().version() && !entry.isSealed();
   }
 
   boolean hasNoWriter(ChunkEntry entry) {

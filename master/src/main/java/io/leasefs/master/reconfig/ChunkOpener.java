@@ -11,15 +11,20 @@ import java.util.function.Consumer;
 
 /** Prepares the last chunk of a file that was opened for writing. */
 public final class ChunkOpener {
+  // All limits count from the start of the request, and stay below the client's RPC timeout.
+  private static final long SEAL_NANOS = 1_000_000_000L;
   private static final long REOPEN_NANOS = 3_000_000_000L;
   private static final long FENCE_NANOS = 3_000_000_000L;
+  private static final long REOPEN_AND_FENCE_NANOS = 4_000_000_000L;
 
   private final LeaderContext context;
   private final Reconfigurator changes;
+  private final ChunkCloser closer;
 
-  public ChunkOpener(LeaderContext context, Reconfigurator changes) {
+  public ChunkOpener(LeaderContext context, Reconfigurator changes, ChunkCloser closer) {
     this.context = context;
     this.changes = changes;
+    this.closer = closer;
   }
 
   /**
@@ -33,9 +38,27 @@ public final class ChunkOpener {
       then.accept(true);
       return;
     }
+    // The primary may already have sealed the chunk after a close. The writer would then add a new
+    // chunk, however small this one is.
+    long start = context.clock.nanos();
+    changes
+        .waiters()
+        .await(
+            entry.handle(),
+            now -> !closer.isSealing(now),
+            start + SEAL_NANOS,
+            _ -> prepare(entry.handle(), token, start, then));
+  }
+
+  private void prepare(ChunkHandle chunk, long token, long start, Consumer<Boolean> then) {
+    ChunkEntry entry = context.chunk(chunk);
+    if (entry == null || !context.serving()) {
+      then.accept(entry == null);
+      return;
+    }
     if (entry.seal().isEmpty()) {
-      changes.requests().needPrimary(entry.handle());
-      fence(entry.handle(), token, context.clock.nanos() + FENCE_NANOS, then);
+      changes.requests().needPrimary(chunk);
+      fence(chunk, token, start + FENCE_NANOS, then);
       return;
     }
     boolean reopen =
@@ -49,17 +72,15 @@ public final class ChunkOpener {
       then.accept(true);
       return;
     }
-    changes.requests().want(entry.handle(), ChangeReason.REOPEN, false, false, Set.of());
-    // Together, both waits must stay below the client's RPC timeout.
-    long until = context.clock.nanos() + REOPEN_NANOS + FENCE_NANOS / 3;
+    changes.requests().want(chunk, ChangeReason.REOPEN, false, false, Set.of());
     changes
         .waiters()
         .await(
-            entry.handle(),
+            chunk,
             now -> now.seal().isEmpty() || !mayReopen(now),
-            context.clock.nanos() + REOPEN_NANOS,
+            start + REOPEN_NANOS,
             // Another client's reopening may have begun before this token was logged.
-            usable -> fence(entry.handle(), token, until, then));
+            _ -> fence(chunk, token, start + REOPEN_AND_FENCE_NANOS, then));
   }
 
   /** Another writer may add a chunk while an open waits, or before it is retried. */

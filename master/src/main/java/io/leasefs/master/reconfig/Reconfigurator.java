@@ -103,6 +103,15 @@ public final class Reconfigurator {
     requests.beginQueued();
   }
 
+  /** Like {@link #sync}, but takes constant time for a chunk that had no lease or pending change. */
+  public void syncIfTracked(ChunkHandle chunk) {
+    if (leases.leaseVersion(chunk) != 0 || driver.moving(chunk).isPresent()) {
+      sync(chunk);
+    } else {
+      context.chunkChanged(chunk);
+    }
+  }
+
   /** Finds new primaries for the chunks that a server's ended session held. */
   public void sessionEnded(List<ChunkHandle> held, ServerId server) {
     for (ChunkHandle chunk : held) {
