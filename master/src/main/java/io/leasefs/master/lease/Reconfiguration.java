@@ -299,6 +299,11 @@ public final class Reconfiguration {
     return true;
   }
 
+  /** Whether the last plan found a replica that qualifies as the recovery source. */
+  public boolean hasSeed() {
+    return currentSeed != null;
+  }
+
   /** The server's latest reply to this version's seal command. */
   public Optional<SealAnswer> answerOf(ServerId server) {
     return Optional.ofNullable(answers.get(server)).map(Reply::answer);

@@ -383,6 +383,13 @@ public final class ChangeDriver {
     return on != null && on.untilNanos() == Long.MAX_VALUE;
   }
 
+  /** Whether an open chunk has waited in vain for a replica with all its committed data. */
+  public boolean lacksSource(ChunkEntry entry) {
+    return unavailable.contains(entry.handle())
+        && !entry.isSealed()
+        && moving(entry.handle()).filter(change -> !change.hasSeed()).isPresent();
+  }
+
   /** Whether the pending change has found that the member has no usable replica. */
   public boolean lacks(ChunkHandle chunk, Member member) {
     Reconfiguration change = moving.get(chunk);

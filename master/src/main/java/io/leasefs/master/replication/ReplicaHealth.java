@@ -200,6 +200,9 @@ final class ReplicaHealth {
         good++;
       }
     }
+    if (changes.driver().lacksSource(entry)) {
+      good = 0;
+    }
     int stale = 0;
     for (ServerId server : reports.keySet()) {
       if (entry.active().memberAt(server).isEmpty() && entry.learnerAt(server).isEmpty()) {

@@ -1,0 +1,49 @@
+package io.leasefs.master.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.api.AdminApi.Finding;
+import io.leasefs.common.api.AdminApi.Severity;
+import io.leasefs.common.api.Heartbeat.Certainty;
+import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.leader.World.FakeServer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** An open chunk whose reachable replicas all lack committed data. */
+class UnrecoverableChunkTest {
+  private final World world = World.with("cs1", "cs2", "cs3");
+
+  @Test
+  void isUnavailableUntilAReplicaWithTheDataAnswers() {
+    ChunkHandle chunk = world.create("/f", 3).last().orElseThrow().handle();
+    world.pass(World.SECOND);
+    world.servers.values().forEach(FakeServer::kill);
+    world.servers.values().forEach(server -> server.copy(chunk).certainty = Certainty.UNCERTAIN);
+    World.Copy complete = world.server("cs1").copy(chunk);
+    complete.lastSerial = 8;
+    complete.committedSerial = 8;
+    complete.state = ReplicaState.DAMAGED;
+    complete.certainty = Certainty.DAMAGED;
+    world.servers.values().forEach(FakeServer::start);
+    world.pass(20 * World.SECOND);
+
+    assertThat(severities()).contains(Severity.UNAVAILABLE);
+
+    world.server("cs1").kill();
+    complete.state = ReplicaState.OPEN;
+    complete.certainty = Certainty.CERTAIN;
+    world.server("cs1").start();
+    world.pass(20 * World.SECOND);
+
+    assertThat(severities()).doesNotContain(Severity.UNAVAILABLE);
+  }
+
+  private List<Severity> severities() {
+    return world.get(world.operator.check(FilePath.ROOT, "", 10)).stream()
+        .map(Finding::severity)
+        .toList();
+  }
+}
