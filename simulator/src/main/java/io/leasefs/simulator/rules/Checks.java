@@ -1,5 +1,6 @@
 package io.leasefs.simulator.rules;
 
+import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
@@ -56,7 +57,7 @@ public final class Checks implements MessageObserver {
    */
   public Checks(EventLoop loop, LeaseTerms terms, int minReplicas, boolean clocksInBound) {
     this.loop = loop;
-    this.replies = new ReplyRules(loop);
+    this.replies = new ReplyRules(loop, cluster);
     observers.add(replies);
     this.seeds = new SeedRules(loop);
     this.sessions = new SessionRules(loop, terms, clocksInBound);
@@ -126,13 +127,14 @@ public final class Checks implements MessageObserver {
   }
 
   /** A single master starts from a backup, so ordinals and terms go back. */
-  public void logReplaced() {
-    leases.logRestored();
+  public void logReplaced(ReplicatedState saved) {
+    leases.logRestored(saved);
     applied = 0;
     leases.renewalsNeed(null);
     sessions.logReplaced();
     replies.logReplaced();
     replicas.logReplaced();
+ acknowledgements.logReplaced();
   }
 
   public void observe(LogObserver observer) {
@@ -191,6 +193,7 @@ public final class Checks implements MessageObserver {
       Heartbeat.Response response,
       @Nullable Set<ChunkHandle> given) {
     leases.heard(by, incarnation, sentBootNanos, response, given);
+ acknowledgements.heard(by, response);
   }
 
   @Override

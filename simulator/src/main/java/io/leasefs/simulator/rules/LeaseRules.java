@@ -1,5 +1,6 @@
 package io.leasefs.simulator.rules;
 
+import io.leasefs.master.replicated.ReplicatedState;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.ChunkServer;
@@ -147,10 +148,13 @@ public final class LeaseRules {
 
   /**
    * Only the log raises the incarnation of a server that has lost its disk. If the log is restored
-   * before that server is back, no record of its last incarnation remains.
+   * before that server is back, only the incarnation in the backup remains.
    */
-  void logRestored() {
-    lostDisks.forEach(incarnations::remove);
+  void logRestored(ReplicatedState saved) {
+    for (ServerId id : lostDisks) {
+      incarnations.put(
+          id, saved.read(view -> view.server(id)).map(ServerEntry::incarnation).orElse(0L));
+    }
   }
 
   void started(ServerId id) {

@@ -124,6 +124,17 @@ public final class ReplicaRules {
 
   void logReplaced() {
     loggedSeals.clear();
+    // A restore can make a correctly deleted replica a member again.
+    lastReplicas.values().forEach(replicas -> replicas.values().removeIf(core -> !exists(core)));
+  }
+
+  private boolean exists(ReplicaCore core) {
+    ChunkServer running = cluster.servers.get(core.self().server());
+    return running != null
+        && running
+            .copy(core.report().spec().handle())
+            .filter(copy -> copy.core().self().equals(core.self()))
+            .isPresent();
   }
 
   /** An entry that repeats the logged seal of a version changes nothing, and starts no version. */
@@ -178,8 +189,7 @@ public final class ReplicaRules {
       return; // the server has received a new replica since
     }
     gone.computeIfAbsent(server, s -> new HashSet<>()).add(chunk);
-    // A restore can make a correctly deleted replica a member again.
-    ReplicaCore deleted = lastReplicas.computeIfAbsent(server, s -> new HashMap<>()).remove(chunk);
+    ReplicaCore deleted = lastReplicas.getOrDefault(server, Map.of()).get(chunk);
     if (deleted == null || deleted.report().condemned()) {
       return; // a command to free space may arrive after its learner was abandoned
     }

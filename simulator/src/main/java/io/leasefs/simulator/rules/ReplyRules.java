@@ -1,5 +1,7 @@
 package io.leasefs.simulator.rules;
 
+import io.leasefs.master.state.namespace.FileEntry;
+import java.util.function.Predicate;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -27,15 +29,19 @@ public final class ReplyRules implements Checks.LogObserver {
     }
   }
 
+  private record Applied(Operation operation, OperationResult.Value value) {}
+
   private final EventLoop loop;
-  private final Map<Request, OperationResult.Value> applied = new HashMap<>();
+  private final ClusterView cluster;
+  private final Map<Request, Applied> applied = new HashMap<>();
   private final Map<Request, ErrorCode> refused = new HashMap<>();
 
   /** Clients from before a restore, whose last requests may still arrive. */
   private final Set<ClientId> outdated = new HashSet<>();
 
-  ReplyRules(EventLoop loop) {
+  ReplyRules(EventLoop loop, ClusterView cluster) {
     this.loop = loop;
+    this.cluster = cluster;
   }
 
   @Override
@@ -50,7 +56,7 @@ public final class ReplyRules implements Checks.LogObserver {
         };
     if (call != null && result instanceof OperationResult.Applied(OperationResult.Value value)) {
       Request request = new Request(call.id());
-      applied.put(request, value);
+      applied.put(request, new Applied(operation, value));
       if (refused.containsKey(request)) {
         loop.violated("I9", operation + " is applied after the reply " + refused.get(request));
       }
@@ -69,21 +75,21 @@ public final class ReplyRules implements Checks.LogObserver {
       return;
     }
     Request request = new Request(id);
-    OperationResult.Value value = applied.get(request);
+    Applied change = applied.get(request);
     if (failure != null) {
       ErrorCode code = Futures.failureOf(failure).code();
-      boolean lostOpening = value != null && reportsLostOpening(method, code);
+      boolean lostOpening = change != null && reportsLostOpening(change, code);
       if (code.reaction() == ErrorCode.Reaction.TELL && !lostOpening) {
         refused.put(request, code);
-        if (value != null) {
+        if (change != null) {
           loop.violated(
               "I9", method + " " + id + " was applied and fails: " + Futures.failureOf(failure));
         }
       }
-    } else if (value == null) {
+    } else if (change == null) {
       loop.violated("I9", method + " " + id + " succeeds and was not applied");
     } else if (reply instanceof SmallFiles.BatchResult batch
-        && value instanceof OperationResult.FilesWritten written) {
+        && change.value() instanceof OperationResult.FilesWritten written) {
       compare(id, batch.outcomes(), written.results());
     }
   }
@@ -92,9 +98,29 @@ public final class ReplyRules implements Checks.LogObserver {
    * These requests change no content. They return the right to write, and fail if another writer
    * has taken it since, or if the file or chunk has been removed.
    */
-  private static boolean reportsLostOpening(String method, ErrorCode code) {
-    return List.of("openForWrite", "reopenForWrite", "openExclusive", "addChunk").contains(method)
-        && (code == ErrorCode.FENCED || code == ErrorCode.NOT_FOUND);
+  private boolean reportsLostOpening(Applied change, ErrorCode code) {
+    Predicate<StateView> lost =
+        switch (change.value()) {
+          case OperationResult.Opened opened when opened.created().isEmpty() ->
+              view ->
+                  view.file(opened.file())
+                      .filter(file -> file.place() != FileEntry.Place.DOOMED)
+                      .map(file -> code == ErrorCode.FENCED && isTakenOver(file, change, opened))
+                      .orElse(true);
+          case OperationResult.Added added when code == ErrorCode.NOT_FOUND ->
+              view -> view.chunk(added.chunk()).isEmpty();
+          default -> null;
+        };
+    return lost != null
+        && (code == ErrorCode.FENCED || code == ErrorCode.NOT_FOUND)
+        && (!cluster.isNewest() || cluster.newestLog().read(lost::test));
+  }
+
+  private static boolean isTakenOver(
+      FileEntry file, Applied change, OperationResult.Opened opened) {
+    return change.operation() instanceof Operation.OpenForWrite open
+        ? open.token() < file.fenceFloor()
+        : file.openings().stream().noneMatch(held -> held.openNumber() == opened.openNumber());
   }
 
   private void compare(RequestId id, List<SmallFiles.Outcome> told, List<OperationResult> logged) {

@@ -1,5 +1,7 @@
 package io.leasefs.simulator.workload;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.log.Operation;
@@ -29,6 +31,9 @@ final class RestoreRules implements Checks.LogObserver {
   /** The ordinal of each file's last truncation. */
   private final Map<FileId, Long> truncations = new HashMap<>();
 
+  /** The backup's files that the lost history has not deleted permanently or concatenated. */
+  private final Set<FileId> survivors = new HashSet<>();
+
   /** The content of the backup's surviving files just before an idle cluster is restored. */
   private final Map<FileId, ByteBuffer> lastContents = new HashMap<>();
 
@@ -51,6 +56,10 @@ final class RestoreRules implements Checks.LogObserver {
     this.loop = loop;
     this.records = records;
     this.ledgers = ledgers;
+  }
+
+  void survives(FileId file) {
+    survivors.add(file);
   }
 
   void heldBeforeRestore(FileId file, ByteBuffer content) {
@@ -105,8 +114,11 @@ final class RestoreRules implements Checks.LogObserver {
 
   /** Whether the lost history has removed or replaced no part of the file, so it must survive. */
   boolean isIntact(FileStatus file) {
-    return lastContents.containsKey(file.id())
-        && !commonBytes.containsKey(file.id())
+    return keepsItsLength(file) && !commonBytes.containsKey(file.id());
+  }
+
+  private boolean keepsItsLength(FileStatus file) {
+    return survivors.contains(file.id())
         && truncations.getOrDefault(file.id(), 0L) <= backupOrdinal;
   }
 
@@ -138,7 +150,7 @@ final class RestoreRules implements Checks.LogObserver {
         && mismatch < commonBytes.getOrDefault(file.id(), Long.MAX_VALUE)) {
       violated(file.path() + " differs from its last content at byte " + mismatch);
     }
-    if (complete && isIntact(file) && content.limit() < file.lengthBytes()) {
+    if (complete && keepsItsLength(file) && content.limit() < file.lengthBytes()) {
       violated(file.path() + " has " + content.limit() + " bytes, and the backup has " + file);
     }
   }

@@ -119,11 +119,13 @@ public final class RestoreWorkload {
     files.forEach(
         file ->
             entry(file.id()).ifPresent(last -> fencingTokens.put(file.id(), last.fenceFloor())));
+    List<FileStatus> survivors = files.stream().filter(this::survives).toList();
+    survivors.forEach(file -> rules.survives(file.id()));
     if (!interruptsLoad) {
-      recordLastContents(newClient(), files);
-      if (sharesChunks) {
-        files.forEach(file -> findDroppedChunk(saved, file));
-      }
+      recordLastContents(newClient(), survivors);
+    }
+    if (sharesChunks) {
+      files.forEach(file -> findDroppedChunk(saved, file));
     }
     if (loop.isOver()) {
       return;
@@ -172,14 +174,16 @@ public final class RestoreWorkload {
     return new ClientStack(world, world.clientHosts().getFirst().begin(this), swarm);
   }
 
+  private boolean survives(FileStatus file) {
+    return entry(file.id()).filter(entry -> entry.place() != FileEntry.Place.DOOMED).isPresent();
+  }
+
   private void recordLastContents(ClientStack client, List<FileStatus> files) {
     for (FileStatus file : files) {
-      if (entry(file.id()).filter(entry -> entry.place() != FileEntry.Place.DOOMED).isPresent()) {
-        await(
-                "reading " + file.path() + " before the restore",
-                client.readAll(file.id(), file.path()))
-            .ifPresent(content -> rules.heldBeforeRestore(file.id(), content));
-      }
+      await(
+              "reading " + file.path() + " before the restore",
+              client.readAll(file.id(), file.path()))
+          .ifPresent(content -> rules.heldBeforeRestore(file.id(), content));
     }
   }
 

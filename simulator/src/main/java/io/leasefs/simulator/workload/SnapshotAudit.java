@@ -1,5 +1,6 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileStatus;
@@ -50,8 +51,24 @@ public final class SnapshotAudit {
   /** Deletes all copies that must still exist, so that their chunks have to be freed. */
   public void deleteCopies(Runnable done) {
     CompletableFuture<?>[] deletions =
-        rules.kept().stream().map(copies::delete).toArray(CompletableFuture<?>[]::new);
-    Futures.onDone(CompletableFuture.allOf(deletions), _ -> done.run(), _ -> done.run());
+        rules.kept().stream().map(this::delete).toArray(CompletableFuture<?>[]::new);
+    Futures.onDone(CompletableFuture.allOf(deletions), _ -> done.run(), _ -> {});
+  }
+
+  /** Retries until the copy is gone. It may be within another copy that is being deleted. */
+  private CompletableFuture<Void> delete(SnapshotRules.Copy copy) {
+    CompletableFuture<Void> gone = new CompletableFuture<>();
+    Futures.onDone(
+        copies.delete(copy),
+        _ -> gone.complete(null),
+        failure -> {
+          if (Futures.failureOf(failure).code() == ErrorCode.NOT_FOUND) {
+            gone.complete(null);
+          } else {
+            retry(() -> Futures.ignore(delete(copy).thenAccept(gone::complete)));
+          }
+        });
+    return gone;
   }
 
   private void retry(Runnable task) {

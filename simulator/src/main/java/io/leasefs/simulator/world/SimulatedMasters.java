@@ -302,9 +302,9 @@ public final class SimulatedMasters {
     hosts().forEach(machines::kill);
     group = null;
     kept = SimulatedLog.Kept.restoredFrom(backup);
-    checks.logReplaced();
     ReplicatedState saved = new ReplicatedState();
     backup.loadInto(saved);
+    checks.logReplaced(saved);
     checks.sessions().backupRestored(saved);
     start();
   }
