@@ -66,7 +66,7 @@ final class FsckCommand extends BaseCommand {
             finding.what());
       }
     } while (page.size() >= PAGE);
-    listing.finish();
+    (listing.size() == 0 ? listing.withoutHeader() : listing).finish();
     quarantined(QuarantineCommand.all(this)).forEach(this::note);
     note(
         listing.size() == 0

@@ -1,5 +1,6 @@
 package io.leasefs.cli.transfer;
 
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.output.Json;
@@ -155,7 +156,9 @@ final class SyncCommand extends TransferCommand {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           from + " and " + to + " overlap",
-          "neither directory may contain the other");
+          from.names().contains(SnapshotApi.DIRECTORY_NAME)
+              ? "to return to a snapshot, use 'leasefs snapshot restore'"
+              : "neither directory may contain the other");
     }
     return to;
   }

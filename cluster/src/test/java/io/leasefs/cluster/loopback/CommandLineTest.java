@@ -488,6 +488,7 @@ class CommandLineTest {
     assertThat(ok("why", "/look").out()).contains("nothing is blocked");
     CommandLineRun fsck = ok("fsck");
     assertThat(fsck.err()).contains("no problems found in /");
+    assertThat(fsck.out()).isEmpty();
     assertThat(ok("fsck", "--json").err()).isEmpty();
     assertThat(ok("version").out()).startsWith("leasefs ");
     assertThat(ok("config", "view", "--sources").out()).contains("LEASEFS_MASTER");

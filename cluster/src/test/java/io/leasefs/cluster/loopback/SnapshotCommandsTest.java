@@ -95,6 +95,8 @@ class SnapshotCommandsTest {
     assertThat(run("rm /bad/.snapshot/s/file").mustFail(5, "read-only").err())
         .contains("snapshot rm");
     run("rm -r -f /bad").mustFail(4, "snapshot");
+    assertThat(run("sync --remote /bad/.snapshot/s /bad").mustFail(2, "overlap").err())
+        .contains("snapshot restore");
   }
 
   @Test
