@@ -178,6 +178,27 @@ class SealedStoreTest {
   }
 
   @Test
+  void copyThatIsFoundAfterAKillSurvivesAPowerCut() throws IOException {
+    WholeChunk whole = chunk(1, 100);
+    boolean killed = true;
+    for (int run = 0; killed; run++) {
+      fixture = new StoreFixture(run);
+      store = fixture.open();
+      fixture.disk.dieAfter(run / 6);
+      try {
+        var _ = Samples.install(store, whole, 1);
+      } catch (IOException e) {
+        assertThat(fixture.disk.isDead()).as(e.toString()).isTrue();
+      }
+      killed = fixture.disk.isDead();
+      restart(false);
+      List<WholeChunk> found = store.contains(FIRST) ? List.of(whole) : List.of();
+      restart(true);
+      assertHolds(store, found);
+    }
+  }
+
+  @Test
   void compactionSurvivesACrashAtEveryStepAndRevivesNothing() throws IOException {
     crashEverywhere(
         () -> {

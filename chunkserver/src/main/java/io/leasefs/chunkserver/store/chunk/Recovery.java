@@ -485,8 +485,9 @@ public final class Recovery {
     if (changed || unforced) {
       data.force();
       journal.file().force();
-      file.syncDirectory();
     }
+    // A process may also have been killed between renaming a synced journal and syncing its name.
+    file.syncDirectory();
     return new Recovered(file, image(newStanding), false);
   }
 
