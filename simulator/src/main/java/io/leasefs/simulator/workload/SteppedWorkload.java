@@ -76,6 +76,9 @@ abstract class SteppedWorkload {
 
   private void failed(LeaseFsException failure) {
     Host host = client.process.host();
+    if (host.loop().isEnding()) {
+      return; // the client was killed inside a paused task
+    }
     host.loop().note(host + " " + name + " step failed: " + failure);
     if (failure.code().reaction() == ErrorCode.Reaction.TELL
         && !expected.contains(failure.code())) {
