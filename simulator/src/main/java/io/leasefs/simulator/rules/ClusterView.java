@@ -62,6 +62,12 @@ public final class ClusterView {
     return now == mostApplied;
   }
 
+  /** Whether the chunk is open in its first version, and no replica of it has been created yet. */
+  public boolean isUnwritten(ChunkHandle chunk) {
+    return logged(chunk).filter(one -> !one.isSealed() && one.active().version() == 1).isPresent()
+        && servers.values().stream().allMatch(server -> server.copy(chunk).isEmpty());
+  }
+
   boolean isPurged(ChunkHandle chunk) {
     return isNewest()
         && chunk.value() <= mostApplied

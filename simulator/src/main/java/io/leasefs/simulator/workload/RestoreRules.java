@@ -34,6 +34,9 @@ final class RestoreRules implements Checks.LogObserver {
   /** The backup's files that the lost history has not deleted permanently or concatenated. */
   private final Set<FileId> survivors = new HashSet<>();
 
+  /** Survivors with a chunk that has no replica yet, which the master cannot tell from a lost one. */
+  private final Set<FileId> unwritten = new HashSet<>();
+
   /** The content of the backup's surviving files just before an idle cluster is restored. */
   private final Map<FileId, ByteBuffer> lastContents = new HashMap<>();
 
@@ -58,8 +61,11 @@ final class RestoreRules implements Checks.LogObserver {
     this.ledgers = ledgers;
   }
 
-  void survives(FileId file) {
+  void survives(FileId file, boolean hasUnwrittenChunk) {
     survivors.add(file);
+    if (hasUnwrittenChunk) {
+      unwritten.add(file);
+    }
   }
 
   void heldBeforeRestore(FileId file, ByteBuffer content) {
@@ -114,7 +120,7 @@ final class RestoreRules implements Checks.LogObserver {
 
   /** Whether the lost history has removed or replaced no part of the file, so it must survive. */
   boolean isIntact(FileStatus file) {
-    return keepsItsLength(file) && !commonBytes.containsKey(file.id());
+    return keepsItsLength(file) && !commonBytes.containsKey(file.id()) && !unwritten.contains(file.id());
   }
 
   private boolean keepsItsLength(FileStatus file) {

@@ -120,7 +120,10 @@ public final class RestoreWorkload {
         file ->
             entry(file.id()).ifPresent(last -> fencingTokens.put(file.id(), last.fenceFloor())));
     List<FileStatus> survivors = files.stream().filter(this::survives).toList();
-    survivors.forEach(file -> rules.survives(file.id()));
+    for (FileStatus file : survivors) {
+      List<ChunkHandle> chunks = saved.read(view -> Trees.chunks(view, file));
+      rules.survives(file.id(), chunks.stream().anyMatch(world.checks().cluster::isUnwritten));
+    }
     if (!interruptsLoad) {
       recordLastContents(newClient(), survivors);
     }
@@ -262,7 +265,8 @@ public final class RestoreWorkload {
         violated(
             file.path()
                 + " cannot be read, and is "
-                + (rules.isIntact(file) ? "intact" : "not reported"));
+                + (rules.isIntact(file) ? "intact: " : "not reported: ")
+                + await("fsck", admin(client, master -> master.check(file.path(), "", PAGE))));
       }
       var reads =
           open.stream()
