@@ -143,6 +143,21 @@ class SecureClusterTest {
   }
 
   @Test
+  void writeAndTruncateNeedOnlyWritePermission() throws IOException {
+    Credentials user = cluster.authority().issue(new Identity("writer", Role.USER));
+    Files.writeString(home.resolve("digits"), "0123456789");
+    Files.writeString(home.resolve("letter"), "x");
+    as(admin, "put digits /drop").mustBe(0);
+    as(admin, "chmod 622 /drop").mustBe(0);
+    as(user, "cat /drop").mustFail(5, "permission denied");
+
+    as(user, "write --offset 1 letter /drop").mustBe(0);
+    as(user, "truncate -s 5 /drop").mustBe(0);
+
+    assertThat(as(admin, "cat /drop").mustBe(0).out()).isEqualTo("0x234");
+  }
+
+  @Test
   void chmodOfADirectoryEndsCachedAccessBelowIt() {
     Credentials reader = cluster.authority().issue(new Identity("reader", Role.USER));
     try (LeaseFs owner = cluster.connect();

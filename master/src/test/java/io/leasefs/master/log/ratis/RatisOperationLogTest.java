@@ -549,7 +549,7 @@ class RatisOperationLogTest {
   }
 
   @Test
-  void backupIsRestoredIntoALinkedDirectory(@TempDir Path other) throws Exception {
+  void backupRestoredIntoALinkedDirectoryAwaitsAGeneration(@TempDir Path other) throws Exception {
     RatisOperationLog log = open(1_000_000);
     get(log.append(mkdir("/a")));
     Backup backup = log.group().api(Endpoints::internal).createBackup().join();
@@ -561,6 +561,11 @@ class RatisOperationLogTest {
     Backups.restore(file, SELF, link);
     assertThat(link).isSymbolicLink();
     assertThat(StartupChecks.checkComplete(RatisSettings.alone(SELF, disk))).isTrue();
+
+    assertThat(state.<Boolean>read(view -> view.restores().awaitsGeneration())).isFalse();
+    folder = link;
+    open(1_000_000);
+    assertThat(state.<Boolean>read(view -> view.restores().awaitsGeneration())).isTrue();
   }
 
   @Test
