@@ -78,19 +78,12 @@ public final class OrphanCollector {
   }
 
   /** Notes that this leader purged the chunk, so its replicas need no quarantine. */
-  void purged(ChunkHandle chunk) {
+  public void purged(ChunkHandle chunk) {
     if (purged.heapBytes() >= MAX_PURGED_BYTES / 2) {
       purgedEarlier = purged;
       purged = new ChunkSet();
     }
     purged.add(chunk);
-  }
-
-  /** Skips the quarantine for the replicas of a chunk that a truncation has just removed. */
-  public void truncated(ChunkHandle chunk) {
-    if (context.chunk(chunk) == null) {
-      purged(chunk);
-    }
   }
 
   boolean hasQuarantinedReplica(ChunkHandle chunk) {

@@ -1,5 +1,6 @@
 package io.leasefs.master.leader;
 
+import io.leasefs.master.gc.OrphanCollector;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import io.leasefs.common.api.SmallFiles;
@@ -45,18 +46,20 @@ final class ClientMutations {
   private final ChunkCloser closer;
   private final FileEdits edits;
   private final SessionMonitor sessions;
+private final OrphanCollector orphans;
 
   ClientMutations(
       LeaderContext context,
       Reconfigurator changes,
       ChunkCloser closer,
       FileEdits edits,
-      SessionMonitor sessions) {
+      SessionMonitor sessions, OrphanCollector orphans) {
     this.context = context;
     this.changes = changes;
     this.closer = closer;
     this.edits = edits;
     this.sessions = sessions;
+this.orphans = orphans;
   }
 
   /** Logs one request. A repeated request gets its first result without building the operation. */
@@ -124,6 +127,10 @@ final class ClientMutations {
             return;
           }
           sessions.clientActive(id.client());
+          for (ChunkHandle chunk : committed.freed()) {
+            orphans.purged(chunk);
+            changes.sync(chunk);
+          }
           if (committed.result() instanceof OperationResult.Applied applied) {
             propagate(made, applied.value());
           }

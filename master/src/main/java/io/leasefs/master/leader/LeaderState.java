@@ -69,14 +69,14 @@ public final class LeaderState {
     opener = new ChunkOpener(context, changes, closer);
     edits = new FileEdits(context, changes, closer);
     sessions = new SessionMonitor(context, changes, closer);
-    mutations = new ClientMutations(context, changes, closer, edits, sessions);
     rollbackGuard = new RollbackGuard(context, onServingChanged);
     registrar = new ServerRegistrar(context, changes, sessions, rollbackGuard::detect);
     heartbeats = new HeartbeatService(context, streams, changes, rollbackGuard::detect);
     ReplicaFacts facts = new ReplicaFacts(context);
     ReplicaDeleter deleter = new ReplicaDeleter(context, facts);
     orphans = new OrphanCollector(context, changes, facts, deleter);
-    trash = new TrashCollector(context, changes, closer, orphans, deleter);
+    mutations = new ClientMutations(context, changes, closer, edits, sessions, orphans);
+trash = new TrashCollector(context, changes, closer, orphans, deleter);
     endedClients = new ClientCollector(context);
     decommissioner = new Decommissioner(context, changes);
     replication = new ReplicationMonitor(context, changes, placer, orphans, deleter);

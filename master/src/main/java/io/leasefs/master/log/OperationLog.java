@@ -1,5 +1,7 @@
 package io.leasefs.master.log;
 
+import java.util.List;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -18,8 +20,16 @@ public interface OperationLog extends AutoCloseable {
    */
   CompletableFuture<Committed> append(Operation operation);
 
-  /** An applied entry. */
-  record Committed(long ordinal, long term, OperationResult result) {}
+  /**
+   * An applied entry.
+   *
+   * @param freed the chunks that lost their last reference in it
+   */
+  record Committed(long ordinal, long term, OperationResult result, List<ChunkHandle> freed) {
+    public Committed(long ordinal, long term, OperationResult result) {
+      this(ordinal, term, result, List.of());
+    }
+  }
 
   /**
    * Completes once a quorum has confirmed, after this call, that this master is the leader, so that

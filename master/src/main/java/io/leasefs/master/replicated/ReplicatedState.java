@@ -1,5 +1,6 @@
 package io.leasefs.master.replicated;
 
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog.Committed;
@@ -62,17 +63,19 @@ public class ReplicatedState {
   public Committed apply(long index, long term, Operation operation) {
     long ordinal;
     OperationResult result;
-    lock.writeLock().lock();
+List<ChunkHandle> freed;
+ lock.writeLock().lock();
     try {
       ordinal = state.nextOrdinal(index);
       result = state.apply(ordinal, term, operation);
+freed = state.freedChunks();
     } finally {
       lock.writeLock().unlock();
     }
     for (ApplyListener listener : listeners) {
       listener.applied(ordinal, term, operation, result);
     }
-    return new Committed(ordinal, term, result);
+    return new Committed(ordinal, term, result, freed);
   }
 
   /** For log implementations: advances past an entry that has no operation. */

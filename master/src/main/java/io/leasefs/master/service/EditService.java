@@ -142,7 +142,6 @@ final class EditService {
                 },
                 (current, done) -> {
                   if (current.context().serving()) {
-                    affected.forEach(current.orphans()::truncated);
                     affected.forEach(current.changes()::sync);
                     current.edits().fileChanged(file);
                   }

@@ -89,6 +89,7 @@ public final class MetadataState implements StateView {
 
   private final Namespace namespace;
   private final ChunkTable chunks;
+  private List<ChunkHandle> freedChunks = List.of();
   private final SessionTable sessions;
   private final RequestHistory history;
   private final ChunkChanges chunkChanges;
@@ -163,7 +164,14 @@ public final class MetadataState implements StateView {
       return route(ordinal, entryTerm, operation);
     } catch (LeaseFsException e) {
       return rejected(e);
+    } finally {
+      freedChunks = chunks.takeFreed();
     }
+  }
+
+  /** The chunks that the latest entry has freed. They are not part of the state. */
+  public List<ChunkHandle> freedChunks() {
+    return freedChunks;
   }
 
   /**

@@ -185,6 +185,37 @@ class SnapshotScenariosTest {
     assertThat(world.get(world.client.chunkLayout(second, 1, 0)).fileOffset()).isEqualTo(100);
   }
 
+  @Test
+  void truncateFreesACopyThatWasLoggedJustBeforeIt() {
+    OpenFile open = open("/d/f");
+    FileId file = open.status().id();
+    snapshot();
+    world.servers.values().forEach(server -> server.makesCopies = false);
+    var _ = world.client.locateWrite(file, open.openNumber(), 0);
+    world.settle();
+    world.log.loseQuorum();
+    world.servers.values().forEach(server -> server.makesCopies = true);
+    for (int i = 0;
+        i < 500 && !(world.log.appended.getLast() instanceof Operation.ReplaceChunk);
+        i++) {
+      world.pass(10 * MILLIS);
+    }
+    ChunkHandle copy = ((Operation.ReplaceChunk) world.log.appended.getLast()).copy();
+    CompletableFuture<Void> truncated = world.client.truncate(world.request(), file, 0);
+    world.settle();
+    world.log.commitNext();
+    world.pass(2 * SECOND);
+    assertThat(chunks(FILE)).containsExactly(copy);
+    assertThat(replicas(copy)).hasSize(3);
+
+    world.log.regainQuorum();
+    world.get(truncated);
+    world.pass(5 * SECOND);
+
+    assertThat(replicas(copy)).isEmpty();
+    assertThat(replicas(handle(open))).hasSize(3);
+  }
+
   /** A client takes NOT_FOUND to mean that its write was applied before a truncation. */
   @Test
   void replacedChunkOutlivesItsSnapshotWhileAWriterAsksForIt() {

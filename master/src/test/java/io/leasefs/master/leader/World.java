@@ -355,7 +355,8 @@ final class World {
       Runnable commit =
           () -> {
             long ordinal = state.nextOrdinal(++index);
-            done.complete(new Committed(ordinal, term, state.apply(ordinal, term, operation)));
+            OperationResult result = state.apply(ordinal, term, operation);
+done.complete(new Committed(ordinal, term, result, state.freedChunks()));
           };
       if (quorum) {
         commit.run();

@@ -49,6 +49,8 @@ public final class ChunkTable {
   /** The length at which each reopened chunk was last sealed. Its file counts it meanwhile. */
   private final SortedMap<ChunkHandle, Long> reopenedLengths = new TreeMap<>();
 
+  private List<ChunkHandle> freed = new ArrayList<>();
+
   private BiConsumer<FileId, Usage> usageListener = (file, change) -> {};
   private ObjLongConsumer<FileId> reservationListener = (file, change) -> {};
   private long size;
@@ -199,6 +201,7 @@ public final class ChunkTable {
     Optional<ChunkReference> next = shared.newest(handle);
     if (next.isEmpty()) {
       remove(handle);
+      freed.add(handle);
       return;
     }
     ChunkEntry entry = get(handle);
@@ -206,6 +209,16 @@ public final class ChunkTable {
     remove(handle);
     // The former owner's writers may still name this handle, so it is never written again.
     put(entry.at(next.get()).withSeal(entry.seal(), true));
+  }
+
+  /** Returns the chunks that have lost their last reference since the previous call. */
+  public List<ChunkHandle> takeFreed() {
+    if (freed.isEmpty()) {
+      return List.of();
+    }
+    List<ChunkHandle> taken = freed;
+    freed = new ArrayList<>();
+    return taken;
   }
 
   public boolean isShared(ChunkHandle handle) {
