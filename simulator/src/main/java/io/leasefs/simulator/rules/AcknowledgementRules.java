@@ -45,8 +45,7 @@ public final class AcknowledgementRules {
   /** The highest serial acknowledged to a client while each replica was a member. */
   private final Map<ReplicaName, Long> acknowledged = new HashMap<>();
 
-  /** The replicas that a master has told their server to delete. */
-  private final Set<ReplicaName> released = new HashSet<>();
+  
 
   private final Map<Version, ServerId> primaries = new LinkedHashMap<>();
 
@@ -69,17 +68,9 @@ public final class AcknowledgementRules {
     acknowledged.keySet().removeIf(name -> name.server().equals(id));
   }
 
-  void heard(ServerId server, Heartbeat.Response response) {
-    for (Heartbeat.Command command : response.commands()) {
-      if (command instanceof Heartbeat.DeleteCommand delete) {
-        released.add(new ReplicaName(server, delete.chunk(), delete.replica()));
-      }
-    }
-  }
-
   /** A restored master may have a deleted replica created again, empty and uncertain. */
   void logReplaced() {
-    acknowledged.keySet().removeAll(released);
+    acknowledged.keySet().removeAll(cluster.released);
   }
 
   /** Returns the highest serial acknowledged while the replica was a member, or 0 if none. */

@@ -193,7 +193,7 @@ public final class Checks implements MessageObserver {
       Heartbeat.Response response,
       @Nullable Set<ChunkHandle> given) {
     leases.heard(by, incarnation, sentBootNanos, response, given);
- acknowledgements.heard(by, response);
+ cluster.heard(by, response);
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.leasefs.simulator.rules;
 
+import java.util.HashSet;
+import java.util.Set;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.ChunkServer;
@@ -31,6 +33,9 @@ public final class ClusterView {
   final Map<ServerId, Host> hosts = new TreeMap<>();
   final Map<Version, List<Member>> chains = new LinkedHashMap<>();
 
+  /** The replicas that a master has told their server to delete. */
+  final Set<ReplicaName> released = new HashSet<>();
+
   private @Nullable Supplier<ReplicatedState> log;
 
   /** The highest ordinal that any master was seen to have applied. */
@@ -46,6 +51,14 @@ public final class ClusterView {
    */
   Optional<ChunkEntry> logged(ChunkHandle chunk) {
     return isNewest() ? newestLog().read(view -> view.chunk(chunk)) : Optional.empty();
+  }
+
+  void heard(ServerId server, Heartbeat.Response response) {
+    for (Heartbeat.Command command : response.commands()) {
+      if (command instanceof Heartbeat.DeleteCommand delete) {
+        released.add(new ReplicaName(server, delete.chunk(), delete.replica()));
+      }
+    }
   }
 
   ReplicatedState newestLog() {

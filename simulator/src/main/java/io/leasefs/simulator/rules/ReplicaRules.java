@@ -1,5 +1,6 @@
 package io.leasefs.simulator.rules;
 
+import io.leasefs.common.model.Member;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.ChunkServer;
@@ -125,16 +126,16 @@ public final class ReplicaRules {
   void logReplaced() {
     loggedSeals.clear();
     // A restore can make a correctly deleted replica a member again.
-    lastReplicas.values().forEach(replicas -> replicas.values().removeIf(core -> !exists(core)));
+    lastReplicas.values().forEach(replicas -> replicas.values().removeIf(core -> !isKept(core)));
   }
 
-  private boolean exists(ReplicaCore core) {
-    ChunkServer running = cluster.servers.get(core.self().server());
+  private boolean isKept(ReplicaCore core) {
+    Member self = core.self();
+    ChunkHandle chunk = core.report().spec().handle();
+    ChunkServer running = cluster.servers.get(self.server());
     return running != null
-        && running
-            .copy(core.report().spec().handle())
-            .filter(copy -> copy.core().self().equals(core.self()))
-            .isPresent();
+        && running.copy(chunk).filter(copy -> copy.core().self().equals(self)).isPresent()
+        && !cluster.released.contains(new ReplicaName(self.server(), chunk, self.replica()));
   }
 
   /** An entry that repeats the logged seal of a version changes nothing, and starts no version. */
