@@ -1,11 +1,11 @@
 package io.leasefs.cli.transfer;
 
-import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;

@@ -1,6 +1,5 @@
 package io.leasefs.master.leader;
 
-import io.leasefs.master.gc.OrphanCollector;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import io.leasefs.common.api.SmallFiles;
@@ -11,6 +10,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.gc.ClientCollector;
+import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.CopyTree;
@@ -46,20 +46,21 @@ final class ClientMutations {
   private final ChunkCloser closer;
   private final FileEdits edits;
   private final SessionMonitor sessions;
-private final OrphanCollector orphans;
+  private final OrphanCollector orphans;
 
   ClientMutations(
       LeaderContext context,
       Reconfigurator changes,
       ChunkCloser closer,
       FileEdits edits,
-      SessionMonitor sessions, OrphanCollector orphans) {
+      SessionMonitor sessions,
+      OrphanCollector orphans) {
     this.context = context;
     this.changes = changes;
     this.closer = closer;
     this.edits = edits;
     this.sessions = sessions;
-this.orphans = orphans;
+    this.orphans = orphans;
   }
 
   /** Logs one request. A repeated request gets its first result without building the operation. */

@@ -76,7 +76,7 @@ public final class LeaderState {
     ReplicaDeleter deleter = new ReplicaDeleter(context, facts);
     orphans = new OrphanCollector(context, changes, facts, deleter);
     mutations = new ClientMutations(context, changes, closer, edits, sessions, orphans);
-trash = new TrashCollector(context, changes, closer, orphans, deleter);
+    trash = new TrashCollector(context, changes, closer, orphans, deleter);
     endedClients = new ClientCollector(context);
     decommissioner = new Decommissioner(context, changes);
     replication = new ReplicationMonitor(context, changes, placer, orphans, deleter);

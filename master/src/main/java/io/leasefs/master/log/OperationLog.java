@@ -1,8 +1,8 @@
 package io.leasefs.master.log;
 
-import java.util.List;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ServerId;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 

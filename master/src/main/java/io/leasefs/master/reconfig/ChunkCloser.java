@@ -1,6 +1,5 @@
 package io.leasefs.master.reconfig;
 
-import java.util.TreeMap;
 import io.leasefs.common.api.Heartbeat.CloseCommand;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.log.Operation.ChangeReason;
@@ -10,12 +9,14 @@ import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Seals open chunks that no client is writing any more. */
 public final class ChunkCloser {
   /** The version in which each chunk is being sealed. */
   private final Map<ChunkHandle, Long> closing = new TreeMap<>();
+
   private final LeaderContext context;
   private final Reconfigurator changes;
 

@@ -103,7 +103,9 @@ public final class Reconfigurator {
     requests.beginQueued();
   }
 
-  /** Like {@link #sync}, but takes constant time for a chunk that had no lease or pending change. */
+  /**
+   * Like {@link #sync}, but takes constant time for a chunk that had no lease or pending change.
+   */
   public void syncIfTracked(ChunkHandle chunk) {
     if (leases.leaseVersion(chunk) != 0 || driver.moving(chunk).isPresent()) {
       sync(chunk);

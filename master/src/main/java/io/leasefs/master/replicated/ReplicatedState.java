@@ -63,12 +63,12 @@ public class ReplicatedState {
   public Committed apply(long index, long term, Operation operation) {
     long ordinal;
     OperationResult result;
-List<ChunkHandle> freed;
- lock.writeLock().lock();
+    List<ChunkHandle> freed;
+    lock.writeLock().lock();
     try {
       ordinal = state.nextOrdinal(index);
       result = state.apply(ordinal, term, operation);
-freed = state.freedChunks();
+      freed = state.freedChunks();
     } finally {
       lock.writeLock().unlock();
     }

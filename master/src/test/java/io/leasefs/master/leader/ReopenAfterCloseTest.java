@@ -2,9 +2,9 @@ package io.leasefs.master.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.master.leader.World.FakeServer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

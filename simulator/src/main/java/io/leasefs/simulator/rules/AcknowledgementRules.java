@@ -45,8 +45,6 @@ public final class AcknowledgementRules {
   /** The highest serial acknowledged to a client while each replica was a member. */
   private final Map<ReplicaName, Long> acknowledged = new HashMap<>();
 
-  
-
   private final Map<Version, ServerId> primaries = new LinkedHashMap<>();
 
   AcknowledgementRules(

@@ -1,6 +1,5 @@
 package io.leasefs.simulator.rules;
 
-import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.chunkserver.ChunkServer;
 import io.leasefs.common.api.ChunkApi.NamedAnswer;
 import io.leasefs.common.api.ChunkApi.ReadEnd;
@@ -15,6 +14,7 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationLog.Committed;
 import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.simulator.rules.ClusterView.Version;
 import io.leasefs.simulator.runtime.EventLoop;
@@ -134,7 +134,7 @@ public final class Checks implements MessageObserver {
     sessions.logReplaced();
     replies.logReplaced();
     replicas.logReplaced();
- acknowledgements.logReplaced();
+    acknowledgements.logReplaced();
   }
 
   public void observe(LogObserver observer) {
@@ -193,7 +193,7 @@ public final class Checks implements MessageObserver {
       Heartbeat.Response response,
       @Nullable Set<ChunkHandle> given) {
     leases.heard(by, incarnation, sentBootNanos, response, given);
- cluster.heard(by, response);
+    cluster.heard(by, response);
   }
 
   @Override

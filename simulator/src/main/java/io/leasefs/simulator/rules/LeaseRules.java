@@ -1,6 +1,5 @@
 package io.leasefs.simulator.rules;
 
-import io.leasefs.master.replicated.ReplicatedState;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.ChunkServer;
@@ -9,6 +8,7 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.simulator.rules.ClusterView.ServerVersion;

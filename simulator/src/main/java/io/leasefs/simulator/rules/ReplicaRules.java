@@ -1,6 +1,5 @@
 package io.leasefs.simulator.rules;
 
-import io.leasefs.common.model.Member;
 import static java.util.Objects.requireNonNull;
 
 import io.leasefs.chunkserver.ChunkServer;
@@ -10,6 +9,7 @@ import io.leasefs.common.api.Heartbeat;
 import io.leasefs.common.api.VersionStart;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.chunk.ChunkEntry;

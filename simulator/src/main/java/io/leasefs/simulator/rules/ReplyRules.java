@@ -1,7 +1,5 @@
 package io.leasefs.simulator.rules;
 
-import io.leasefs.master.state.namespace.FileEntry;
-import java.util.function.Predicate;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
@@ -10,12 +8,14 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,5 @@
 package io.leasefs.simulator.workload;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.log.Operation;
@@ -12,7 +10,9 @@ import io.leasefs.simulator.runtime.EventLoop;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +34,9 @@ final class RestoreRules implements Checks.LogObserver {
   /** The backup's files that the lost history has not deleted permanently or concatenated. */
   private final Set<FileId> survivors = new HashSet<>();
 
-  /** Survivors with a chunk that has no replica yet, which the master cannot tell from a lost one. */
+  /**
+   * Survivors with a chunk that has no replica yet, which the master cannot tell from a lost one.
+   */
   private final Set<FileId> unwritten = new HashSet<>();
 
   /** The content of the backup's surviving files just before an idle cluster is restored. */
@@ -120,7 +122,9 @@ final class RestoreRules implements Checks.LogObserver {
 
   /** Whether the lost history has removed or replaced no part of the file, so it must survive. */
   boolean isIntact(FileStatus file) {
-    return keepsItsLength(file) && !commonBytes.containsKey(file.id()) && !unwritten.contains(file.id());
+    return keepsItsLength(file)
+        && !commonBytes.containsKey(file.id())
+        && !unwritten.contains(file.id());
   }
 
   private boolean keepsItsLength(FileStatus file) {

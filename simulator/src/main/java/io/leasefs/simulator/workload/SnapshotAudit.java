@@ -1,7 +1,7 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.state.StateView;
