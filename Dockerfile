@@ -26,8 +26,7 @@ RUN cd /skeleton && mvn -q --fail-never -Dmaven.test.skip=true package \
   && find . -name target -prune -exec rm -r {} +
 WORKDIR /src
 COPY . .
-# Compiles and packages only: "mvn verify" runs the tests and Error Prone.
-RUN mvn -Dmaven.test.skip=true -Derrorprone.arg=-XDunchecked package
+RUN mvn -Dmaven.test.skip=true package
 
 FROM ${BASE_IMAGE}
 RUN useradd --uid 10001 --user-group --create-home --shell /usr/sbin/nologin leasefs \
