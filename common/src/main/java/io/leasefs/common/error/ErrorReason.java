@@ -57,7 +57,11 @@ public enum ErrorReason {
   IS_A_SYMLINK(ErrorCode.INVALID_ARGUMENT, ": is a symbolic link", String::endsWith),
 
   /** The path is in a snapshot, which cannot be changed. */
-  READ_ONLY_SNAPSHOT(ErrorCode.PERMISSION, ": snapshots are read-only", String::endsWith);
+  READ_ONLY_SNAPSHOT(ErrorCode.PERMISSION, ": snapshots are read-only", String::endsWith),
+
+  /** A chunk of the source is shared by too many files. Its data can still be copied. */
+  CLONE_LIMIT(
+      ErrorCode.QUOTA_EXCEEDED, " clones and snapshots; copy its data instead", String::endsWith);
 
   /** The text with which older masters report {@link #NO_SUCH_PATH}. */
   private static final String OLD_NO_SUCH_PATH = ": no such file or folder";

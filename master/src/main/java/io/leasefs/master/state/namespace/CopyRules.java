@@ -3,6 +3,7 @@ package io.leasefs.master.state.namespace;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
@@ -211,10 +212,11 @@ final class CopyRules {
       if (chunks.sharerCount(new ChunkHandle(chunk)) >= MAX_SHARERS) {
         throw new LeaseFsException(
             ErrorCode.QUOTA_EXCEEDED,
+            ErrorReason.CLONE_LIMIT,
             namespace.pathOf(file)
                 + ": already has "
                 + MAX_SHARERS
-                + " clones and snapshots; copy its data instead");
+                + ErrorReason.CLONE_LIMIT.text());
       }
     }
   }
