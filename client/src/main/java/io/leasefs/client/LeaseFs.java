@@ -847,6 +847,17 @@ public final class LeaseFs implements AutoCloseable {
             "delete " + path, (master, id) -> master.delete(id, path, recursive, skipTrash)));
   }
 
+  /**
+   * Like {@link #delete(String)}, but the master may remove the entry from the trash early, as with
+   * {@link PublishOptions#expendable}.
+   */
+  public void deleteExpendable(String path) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    Waits.change(
+        router.change("delete " + path, (master, id) -> master.deleteExpendable(id, parsed)));
+  }
+
   /** Restores the most recently deleted file or directory with this path from the trash. */
   public FileStatus restore(String path) {
     beforeRequest();

@@ -240,6 +240,11 @@ public interface MasterApi extends LockApi, SnapshotApi {
   /** Moves a path to the trash, or deletes it permanently with {@code skipTrash}. */
   CompletableFuture<Void> delete(RequestId id, FilePath path, boolean recursive, boolean skipTrash);
 
+  /** Moves a file or an empty directory to the trash, from which it may be removed early. */
+  default CompletableFuture<Void> deleteExpendable(RequestId id, FilePath path) {
+    return delete(id, path, false, false);
+  }
+
   /** Restores the file or directory that was most recently deleted at this path. */
   CompletableFuture<FileStatus> restore(RequestId id, FilePath path);
 

@@ -18,6 +18,7 @@ import java.util.function.Function;
 /** Looks up, creates, moves and removes the entries of directories. */
 final class DirectoryEntries {
   private static final int SETGID = 02000;
+  private static final PublishOptions EXPENDABLE = PublishOptions.NONE.withExpendable(true);
 
   private final LeaseFs fs;
   private final InodeTable inodes;
@@ -106,7 +107,10 @@ final class DirectoryEntries {
     unlink(removed, () -> fs.delete(directory.addressOf(name), false, true));
   }
 
-  /** A replaced file goes to the trash, so that readers in other mounts can finish. */
+  /**
+   * A replaced file goes to the trash, so that readers in other mounts can finish. It is
+   * expendable, because programs save files in this way again and again.
+   */
   void rename(Inode from, String name, Inode to, String newName, boolean replace) {
     String source = from.addressOf(name);
     String target = to.addressOf(newName);
@@ -116,7 +120,7 @@ final class DirectoryEntries {
     } else if (replaced.get().isDirectory()) {
       unlink(replaced.get(), () -> moved(to, fs.rename(source, target, RenameMode.OVERWRITE)));
     } else {
-      unlink(replaced.get(), () -> moved(to, fs.rename(source, target, true)));
+      unlink(replaced.get(), () -> moved(to, fs.rename(source, target, true, EXPENDABLE)));
     }
   }
 

@@ -40,6 +40,7 @@ public final class DetailsCodec {
     var to =
         PublishOptionsProto.newBuilder()
             .setSkipTrash(value.skipTrash())
+            .setExpendable(value.expendable())
             .addAllXattrs(toProto(value.xattrs()));
     value
         .expected()
@@ -56,7 +57,8 @@ public final class DetailsCodec {
                     new FileId(from.getExpectedFile()), from.getExpectedVersion()))
             : Optional.empty(),
         from.getSkipTrash(),
-        toModel(from.getXattrsList()));
+        toModel(from.getXattrsList()),
+        from.getExpendable());
   }
 
   public static PathChangeProto toProto(PathChange value) {

@@ -483,11 +483,14 @@ public interface MasterRpcs extends MasterApi {
           MasterServiceGrpc.getDeleteMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
-              master.delete(
-                  ProtoCodec.toModel(request.getId()),
-                  new FilePath(request.getPath()),
-                  request.getRecursive(),
-                  request.getSkipTrash()),
+              request.getExpendable() && !request.getRecursive() && !request.getSkipTrash()
+                  ? master.deleteExpendable(
+                      ProtoCodec.toModel(request.getId()), new FilePath(request.getPath()))
+                  : master.delete(
+                      ProtoCodec.toModel(request.getId()),
+                      new FilePath(request.getPath()),
+                      request.getRecursive(),
+                      request.getSkipTrash()),
           MethodTable::done,
           MethodTable::nothing);
 
@@ -501,6 +504,17 @@ public interface MasterRpcs extends MasterApi {
             .setPath(path.text())
             .setRecursive(recursive)
             .setSkipTrash(skipTrash)
+            .build());
+  }
+
+  @Override
+  default CompletableFuture<Void> deleteExpendable(RequestId id, FilePath path) {
+    return DELETE.call(
+        calls(),
+        DeleteRequest.newBuilder()
+            .setId(ProtoCodec.toProto(id))
+            .setPath(path.text())
+            .setExpendable(true)
             .build());
   }
 
