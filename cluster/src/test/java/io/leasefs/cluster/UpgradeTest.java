@@ -3,6 +3,7 @@ package io.leasefs.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Sets;
 import com.google.common.primitives.Bytes;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
@@ -15,20 +16,31 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
+import io.leasefs.s3.AccessKey;
+import io.leasefs.s3.GatewayConfig;
+import io.leasefs.s3.S3Gateway;
 import io.leasefs.server.disk.LocalDisk;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.ServerChild;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
@@ -45,13 +57,19 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>The cluster of d52ed6d has a file in the trash and an open file. The two clusters of c0b36ec
  * have packed, overwritten and truncated files, a quota, an owner and a lock. Its backup was taken
  * from the single master before {@code /late} was written.
+ *
+ * <p>The two clusters of 786f821c have a snapshot, a clone, links, extended attributes, a FIFO, an
+ * S3 object and an unfinished upload. Each is stored twice: in the checkpoint under a name that
+ * begins with {@code /checkpoint}, and only in the log under one that begins with {@code /log}.
  */
 @Tag("slow")
 class UpgradeTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final int S_IFIFO = 0010000;
 
   @TempDir Path directory;
   private final Map<String, byte[]> expected = new TreeMap<>();
+  private final Map<String, String> expectedLinks = new TreeMap<>();
 
   @Test
   void releasedDataIsReadableAndWritableAcrossACrash() throws IOException {
@@ -103,6 +121,32 @@ class UpgradeTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void releasedClusterKeepsSnapshotsLinksAndBuckets(int masters) throws Exception {
+    unpackXz("786f821c");
+    assertThat(expected).hasSize(8);
+    try (MiniCluster cluster = MiniCluster.start(config("masters" + masters).withMasters(masters));
+        LeaseFs files = cluster.connect()) {
+      cluster.awaitHealthy(LIMIT);
+      for (String root : List.of("/checkpoint", "/log")) {
+        assertTree(files, root, "/new");
+        assertTree(files, root + "-clone", "/old");
+        assertTree(files, root + "/.snapshot/first", "/old");
+        assertThat(files.quota(root).quota().maxBytes()).isEqualTo(1L << 30);
+        assertThat(xattr(files, root + "/sub/f1", "user.colour")).asString(UTF_8).isEqualTo("blue");
+        assertThat(ByteBuffer.wrap(xattr(files, root + "-fifo", "system.leasefs.node")).getInt())
+            .isEqualTo(S_IFIFO);
+        assertBucket(cluster, root + "-bucket");
+
+        files.delete(root + "-clone", true, true);
+        files.truncate(root + "/big", 1);
+        assertTree(files, root + "/.snapshot/first", "/old");
+      }
+      assertNextLockToken(files, "token" + masters);
+    }
+  }
+
   @Test
   void releasedBackupCanBeRestored() throws IOException {
     unpackC0b36ec();
@@ -125,13 +169,17 @@ class UpgradeTest {
   }
 
   private void unpackC0b36ec() throws IOException {
+    unpackXz("c0b36ec");
+    assertThat(expected).hasSize(47);
+  }
+
+  private void unpackXz(String commit) throws IOException {
     Path archive = directory.resolve("archive.xz");
     try (InputStream resource =
-        getClass().getResourceAsStream("/released/c0b36ec-cluster.tar.xz")) {
+        getClass().getResourceAsStream("/released/" + commit + "-cluster.tar.xz")) {
       Files.copy(resource, archive);
     }
     unpack(new ProcessBuilder("xz", "-dc", archive.toString()).start().getInputStream());
-    assertThat(expected).hasSize(47);
   }
 
   private void unpack(InputStream tar) throws IOException {
@@ -139,7 +187,9 @@ class UpgradeTest {
       for (TarArchiveEntry entry; (entry = archive.getNextEntry()) != null; ) {
         String name = entry.getName();
         if (name.startsWith("expect/")) {
-          if (entry.isFile()) {
+          if (entry.isSymbolicLink()) {
+            expectedLinks.put(name.substring("expect".length()), entry.getLinkName());
+          } else if (entry.isFile()) {
             expected.put(name.substring("expect".length()), archive.readAllBytes());
           }
         } else if (entry.isDirectory()) {
@@ -178,9 +228,91 @@ class UpgradeTest {
         .extracting(FileStatus::owner, FileStatus::group)
         .containsExactly("alice", "staff");
     assertThat(files.stat("/edited").mode()).isEqualTo(0640);
+    assertNextLockToken(files, tokenFile);
+  }
+
+  private void assertNextLockToken(LeaseFs files, String tokenFile) throws IOException {
     long lastToken = Long.parseLong(Files.readString(directory.resolve(tokenFile)).strip());
     assertThat(files.locks().tryAcquire("deploy", LockOptions.DEFAULT, LIMIT).orElseThrow().token())
         .isGreaterThan(lastToken);
+  }
+
+  /** Requires a directory to hold exactly the files and links of one in the archive. */
+  private void assertTree(LeaseFs files, String path, String model) throws IOException {
+    List<String> found = new ArrayList<>();
+    for (FileStatus entry : files.entries(path)) {
+      String child = path + "/" + entry.path().name();
+      String modelChild = model + "/" + entry.path().name();
+      found.add(entry.path().name());
+      if (entry.isDirectory()) {
+        assertTree(files, child, modelChild);
+      } else if (expectedLinks.containsKey(modelChild)) {
+        assertThat(entry.details().linkTarget()).as(child).contains(expectedLinks.get(modelChild));
+      } else {
+        try (InputStream content = files.newInputStream(child)) {
+          assertThat(content.readAllBytes()).as(child).isEqualTo(expected.get(modelChild));
+        }
+      }
+    }
+    assertThat(found)
+        .as(path)
+        .hasSameElementsAs(
+            Sets.union(expected.keySet(), expectedLinks.keySet()).stream()
+                .filter(name -> name.startsWith(model + "/"))
+                .map(name -> name.substring(model.length() + 1).replaceFirst("/.*", ""))
+                .toList());
+  }
+
+  private static byte[] xattr(LeaseFs files, String path, String name) {
+    return files.stat(path).details().xattrs().get(name).orElseThrow();
+  }
+
+  /** Reads the object, then completes the upload. Both have the same content. */
+  private void assertBucket(MiniCluster cluster, String bucket) throws Exception {
+    byte[] part = expected.get("/part");
+    String md5 = HexFormat.of().formatHex(MessageDigest.getInstance("MD5").digest(part));
+    AccessKey key = AccessKey.random();
+    ServerAddress free = new ServerAddress("127.0.0.1", 0);
+    GatewayConfig config =
+        new GatewayConfig(
+            cluster.clientConfig(),
+            List.of(key),
+            free,
+            free,
+            Optional.empty(),
+            "",
+            Duration.ofDays(36_500),
+            false);
+    try (S3Gateway gateway = S3Gateway.start(config)) {
+      SigningClient s3 = new SigningClient(gateway.endpoint(), key);
+      HttpResponse<String> object = s3.get(bucket + "/a/object", Map.of());
+      assertThat(object.body().getBytes(UTF_8)).isEqualTo(part);
+      assertThat(object.headers().firstValue("ETag")).contains('"' + md5 + '"');
+      assertThat(object.headers().firstValue("x-amz-meta-colour")).contains("red");
+      assertThat(elements(s3.get(bucket, Map.of("list-type", "2")), "Key"))
+          .containsExactly("a/object");
+
+      HttpResponse<String> uploads = s3.get(bucket, Map.of("uploads", ""));
+      assertThat(elements(uploads, "Key")).containsExactly("upload");
+      Map<String, String> upload = Map.of("uploadId", elements(uploads, "UploadId").getFirst());
+      assertThat(elements(s3.get(bucket + "/upload", upload), "PartNumber")).containsExactly("1");
+      s3.send(
+          "POST",
+          bucket + "/upload",
+          upload,
+          "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>"
+              + md5
+              + "</ETag></Part></CompleteMultipartUpload>");
+      assertThat(s3.get(bucket + "/upload", Map.of()).body().getBytes(UTF_8)).isEqualTo(part);
+    }
+  }
+
+  private static List<String> elements(HttpResponse<String> xml, String name) {
+    return Pattern.compile("<" + name + ">([^<]*)<")
+        .matcher(xml.body())
+        .results()
+        .map(match -> match.group(1))
+        .toList();
   }
 
   /** Kills everything as soon as a chunkserver starts to pack, then lets the migration finish. */
