@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Hadoop's contract suites, unmodified. LeaseFS has no safe mode or etags, so theirs are left out.
  */
 @Tag("slow")
-@Tag("nightly")
 @ExtendWith(SharedCluster.class)
 class ContractSuitesTest {
   @Nested
