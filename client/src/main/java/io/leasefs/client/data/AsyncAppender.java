@@ -95,6 +95,13 @@ public final class AsyncAppender {
     return owner.close(status, toClose, seal, publication, endSession);
   }
 
+  /** Closes this opening, and reports when the application last wrote. May be retried. */
+  public CompletableFuture<FileStatus> closeWritten(
+      Optional<SealedChunk> seal, Optional<Long> writtenMillis) {
+    leave();
+    return owner.closeWritten(status, toClose, seal, writtenMillis);
+  }
+
   /** Whether this opening keeps other writers out. */
   public boolean isExclusive() {
     return writes.isExclusive();

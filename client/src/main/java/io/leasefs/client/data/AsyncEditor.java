@@ -196,7 +196,7 @@ public final class AsyncEditor {
             again -> {
               Optional<LeaseFsException> refusal = Reopening.refusal(opening, again);
               if (refusal.isPresent()) {
-                Futures.ignore(endSession(again));
+                Futures.ignore(endSession(again, Optional.empty()));
                 throw refusal.get();
               }
               opening = again;
@@ -207,11 +207,18 @@ public final class AsyncEditor {
 
   /** Closes the file. The last writer waits until the master knows the final length. */
   public CompletableFuture<Void> close() {
+    return close(Optional.empty());
+  }
+
+  /** Like {@link #close()}, and reports when the application last wrote. */
+  public CompletableFuture<Void> close(Optional<Long> writtenMillis) {
     session.stop();
     boolean interrupted = !lastChange.isDone();
     long deadline = now() + timeoutNanos;
     CompletableFuture<Void> closed =
-        endSession(opening).thenCompose(status -> awaitSealed(status, deadline, 1));
+        endSession(opening, writtenMillis)
+            // The file is closed, so a failed lookup must not fail the call.
+            .thenCompose(status -> awaitSealed(status, deadline, 1).exceptionally(gone -> null));
     return FileErrors.withPath(path(), closed)
         .whenComplete(
             (done, failure) -> {
@@ -225,17 +232,12 @@ public final class AsyncEditor {
             });
   }
 
-  private CompletableFuture<FileStatus> endSession(OpenFile open) {
+  private CompletableFuture<FileStatus> endSession(OpenFile open, Optional<Long> writtenMillis) {
     return router.change(
         "close " + path(),
         (master, id) ->
-            master.close(
-                id,
-                open.status().id(),
-                open.openNumber(),
-                Optional.empty(),
-                Optional.empty(),
-                true));
+            master.closeWritten(
+                id, open.status().id(), open.openNumber(), Optional.empty(), writtenMillis, true));
   }
 
   private CompletableFuture<Void> awaitSealed(FileStatus status, long deadline, int round) {

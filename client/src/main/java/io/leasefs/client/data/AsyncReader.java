@@ -106,11 +106,7 @@ public final class AsyncReader {
   /** Has the replicas of all chunks fsync them. Requires that {@link #open} made this reader. */
   public CompletableFuture<Void> sync() {
     return new FileSync(
-            source.edges(),
-            source.router(),
-            source.timeoutNanos(),
-            openedAs::orElseThrow,
-            () -> CompletableFuture.completedFuture(true))
+            source.edges(), source.router(), source.timeoutNanos(), openedAs.orElseThrow())
         .sync(Optional.empty());
   }
 

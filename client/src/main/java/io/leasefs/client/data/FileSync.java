@@ -56,6 +56,11 @@ public final class FileSync {
         () -> appender.append(ByteBuffer.allocate(0)));
   }
 
+  /** For a caller that is not a writer, and so cannot have a failed member replaced. */
+  public FileSync(ClientEdges edges, MasterRouter router, long timeoutNanos, FileStatus file) {
+    this(edges, router, timeoutNanos, () -> file, () -> CompletableFuture.completedFuture(true));
+  }
+
   FileSync(
       ClientEdges edges,
       MasterRouter router,

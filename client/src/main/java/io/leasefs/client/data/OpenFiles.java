@@ -150,6 +150,17 @@ public final class OpenFiles {
             (master, id) -> master.close(id, status.id(), openNumber, seal, publication, last)));
   }
 
+  CompletableFuture<FileStatus> closeWritten(
+      FileStatus status,
+      long openNumber,
+      Optional<SealedChunk> seal,
+      Optional<Long> writtenMillis) {
+    return router.change(
+        "close " + status.path(),
+        (master, id) ->
+            master.closeWritten(id, status.id(), openNumber, seal, writtenMillis, false));
+  }
+
   /** Removes an opening and returns the number under which the master must close it. */
   synchronized long leave(FileWrites writes, long openNumber) {
     writes.openings.remove(openNumber);

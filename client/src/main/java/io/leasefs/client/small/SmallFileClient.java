@@ -103,6 +103,22 @@ public final class SmallFileClient {
       Optional<Publication> publication,
       boolean endSession,
       Runnable committing) {
+    return close(appender, content, publication, Optional.empty(), endSession, committing);
+  }
+
+  /** Like the other close, without a publication, and reports when the application last wrote. */
+  public CompletableFuture<Optional<FileStatus>> closeWritten(
+      AsyncAppender appender, ByteBuffer content, Optional<Long> writtenMillis) {
+    return close(appender, content, Optional.empty(), writtenMillis, false, () -> {});
+  }
+
+  private CompletableFuture<Optional<FileStatus>> close(
+      AsyncAppender appender,
+      ByteBuffer content,
+      Optional<Publication> publication,
+      Optional<Long> writtenMillis,
+      boolean endSession,
+      Runnable committing) {
     FileStatus file = appender.status();
     Optional<Upload> upload =
         upload(
@@ -115,7 +131,12 @@ public final class SmallFileClient {
         stored -> {
           committing.run();
           return new Close(
-              file.id(), appender.openNumber(), stored, publication, appender.isExclusive());
+              file.id(),
+              appender.openNumber(),
+              stored,
+              publication,
+              appender.isExclusive(),
+              writtenMillis);
         };
     return new Write(file.path(), upload, change, endSession)
         .start()

@@ -178,6 +178,21 @@ public interface MasterApi extends LockApi, SnapshotApi {
       boolean endSession);
 
   /**
+   * Like {@link #close}, for a writer that knows when its application last wrote. That time becomes
+   * the modification time unless the file has a later one, and the seal that follows keeps it.
+   * Older masters ignore it.
+   */
+  default CompletableFuture<FileStatus> closeWritten(
+      RequestId id,
+      FileId file,
+      long openNumber,
+      Optional<SealedChunk> sealed,
+      Optional<Long> writtenMillis,
+      boolean endSession) {
+    return close(id, file, openNumber, sealed, Optional.empty(), endSession);
+  }
+
+  /**
    * The final path of a completely written file.
    *
    * @param replace whether to move an existing file to the trash

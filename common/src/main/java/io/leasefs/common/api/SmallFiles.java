@@ -161,8 +161,19 @@ public final class SmallFiles {
       long openNumber,
       Optional<Content> content,
       Optional<MasterApi.Publication> publication,
-      boolean exclusive)
+      boolean exclusive,
+      Optional<Long> writtenMillis)
       implements Change {
+    /** Closes an opening without the time of {@link MasterApi#closeWritten}. */
+    public Close(
+        FileId file,
+        long openNumber,
+        Optional<Content> content,
+        Optional<MasterApi.Publication> publication,
+        boolean exclusive) {
+      this(file, openNumber, content, publication, exclusive, Optional.empty());
+    }
+
     /** Closes an opening that is not exclusive. */
     public Close(
         FileId file,

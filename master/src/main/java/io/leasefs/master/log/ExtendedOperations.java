@@ -35,6 +35,18 @@ final class ExtendedOperations {
     };
   }
 
+  /** Masters that know the tag for the operations above may still not know this field. */
+  static boolean hasWriteTime(Operation operation) {
+    return switch (operation) {
+      case Operation.CloseFile o -> o.writtenMillis().isPresent();
+      case Operation.WriteFiles o ->
+          o.batch().changes().stream()
+              .anyMatch(
+                  c -> c instanceof SmallFiles.Close close && close.writtenMillis().isPresent());
+      default -> false;
+    };
+  }
+
   private static boolean isExtended(SmallFiles.Change change) {
     return switch (change) {
       case SmallFiles.Create create -> byId(create.path());

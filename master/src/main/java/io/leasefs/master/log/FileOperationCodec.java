@@ -101,6 +101,7 @@ final class FileOperationCodec {
         .ifPresent(
             it -> to.setSealedChunk(it.chunk().value()).setSeal(ProtoCodec.toProto(it.seal())));
     o.publication().ifPresent(it -> to.setPublication(ProtoCodec.toProto(it)));
+    o.writtenMillis().ifPresent(to::setWrittenMillis);
     return to.build();
   }
 
@@ -118,7 +119,8 @@ final class FileOperationCodec {
             ? Optional.of(ProtoCodec.toModel(from.getPublication()))
             : Optional.empty(),
         from.getEndSession(),
-        from.getWallMillis());
+        from.getWallMillis(),
+        from.hasWrittenMillis() ? Optional.of(from.getWrittenMillis()) : Optional.empty());
   }
 
   static OperationProto.ReserveChunks toProto(Operation.ReserveChunks o) {

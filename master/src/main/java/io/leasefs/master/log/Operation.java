@@ -296,8 +296,21 @@ public sealed interface Operation {
       Optional<SealedChunk> sealed,
       Optional<Publication> publication,
       boolean endSession,
-      long wallMillis)
-      implements FileOperation {}
+      long wallMillis,
+      Optional<Long> writtenMillis)
+      implements FileOperation {
+    /** A close by a writer that does not report when it last wrote. */
+    public CloseFile(
+        ClientCall call,
+        FileId file,
+        long openNumber,
+        Optional<SealedChunk> sealed,
+        Optional<Publication> publication,
+        boolean endSession,
+        long wallMillis) {
+      this(call, file, openNumber, sealed, publication, endSession, wallMillis, Optional.empty());
+    }
+  }
 
   /** Reserves handles and file ids for small chunks that the client stores on these servers. */
   record ReserveChunks(ClientCall call, int count, List<Placement> placements)

@@ -25,6 +25,9 @@ public final class OperationCodec {
 
   public static byte[] encode(Operation operation) {
     OperationProto plain = toProto(operation);
+    if (ExtendedOperations.hasWriteTime(operation)) {
+      plain = OperationProto.newBuilder().setWithWriteTime(plain).build();
+    }
     return ExtendedOperations.isExtended(operation)
         ? OperationProto.newBuilder().setExtended(plain).build().toByteArray()
         : plain.toByteArray();
@@ -164,6 +167,7 @@ public final class OperationCodec {
       case MOVE -> FileOperationCodec.toModel(from.getMove());
       case SET_OWNER -> FileOperationCodec.toModel(from.getSetOwner());
       case CHANGE_PATH -> FileOperationCodec.toModel(from.getChangePath());
+      case WITH_WRITE_TIME -> toModel(from.getWithWriteTime());
       case EXTENDED -> toModel(from.getExtended());
       case SET_QUOTA -> FileOperationCodec.toModel(from.getSetQuota());
       case EMPTY_TRASH -> FileOperationCodec.toModel(from.getEmptyTrash());

@@ -217,7 +217,19 @@ public final class ClientService implements MasterApi {
       Optional<SealedChunk> sealed,
       Optional<Publication> publication,
       boolean endSession) {
-    return openFiles.close(id, file, openNumber, sealed, publication, endSession);
+    return openFiles.close(id, file, openNumber, sealed, publication, Optional.empty(), endSession);
+  }
+
+  @Override
+  public CompletableFuture<FileStatus> closeWritten(
+      RequestId id,
+      FileId file,
+      long openNumber,
+      Optional<SealedChunk> sealed,
+      Optional<Long> writtenMillis,
+      boolean endSession) {
+    return openFiles.close(
+        id, file, openNumber, sealed, Optional.empty(), writtenMillis, endSession);
   }
 
   @Override

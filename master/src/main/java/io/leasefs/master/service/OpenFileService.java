@@ -271,6 +271,7 @@ final class OpenFileService {
       long openNumber,
       Optional<SealedChunk> sealed,
       Optional<Publication> publication,
+      Optional<Long> writtenMillis,
       boolean endSession) {
     ownership.checkOpening(file, openNumber);
     return requests.mutateFile(
@@ -278,7 +279,14 @@ final class OpenFileService {
         (leader, call) -> {
           DeleteService.checkNotDeleted(leader, file);
           return new CloseFile(
-              call, file, openNumber, sealed, publication, endSession, wallMillis.getAsLong());
+              call,
+              file,
+              openNumber,
+              sealed,
+              publication,
+              endSession,
+              wallMillis.getAsLong(),
+              writtenMillis);
         });
   }
 }

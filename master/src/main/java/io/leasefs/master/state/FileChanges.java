@@ -291,6 +291,7 @@ final class FileChanges {
           ordinal,
           operation.wallMillis());
     }
+    ModificationTimes.Times before = ModificationTimes.Times.of(file);
     if (open) {
       times.closing(operation.file());
     }
@@ -299,6 +300,9 @@ final class FileChanges {
           last.get(), operation.sealed().orElseThrow().seal(), operation.wallMillis());
     }
     namespace.writers().close(operation.file(), session, operation.openNumber());
+    if (open && operation.writtenMillis().isPresent()) {
+      times.written(file, before, operation.writtenMillis().get(), operation.wallMillis());
+    }
     operation
         .publication()
         .flatMap(Publication::modifiedMillis)

@@ -36,6 +36,29 @@ final class ModificationTimes {
     namespace.writers().setFinalTime(file, false);
   }
 
+  /** A file's times at one moment. */
+  record Times(long modifiedMillis, long changedMillis) {
+    static Times of(Inode file) {
+      return new Times(file.modifiedMillis, file.changedMillis);
+    }
+  }
+
+  /**
+   * Applies the time of a writer's last write, after its close. An earlier time does not replace
+   * that of another writer, but it does replace one that a user has set in the future.
+   *
+   * @param before the times before the close, whose seal has replaced them
+   */
+  void written(Inode.File file, Times before, long writtenMillis, long wallMillis) {
+    boolean keeps = before.modifiedMillis > writtenMillis && before.modifiedMillis <= wallMillis;
+    namespace.edit(file).modifiedMillis = keeps ? before.modifiedMillis : writtenMillis;
+    file.changedMillis = Math.max(before.changedMillis, writtenMillis);
+    FileId id = new FileId(file.id);
+    if (namespace.writers().openings(id).isEmpty() && openChunks(file) > 0) {
+      namespace.writers().setFinalTime(id, true);
+    }
+  }
+
   /**
    * A chunk that is reopened while its file has no writer is only being trimmed or repaired. The
    * seal of another open chunk may still have writes to report.

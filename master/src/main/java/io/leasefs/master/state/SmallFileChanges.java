@@ -170,11 +170,14 @@ final class SmallFileChanges {
                 Optional.empty(),
                 close.publication(),
                 false,
-                operation.wallMillis()),
+                operation.wallMillis(),
+                close.writtenMillis()),
             session,
             ordinals.applyAsLong(1));
     if (reservation != null) {
       attach(file, close.content().orElseThrow(), reservation);
+    }
+    if (reservation != null && close.writtenMillis().isEmpty()) {
       file.changedMillis = operation.wallMillis();
       namespace.edit(file).modifiedMillis =
           close.publication().flatMap(Publication::modifiedMillis).orElse(operation.wallMillis());

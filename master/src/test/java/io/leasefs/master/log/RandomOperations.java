@@ -485,7 +485,13 @@ public final class RandomOperations {
     return switch (random.nextInt(3)) {
       case 0 -> create;
       case 1 ->
-          new SmallFiles.Close(close.file(), close.openNumber(), content, close.publication());
+          new SmallFiles.Close(
+              close.file(),
+              close.openNumber(),
+              content,
+              close.publication(),
+              false,
+              close.writtenMillis());
       default -> new SmallFiles.Put(create, content, random.nextBoolean(), Optional.of(wall - 5));
     };
   }
@@ -532,7 +538,8 @@ public final class RandomOperations {
                     random.nextBoolean() ? Optional.of(wall) : Optional.empty()))
             : Optional.empty(),
         random.nextInt(6) == 0,
-        wall);
+        wall,
+        random.nextInt(4) == 0 ? Optional.of(wall - 3) : Optional.empty());
   }
 
   private Optional<FileEntry> someOpenFile() {

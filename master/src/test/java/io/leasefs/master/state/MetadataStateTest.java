@@ -1012,6 +1012,38 @@ class MetadataStateTest {
     assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(99);
   }
 
+  @Test
+  void closeAndLateSealKeepTheTimeOfTheLastWrite() {
+    Opened opened = create(FILE, A, B, C);
+    closeWritten(opened, 20);
+    done(lateSeal(opened));
+    assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(20);
+    assertThat(state.stat(FILE).details().changedMillis()).isEqualTo(20);
+  }
+
+  @Test
+  void timeOfAWriteReplacesAFutureTimeButNotThatOfALaterWrite() {
+    Opened opened = create(FILE, A, B, C);
+    Opened second = (Opened) done(new Operation.OpenForWrite(call(WRITER), FILE, 0, 0));
+    setTime(FILE, 1_000);
+    closeWritten(second, 30);
+    closeWritten(opened, 20);
+    assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(30);
+  }
+
+  private void closeWritten(Opened opened, long writtenMillis) {
+    done(
+        new Operation.CloseFile(
+            call(WRITER),
+            opened.file(),
+            opened.openNumber(),
+            Optional.empty(),
+            Optional.empty(),
+            false,
+            50,
+            Optional.of(writtenMillis)));
+  }
+
   private void setTime(FilePath path, long millis) {
     done(
         new Operation.SetAttributes(

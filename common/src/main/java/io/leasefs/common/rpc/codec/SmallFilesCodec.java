@@ -149,6 +149,7 @@ public final class SmallFilesCodec {
             .setOpenNumber(value.openNumber());
     value.content().ifPresent(content -> to.setContent(toProto(content)));
     value.publication().ifPresent(name -> to.setPublication(ProtoCodec.toProto(name)));
+    value.writtenMillis().ifPresent(to::setWrittenMillis);
     return to.build();
   }
 
@@ -160,7 +161,8 @@ public final class SmallFilesCodec {
         from.hasPublication()
             ? Optional.of(ProtoCodec.toModel(from.getPublication()))
             : Optional.empty(),
-        from.getExclusive());
+        from.getExclusive(),
+        from.hasWrittenMillis() ? Optional.of(from.getWrittenMillis()) : Optional.empty());
   }
 
   private static FileBatchProto.Put toProto(Put value) {

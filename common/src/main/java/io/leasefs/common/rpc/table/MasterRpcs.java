@@ -228,20 +228,28 @@ public interface MasterRpcs extends MasterApi {
       TABLE.add(
           MasterServiceGrpc.getCloseMethod(),
           Access.CLIENTS.withAudit(),
-          (master, request) ->
-              master.close(
-                  ProtoCodec.toModel(request.getId()),
-                  new FileId(request.getFile()),
-                  request.getOpenNumber(),
-                  seal(request.hasSeal(), request.getSeal())
-                      .map(
-                          seal -> new SealedChunk(new ChunkHandle(request.getSealedChunk()), seal)),
-                  request.hasPublication()
-                      ? Optional.of(ProtoCodec.toModel(request.getPublication()))
-                      : Optional.empty(),
-                  request.getEndSession()),
+          MasterRpcs::serveClose,
           ProtoCodec::toProto,
           ProtoCodec::toModel);
+
+  private static CompletableFuture<FileStatus> serveClose(MasterApi master, CloseRequest request) {
+    RequestId id = ProtoCodec.toModel(request.getId());
+    FileId file = new FileId(request.getFile());
+    Optional<SealedChunk> sealed =
+        seal(request.hasSeal(), request.getSeal())
+            .map(seal -> new SealedChunk(new ChunkHandle(request.getSealedChunk()), seal));
+    if (request.hasWrittenMillis() && !request.hasPublication()) {
+      Optional<Long> written = Optional.of(request.getWrittenMillis());
+      return master.closeWritten(
+          id, file, request.getOpenNumber(), sealed, written, request.getEndSession());
+    }
+    Optional<Publication> publication =
+        request.hasPublication()
+            ? Optional.of(ProtoCodec.toModel(request.getPublication()))
+            : Optional.empty();
+    return master.close(
+        id, file, request.getOpenNumber(), sealed, publication, request.getEndSession());
+  }
 
   @Override
   default CompletableFuture<FileStatus> close(
@@ -251,6 +259,30 @@ public interface MasterRpcs extends MasterApi {
       Optional<SealedChunk> sealed,
       Optional<Publication> publication,
       boolean endSession) {
+    CloseRequest.Builder request = closeRequest(id, file, openNumber, sealed, endSession);
+    publication.ifPresent(it -> request.setPublication(ProtoCodec.toProto(it)));
+    return CLOSE.call(calls(), request.build());
+  }
+
+  @Override
+  default CompletableFuture<FileStatus> closeWritten(
+      RequestId id,
+      FileId file,
+      long openNumber,
+      Optional<SealedChunk> sealed,
+      Optional<Long> writtenMillis,
+      boolean endSession) {
+    CloseRequest.Builder request = closeRequest(id, file, openNumber, sealed, endSession);
+    writtenMillis.ifPresent(request::setWrittenMillis);
+    return CLOSE.call(calls(), request.build());
+  }
+
+  private static CloseRequest.Builder closeRequest(
+      RequestId id,
+      FileId file,
+      long openNumber,
+      Optional<SealedChunk> sealed,
+      boolean endSession) {
     CloseRequest.Builder request =
         CloseRequest.newBuilder()
             .setId(ProtoCodec.toProto(id))
@@ -259,8 +291,7 @@ public interface MasterRpcs extends MasterApi {
             .setEndSession(endSession);
     sealed.ifPresent(
         it -> request.setSealedChunk(it.chunk().value()).setSeal(ProtoCodec.toProto(it.seal())));
-    publication.ifPresent(it -> request.setPublication(ProtoCodec.toProto(it)));
-    return CLOSE.call(calls(), request.build());
+    return request;
   }
 
   @Override
