@@ -52,11 +52,9 @@
     <grpc.version>1.85.1</grpc.version>
     <!-- The linux-x86_64 file of 1.84.x and 1.85.x is not served; older generated code on a newer run time is the supported direction. -->
     <grpc.codegen.version>1.83.1</grpc.codegen.version>
-    <!-- The one that this gRPC brings; named only for its native epoll. -->
-    <netty.version>4.2.17.Final</netty.version>
-    <!-- The one in the BOM of this Netty. -->
-    <tcnative.version>2.0.81.Final</tcnative.version>
-    <bouncycastle.version>1.84</bouncycastle.version>
+    <!-- Its BOM also sets the version of netty-tcnative. -->
+    <netty.version>4.2.22.Final</netty.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <protobuf.version>4.36.2</protobuf.version>
     <guava.version>33.8.0-jre</guava.version>
     <ratis.version>3.3.0</ratis.version>
@@ -84,8 +82,7 @@
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-bom</artifactId><version>${grpc.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-bom</artifactId><version>${protobuf.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
-      <dependency><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId><version>${netty.version}</version></dependency>
-      <dependency><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>${netty.version}</version><classifier>linux-x86_64</classifier></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>${guava.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${ratis.version}</version></dependency>
@@ -114,7 +111,6 @@
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-tools</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-s3</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-fuse</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>

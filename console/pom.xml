@@ -9,8 +9,9 @@
   <dependencies>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-client</artifactId></dependency>
     <dependency><groupId>io.leasefs</groupId><artifactId>leasefs-server</artifactId></dependency>
+    <!-- The later WebJars, up to 10.28.0, have CVE-2026-22028. Preact fixed it in 10.28.2, which has no WebJar. -->
     <dependency>
-      <groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>10.28.0</version><scope>runtime</scope>
+      <groupId>org.webjars.npm</groupId><artifactId>preact</artifactId><version>10.26.4</version><scope>runtime</scope>
     </dependency>
   </dependencies>
 </project>

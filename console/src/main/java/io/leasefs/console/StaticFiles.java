@@ -15,7 +15,7 @@ final class StaticFiles implements AdminPage {
 
   /** The version must match pom.xml and package.json. */
   private static final String PREACT =
-      "/META-INF/resources/webjars/preact/10.28.0/dist/preact.module.js";
+      "/META-INF/resources/webjars/preact/10.26.4/dist/preact.module.js";
 
   private static String resource(String path) {
     return path.equals("/preact.js") ? PREACT : "web" + path;
