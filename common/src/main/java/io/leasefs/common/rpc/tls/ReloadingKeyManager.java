@@ -82,17 +82,12 @@ final class ReloadingKeyManager extends X509ExtendedKeyManager {
   }
 
   private Optional<String> problem(KeyMaterial candidate) {
-    Optional<String> problem = candidate.problem();
-    for (int i = 0; problem.isEmpty() && i < hosts.size(); i++) {
-      String host = hosts.get(i);
-      problem =
-          TrialHandshake.failure(new ReloadingKeyManager(files, candidate), candidate, host)
-              .map(
-                  reason ->
-                      "the certificate %s is not accepted for the advertised host %s: %s"
-                          .formatted(files.cert(), host, reason));
-    }
-    return problem;
+    return candidate
+        .problem()
+        .or(
+            () ->
+                TrialHandshake.failure(
+                    new Tls(files, new ReloadingKeyManager(files, candidate)), hosts));
   }
 
   /** Keeps the present version if the files are unusable, as they are while being replaced. */

@@ -46,9 +46,9 @@ public final class Tls {
   private final Map<ExpectedPeer, SslContext> clientContexts = contextCache();
   private final Map<ExpectedPeer, SslContext> socketClientContexts = contextCache();
 
-  private Tls(Credentials credentials) {
+  Tls(Credentials credentials, ReloadingKeyManager keys) {
     this.credentials = credentials;
-    this.keys = new ReloadingKeyManager(credentials);
+    this.keys = keys;
   }
 
   private static Map<ExpectedPeer, SslContext> contextCache() {
@@ -60,7 +60,7 @@ public final class Tls {
 
   /** Parses the files, or fails with INVALID_ARGUMENT. See also {@link #problem}. */
   public static Tls load(Credentials credentials) {
-    return new Tls(credentials);
+    return new Tls(credentials, new ReloadingKeyManager(credentials));
   }
 
   /** The name of the TLS implementation that gRPC connections use. */
@@ -92,8 +92,8 @@ public final class Tls {
   }
 
   /**
-   * Tests the certificate with a handshake for each host by which others reach this server. From
-   * now on, a replacement of the files must pass the same test.
+   * Tests the certificate with handshakes for each host by which others reach this server, and with
+   * each TLS implementation. From now on, a replacement of the files must pass the same test.
    *
    * @return why a peer that trusts the same authorities would refuse the certificate
    */

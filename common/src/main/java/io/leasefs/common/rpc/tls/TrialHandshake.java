@@ -1,51 +1,81 @@
 package io.leasefs.common.rpc.tls;
 
 import com.google.common.base.Throwables;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.util.ReferenceCountUtil;
 import java.nio.ByteBuffer;
-import java.security.GeneralSecurityException;
+import java.util.List;
 import java.util.Optional;
-import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
-import javax.net.ssl.TrustManager;
 
-/** A mutual TLS handshake in memory, with the same certificate at both ends. */
+/**
+ * Mutual TLS handshakes in memory, with the same certificate at both ends. HTTPS and clients
+ * without netty-tcnative use the JDK's TLS, and other connections use BoringSSL, which accepts
+ * fewer signature algorithms. Either may be at each end.
+ */
 final class TrialHandshake {
   /** Each step moves at most one record in each direction. A handshake takes about ten. */
   private static final int MAX_STEPS = 100;
 
   private TrialHandshake() {}
 
-  /** Returns why a caller that connects to {@code host} cannot complete the handshake. */
-  static Optional<String> failure(KeyManager keys, KeyMaterial material, String host) {
-    SSLContext context = context(keys, new PeerTrustManager(() -> material, ExpectedPeer.ANY));
-    SSLEngine client = context.createSSLEngine(host, 0);
+  /** Returns why some caller cannot complete a handshake with a server at one of these hosts. */
+  static Optional<String> failure(Tls tls, List<String> hosts) {
+    String subject = "the certificate " + tls.credentials().cert();
+    for (String host : hosts) {
+      Optional<String> why = failure(jdkClient(tls, host), jdkServer(tls));
+      if (why.isPresent()) {
+        return Optional.of(
+            subject + " is not accepted for the advertised host " + host + ": " + why.get());
+      }
+      why =
+          failure(nettyClient(tls, host), jdkServer(tls))
+              .or(() -> failure(jdkClient(tls, host), nettyServer(tls)))
+              .or(() -> failure(nettyClient(tls, host), nettyServer(tls)));
+      if (why.isPresent()) {
+        return Optional.of(subject + " does not work with " + Tls.provider() + ": " + why.get());
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static SSLEngine jdkClient(Tls tls, String host) {
+    SSLEngine client = tls.jdkContext().createSSLEngine(host, 0);
     client.setUseClientMode(true);
     SSLParameters parameters = client.getSSLParameters();
     parameters.setProtocols(new String[] {Tls.PROTOCOL});
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     client.setSSLParameters(parameters);
-    SSLEngine server = context.createSSLEngine();
+    return client;
+  }
+
+  private static SSLEngine jdkServer(Tls tls) {
+    SSLEngine server = tls.jdkContext().createSSLEngine();
     server.setUseClientMode(false);
     server.setNeedClientAuth(true);
+    return server;
+  }
+
+  private static SSLEngine nettyClient(Tls tls, String host) {
+    return tls.socketClientEngine(ExpectedPeer.ANY, host, 0, UnpooledByteBufAllocator.DEFAULT);
+  }
+
+  private static SSLEngine nettyServer(Tls tls) {
+    return tls.socketServerContext().newEngine(UnpooledByteBufAllocator.DEFAULT);
+  }
+
+  private static Optional<String> failure(SSLEngine client, SSLEngine server) {
     try {
       run(client, server);
       return Optional.empty();
     } catch (SSLException e) {
       return Optional.of(String.valueOf(Throwables.getRootCause(e).getMessage()));
-    }
-  }
-
-  private static SSLContext context(KeyManager keys, TrustManager trust) {
-    try {
-      SSLContext context = SSLContext.getInstance(Tls.PROTOCOL);
-      context.init(new KeyManager[] {keys}, new TrustManager[] {trust}, null);
-      return context;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this JVM does not support " + Tls.PROTOCOL, e);
+    } finally {
+      ReferenceCountUtil.release(client);
+      ReferenceCountUtil.release(server);
     }
   }
 
