@@ -1,15 +1,11 @@
 package io.leasefs.cli.context;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.config.TextFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,9 +49,10 @@ final class ContextParser {
 
   /** The text of the file without a byte order mark; empty if there is no file. */
   String readText() {
-    byte[] bytes;
     try {
-      bytes = Files.readAllBytes(path);
+      return TextFiles.read(path);
+    } catch (TextFiles.MalformedTextException e) {
+      throw error(e.line(), "the text is not UTF-8", "save the file as UTF-8");
     } catch (NoSuchFileException e) {
       return "";
     } catch (IOException e) {
@@ -66,13 +63,6 @@ final class ContextParser {
           "fix the file, or set LEASEFS_CONFIG to another one",
           e);
     }
-    CharBuffer decoded = CharBuffer.allocate(bytes.length);
-    boolean malformed = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), decoded, true).isError();
-    String text = decoded.flip().toString();
-    if (malformed) {
-      throw error(lineAt(text, text.length()), "the text is not UTF-8", "save the file as UTF-8");
-    }
-    return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }
 
   ContextFile parse(String text) {

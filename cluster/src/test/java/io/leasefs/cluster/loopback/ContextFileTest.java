@@ -1,5 +1,6 @@
 package io.leasefs.cluster.loopback;
 
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -51,6 +52,12 @@ class ContextFileTest {
       assertThat(run("ls / -m " + cluster.masterAddress()).mustBe(0).err())
           .containsOnlyOnce(file() + ":1: unknown key 'listen'");
     }
+  }
+
+  @Test
+  void aFileInUtf16IsUnderstood() throws IOException {
+    Files.writeString(file(), "\uFEFFtimeout: 10 s\r\n", UTF_16LE);
+    assertThat(run("config view --sources").mustBe(0).out()).contains("10 s", file() + ":1");
   }
 
   @Test

@@ -1,11 +1,11 @@
 package io.leasefs.server.config;
 
 import io.leasefs.common.config.LocalPaths;
+import io.leasefs.common.config.TextFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.file.Files;
+import java.nio.file.FileSystemException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -39,7 +39,7 @@ final class ConfigFile {
   static List<Entry> read(String file) {
     ConfigFile parser = new ConfigFile();
     int number = 0;
-    for (String line : content(file).replaceFirst("^\uFEFF", "").lines().toList()) {
+    for (String line : content(file).lines().toList()) {
       number++;
       String text = line.strip();
       if (NON_BREAKING_SPACE.matcher(text).lookingAt()) {
@@ -59,12 +59,13 @@ final class ConfigFile {
 
   private static String content(String file) {
     try {
-      return Files.readString(LocalPaths.parse(file));
-    } catch (CharacterCodingException e) {
-      throw refused(file + ": is not UTF-8 text", "save it as UTF-8");
+      return TextFiles.read(LocalPaths.parse(file));
+    } catch (TextFiles.MalformedTextException e) {
+      throw refused(file + ":" + e.line() + ": is not UTF-8 text", "save it as UTF-8");
     } catch (IOException | IllegalArgumentException e) {
+      String why = e instanceof FileSystemException ? e.getClass().getSimpleName() : e.getMessage();
       throw refused(
-          file + ": cannot be read: " + e.getClass().getSimpleName(),
+          file + ": cannot be read: " + why,
           "check the path and its permissions, or leave out --config and LEASEFS_CONFIG");
     }
   }

@@ -22,6 +22,7 @@ import io.leasefs.common.security.Role;
 import io.leasefs.server.rpc.MasterServer;
 import io.leasefs.server.rpc.Servers;
 import java.lang.reflect.Proxy;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -162,6 +163,36 @@ class MutualTlsTest {
       assertThat(server.serveAt(List.of("10.0.0.1", host)).orElseThrow())
           .contains("cs1.crt is not accepted for the advertised host " + host);
     }
+  }
+
+  @Test
+  void aChainThatOnlyTheJdkAcceptsIsRefusedAtStartUp() throws Exception {
+    openssl("req -x509 -noenc -newkey ed25519 -subj /CN=root -keyout root.key -out root.crt");
+    openssl(
+        "req -x509 -noenc -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /OU=master/CN=master1"
+            + " -addext subjectAltName=IP:127.0.0.1 -CA root.crt -CAkey root.key"
+            + " -keyout leaf.key -out leaf.crt");
+    Tls master =
+        Tls.load(
+            new Credentials(
+                directory.resolve("leaf.crt"),
+                directory.resolve("leaf.key"),
+                directory.resolve("root.crt")));
+    assertThat(master.problem()).isEmpty();
+    assertThat(master.serveAt(List.of("127.0.0.1")))
+        .hasValueSatisfying(
+            problem -> assertThat(problem).contains("leaf.crt", "BoringSSL", "Ed25519"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void pemFilesMayBeginWithAByteOrderMark(String charset) throws Exception {
+    Credentials files = ca.issue(MASTER, LOOPBACK, PAST, FUTURE, directory);
+    for (Path file : List.of(files.cert(), files.key(), files.ca())) {
+      String text = "\uFEFF" + Files.readString(file).replace("\n", "\r\n");
+      Files.writeString(file, text, Charset.forName(charset));
+    }
+    assertThat(Tls.load(files).serveAt(LOOPBACK)).isEmpty();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.leasefs.server.config;
 
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -135,6 +136,13 @@ class ConfigReaderTest {
   }
 
   @Test
+  void aFileInUtf16IsUnderstood() throws IOException {
+    Path file = Files.writeString(file(""), "\uFEFFdata: d\r\nlease.ttl: 3s\r\n", UTF_16LE);
+    assertThat(READER.read(List.of("--config=" + file), Map.of()).get(TTL))
+        .isEqualTo(Duration.ofSeconds(3));
+  }
+
+  @Test
   void unknownNestedSettingIsReportedWithItsLine() throws IOException {
     Path file = file("data: d\nlease:\n  tll: 3s\n");
     assertThat(refused("--config=" + file)).hasMessage(file + ":3: unknown setting 'lease.tll'");
@@ -187,7 +195,7 @@ class ConfigReaderTest {
     String missing = folder.resolve("none").toString();
     assertThat(refused("--config", missing)).hasMessageStartingWith(missing + ": cannot be read");
     assertThat(refused("--config", missing).hint()).contains("--config", "LEASEFS_CONFIG");
-    Path binary = Files.write(folder.resolve("binary"), new byte[] {(byte) 0xff, (byte) 0xfe});
+    Path binary = Files.write(folder.resolve("binary"), new byte[] {(byte) 0xff, (byte) 0xff});
     assertThat(refused("--config", binary.toString())).hasMessageContaining("is not UTF-8 text");
   }
 

@@ -1,16 +1,13 @@
 package io.leasefs.common.rpc.tls;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import com.google.common.primitives.Bytes;
+import io.leasefs.common.config.TextFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -33,19 +30,14 @@ import java.util.regex.Pattern;
 
 /** The contents of a PEM file. Every method fails with INVALID_ARGUMENT and names the file. */
 public record Pem(Path file, String text) {
-  private static final int MAX_BYTES = 1 << 20;
   private static final int DER_SEQUENCE = 0x30;
   private static final int DER_OCTET_STRING = 0x04;
   private static final byte[] DER_ZERO = {2, 1, 0};
 
   public static Pem read(Path file) {
     String why;
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-      if (bytes.length <= MAX_BYTES) {
-        return new Pem(file, new String(bytes, ISO_8859_1));
-      }
-      why = "it is larger than 1 MiB";
+    try {
+      return new Pem(file, TextFiles.readLeniently(file));
     } catch (NoSuchFileException e) {
       why = "no such file";
     } catch (AccessDeniedException e) {
