@@ -128,6 +128,11 @@ public final class RoutedAdmin implements AdminApi {
   }
 
   @Override
+  public CompletableFuture<Void> acceptMixedFiles(FilePath path) {
+    return ask("acceptance of the files in " + path, 0, admin -> admin.acceptMixedFiles(path));
+  }
+
+  @Override
   public CompletableFuture<Void> deleteQuarantined(CopyName copy, ReplicaId replica) {
     return remove(
         "deletion of the replica of " + copy.chunk() + " at " + copy.server(),

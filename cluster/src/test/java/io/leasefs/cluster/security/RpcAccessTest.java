@@ -68,7 +68,7 @@ class RpcAccessTest {
       ua-m SnapshotService ListSnapshots DiffSnapshots
       ua-m AdminService Status Nodes
       -a-m AdminService Drain RemoveNode Leases Chunk Why Events Check RaiseGeneration Quarantined
-      -a-m AdminService DeleteQuarantined CacheHolders Rebalance MoveLease
+      -a-m AdminService DeleteQuarantined AcceptMixedFiles CacheHolders Rebalance MoveLease
       ua-m MastersService ListMasters
       -a-m MastersService AddMaster RemoveMaster TransferLeader CreateBackup ReadBackup
       uacm IdentityService WhoAmI

@@ -309,6 +309,14 @@ public interface AdminApi {
   /** Schedules the deletion of a quarantined replica. */
   CompletableFuture<Void> deleteQuarantined(CopyName copy, ReplicaId replica);
 
+  /**
+   * Makes {@link #check} stop reporting that a restore from a backup may have mixed the files at or
+   * below this path. Their content stays as it is.
+   */
+  default CompletableFuture<Void> acceptMixedFiles(FilePath path) {
+    return CompletableFuture.failedFuture(new UnsupportedOperationException("acceptMixedFiles"));
+  }
+
   /** The clients whose cache leases a change of this path may have to wait for. */
   default CompletableFuture<List<Caching.Holder>> cacheHolders(FilePath path) {
     return CompletableFuture.completedFuture(List.of());

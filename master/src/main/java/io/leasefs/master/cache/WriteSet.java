@@ -95,6 +95,7 @@ final class WriteSet {
       case Operation.FoundCluster _,
           Operation.RaiseGeneration _,
           Operation.MarkRestored _,
+          Operation.AcceptMixedFiles _,
           Operation.ForgetClients _,
           Operation.ReserveChunks _,
           Operation.StageCopy _,

@@ -181,6 +181,9 @@ public sealed interface Operation {
    */
   record DisownReplicas(ChunkHandle chunk) implements RestoreOperation {}
 
+  /** Forgets that a restore may have mixed the files at or below this path, also in the trash. */
+  record AcceptMixedFiles(FilePath path) implements RestoreOperation {}
+
   /**
    * Registers a chunkserver incarnation. A newer incarnation proves that the previous process is
    * dead, so this entry also ends the previous session and its leases. Rejected if the incarnation
@@ -621,6 +624,7 @@ public sealed interface Operation {
    *
    * @param seal the source's seal when it was copied
    * @param servers those of the reservation that have stored the copy
+   * @param anywhere whether servers that do not hold the source count too
    */
   record ReplaceChunk(
       FileId file,
@@ -628,7 +632,8 @@ public sealed interface Operation {
       ChunkHandle source,
       ChunkSeal seal,
       ChunkHandle copy,
-      List<ServerId> servers)
+      List<ServerId> servers,
+      boolean anywhere)
       implements SnapshotOperation {
     public ReplaceChunk {
       servers = List.copyOf(servers);

@@ -57,6 +57,8 @@ public final class OperationCodec {
           to.setMarkRestored(OperationProto.MarkRestored.getDefaultInstance()).build();
       case Operation.AdoptReplicas o ->
           to.setAdoptReplicas(RestoreOperationCodec.toProto(o)).build();
+      case Operation.AcceptMixedFiles o ->
+          to.setAcceptMixedFiles(RestoreOperationCodec.toProto(o)).build();
       case Operation.DisownReplicas o ->
           to.setDisownReplicas(RestoreOperationCodec.toProto(o)).build();
       case Operation.RegisterServer o ->
@@ -128,6 +130,7 @@ public final class OperationCodec {
       case TIMED_RAISE_GENERATION -> ClusterOperationCodec.toModel(from.getTimedRaiseGeneration());
       case MARK_RESTORED -> new Operation.MarkRestored();
       case ADOPT_REPLICAS -> RestoreOperationCodec.toModel(from.getAdoptReplicas());
+      case ACCEPT_MIXED_FILES -> RestoreOperationCodec.toModel(from.getAcceptMixedFiles());
       case DISOWN_REPLICAS -> RestoreOperationCodec.toModel(from.getDisownReplicas());
       case COPY_TREE -> SnapshotOperationCodec.toModel(from.getCopyTree());
       case STAGE_COPY ->
@@ -137,7 +140,9 @@ public final class OperationCodec {
       case RENAME_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getRenameSnapshot());
       case RESERVE_COPY -> SnapshotOperationCodec.toModel(from.getReserveCopy());
       case ABANDON_COPY -> SnapshotOperationCodec.toModel(from.getAbandonCopy());
-      case REPLACE_CHUNK -> SnapshotOperationCodec.toModel(from.getReplaceChunk());
+      case REPLACE_CHUNK -> SnapshotOperationCodec.toModel(from.getReplaceChunk(), false);
+      case REPLACE_CHUNK_ANYWHERE ->
+          SnapshotOperationCodec.toModel(from.getReplaceChunkAnywhere(), true);
       case REGISTER_SERVER -> ClusterOperationCodec.toModel(from.getRegisterServer());
       case DRAIN_SERVER -> ClusterOperationCodec.toModel(from.getDrainServer());
       case REMOVE_SERVER -> ClusterOperationCodec.toModel(from.getRemoveServer());

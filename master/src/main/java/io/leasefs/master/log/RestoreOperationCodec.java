@@ -1,6 +1,7 @@
 package io.leasefs.master.log;
 
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.proto.v1.OperationProto;
 import java.util.Optional;
@@ -39,5 +40,13 @@ final class RestoreOperationCodec {
 
   static Operation toModel(OperationProto.DisownReplicas from) {
     return new Operation.DisownReplicas(new ChunkHandle(from.getChunk()));
+  }
+
+  static OperationProto.AcceptMixedFiles toProto(Operation.AcceptMixedFiles o) {
+    return OperationProto.AcceptMixedFiles.newBuilder().setPath(o.path().text()).build();
+  }
+
+  static Operation toModel(OperationProto.AcceptMixedFiles from) {
+    return new Operation.AcceptMixedFiles(new FilePath(from.getPath()));
   }
 }

@@ -52,17 +52,21 @@ final class SnapshotOperationCodec {
                   .addAllPlacements(o.placements().stream().map(OperationCodec::toProto).toList()));
       case AbandonCopy o ->
           to.setAbandonCopy(OperationProto.AbandonCopy.newBuilder().setCopy(o.copy().value()));
-      case ReplaceChunk o ->
-          to.setReplaceChunk(
-              OperationProto.ReplaceChunk.newBuilder()
-                  .setFile(o.file().value())
-                  .setIndex(o.index())
-                  .setSource(o.source().value())
-                  .setSeal(ProtoCodec.toProto(o.seal()))
-                  .setCopy(o.copy().value())
-                  .addAllServers(o.servers().stream().map(ServerId::name).toList()));
+      case ReplaceChunk o when o.anywhere() -> to.setReplaceChunkAnywhere(message(o));
+      case ReplaceChunk o -> to.setReplaceChunk(message(o));
     }
     return to.build();
+  }
+
+  private static OperationProto.ReplaceChunk message(ReplaceChunk o) {
+    return OperationProto.ReplaceChunk.newBuilder()
+        .setFile(o.file().value())
+        .setIndex(o.index())
+        .setSource(o.source().value())
+        .setSeal(ProtoCodec.toProto(o.seal()))
+        .setCopy(o.copy().value())
+        .addAllServers(o.servers().stream().map(ServerId::name).toList())
+        .build();
   }
 
   private static OperationProto.CopyTree message(CopyTree o) {
@@ -111,13 +115,14 @@ final class SnapshotOperationCodec {
     return new AbandonCopy(new ChunkHandle(from.getCopy()));
   }
 
-  static Operation toModel(OperationProto.ReplaceChunk from) {
+  static Operation toModel(OperationProto.ReplaceChunk from, boolean anywhere) {
     return new ReplaceChunk(
         new FileId(from.getFile()),
         from.getIndex(),
         new ChunkHandle(from.getSource()),
         ProtoCodec.toModel(from.getSeal()),
         new ChunkHandle(from.getCopy()),
-        from.getServersList().stream().map(ServerId::new).toList());
+        from.getServersList().stream().map(ServerId::new).toList(),
+        anywhere);
   }
 }

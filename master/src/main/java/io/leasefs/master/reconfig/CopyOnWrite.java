@@ -245,7 +245,8 @@ final class CopyOnWrite {
             source.handle(),
             source.seal().orElseThrow(),
             handle,
-            stored),
+            stored,
+            false),
         (committed, _) -> {
           if (committed == null || !committed.result().isApplied()) {
             abandon(copy, handle);

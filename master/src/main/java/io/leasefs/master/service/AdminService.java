@@ -97,21 +97,41 @@ public final class AdminService implements AdminApi {
             throw new LeaseFsException(
                 ErrorCode.NOT_FOUND, server + ": no such chunkserver", "see 'leasefs node ls'");
           }
-          context.propose(
+          propose(
+              context,
               operation,
               reply,
-              (committed, failure) -> {
-                if (committed == null) {
-                  reply.completeExceptionally(failure);
-                } else if (committed.result() instanceof Rejected rejected) {
-                  reply.completeExceptionally(
-                      new LeaseFsException(rejected.code(), rejected.message()));
-                } else {
-                  context.syncServers();
-                  onApplied.accept(leader);
-                  reply.complete(null);
-                }
+              () -> {
+                context.syncServers();
+                onApplied.accept(leader);
               });
+        });
+  }
+
+  @Override
+  public CompletableFuture<Void> acceptMixedFiles(FilePath path) {
+    return loop.later(
+        (leader, reply) ->
+            propose(leader.context(), new Operation.AcceptMixedFiles(path), reply, () -> {}));
+  }
+
+  private static void propose(
+      LeaderContext context,
+      Operation operation,
+      CompletableFuture<Void> reply,
+      Runnable onApplied) {
+    context.propose(
+        operation,
+        reply,
+        (committed, failure) -> {
+          if (committed == null) {
+            reply.completeExceptionally(failure);
+          } else if (committed.result() instanceof Rejected rejected) {
+            reply.completeExceptionally(new LeaseFsException(rejected.code(), rejected.message()));
+          } else {
+            onApplied.run();
+            reply.complete(null);
+          }
         });
   }
 

@@ -5,6 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.ServerId;
 import io.leasefs.master.log.Operation.AbandonCopy;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.Operation.ReplaceChunk;
@@ -18,6 +19,7 @@ import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.Reservations;
+import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.state.session.SessionTable;
 import java.util.ArrayList;
@@ -89,9 +91,8 @@ final class CopyOnWriteChanges {
             .orElseThrow(() -> stale(operation, "the reservation of its copy has ended"));
     List<Member> members = new ArrayList<>();
     for (Placement place : reservation.placements()) {
-      // A server that has been drained of the source must stay empty.
       if (operation.servers().contains(place.server())
-          && source.active().memberAt(place.server()).isPresent()) {
+          && mayHoldCopy(place.server(), source, operation.anywhere())) {
         members.add(
             new Member(place.server(), place.disk(), new ReplicaId(operation.copy().value())));
       }
@@ -110,6 +111,13 @@ final class CopyOnWriteChanges {
         .references()
         .replaceRetaining(ChunkEntry.sealed(spec, index, members, operation.seal()), ordinal);
     return Done.DONE;
+  }
+
+  /** A server that has been drained of the source must stay empty. */
+  private boolean mayHoldCopy(ServerId id, ChunkEntry source, boolean anywhere) {
+    ServerEntry server = sessions.server(id);
+    return source.active().memberAt(id).isPresent()
+        || (anywhere && server != null && !server.draining());
   }
 
   private void release(Reserved reservation) {

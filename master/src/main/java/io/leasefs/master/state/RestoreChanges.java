@@ -6,8 +6,11 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Configuration;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
+import io.leasefs.master.log.Operation.AcceptMixedFiles;
 import io.leasefs.master.log.Operation.AdoptReplicas;
 import io.leasefs.master.log.Operation.DisownReplicas;
 import io.leasefs.master.log.Operation.FileOperation;
@@ -48,8 +51,17 @@ final class RestoreChanges {
       case MarkRestored _ -> restores.markRestored();
       case AdoptReplicas o -> adopt(o, ordinal);
       case DisownReplicas o -> disown(o, ordinal);
+      case AcceptMixedFiles o -> accept(namespace.canonical(o.path()));
     }
     return Done.DONE;
+  }
+
+  private void accept(FilePath top) {
+    for (FileId file : restores.mixedAfter(new FileId(0), Integer.MAX_VALUE)) {
+      if (namespace.pathOf(namespace.requireFile(file)).isWithin(top)) {
+        restores.unmarkMixed(file);
+      }
+    }
   }
 
   /** Called after a client's operation was applied. Every change of content begins with these. */

@@ -170,7 +170,9 @@ public final class RandomOperations {
   private Operation restoreOperation() {
     ChunkEntry chunk = someEntry().orElse(null);
     if (chunk == null || random.nextInt(4) == 0) {
-      return new Operation.MarkRestored();
+      return chunk != null && chunk.handle().value() % 2 == 0
+          ? new Operation.AcceptMixedFiles(FilePath.ROOT)
+          : new Operation.MarkRestored();
     }
     if (random.nextInt(4) == 0) {
       return new Operation.DisownReplicas(chunk.handle());
@@ -268,7 +270,8 @@ public final class RandomOperations {
                     chunk.handle(),
                     chunk.seal().orElseThrow(),
                     reservedCopy,
-                    chunk.active().members().stream().map(Member::server).toList()))
+                    chunk.active().members().stream().map(Member::server).toList(),
+                    chunk.handle().value() % 2 == 0))
         .orElse(new AbandonCopy(reservedCopy));
   }
 

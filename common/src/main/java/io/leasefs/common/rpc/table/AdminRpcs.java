@@ -19,6 +19,7 @@ import io.leasefs.common.rpc.codec.MasterCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.RebalanceCodec;
 import io.leasefs.common.rpc.table.MethodTable.Rpc;
+import io.leasefs.proto.v1.AcceptMixedFilesRequest;
 import io.leasefs.proto.v1.AdminServiceGrpc;
 import io.leasefs.proto.v1.CacheHoldersRequest;
 import io.leasefs.proto.v1.CacheHoldersResponse;
@@ -291,6 +292,20 @@ public interface AdminRpcs extends AdminApi {
     after.ifPresent(
         copy -> request.setAfterServer(copy.server().name()).setAfterChunk(copy.chunk().value()));
     return QUARANTINED.call(calls(), request.build());
+  }
+
+  Rpc<AcceptMixedFilesRequest, Void> ACCEPT_MIXED_FILES =
+      TABLE.add(
+          AdminServiceGrpc.getAcceptMixedFilesMethod(),
+          Access.ADMINS.withAudit(),
+          (admin, request) -> admin.acceptMixedFiles(new FilePath(request.getPath())),
+          MethodTable::done,
+          MethodTable::nothing);
+
+  @Override
+  default CompletableFuture<Void> acceptMixedFiles(FilePath path) {
+    return ACCEPT_MIXED_FILES.call(
+        calls(), AcceptMixedFilesRequest.newBuilder().setPath(path.text()).build());
   }
 
   Rpc<DeleteQuarantinedRequest, Void> DELETE_QUARANTINED =

@@ -6,6 +6,7 @@ import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
@@ -18,6 +19,9 @@ public final class RestoreTable {
 
   /** The restored files that clients have since opened for writing or concatenated to. */
   private final NavigableSet<Long> written = new TreeSet<>();
+
+  /** The files whose chunks may be from different times, at most all files of a backup. */
+  private final NavigableSet<Long> mixed = new TreeSet<>();
 
   public RestoreTable() {}
 
@@ -60,6 +64,28 @@ public final class RestoreTable {
     return Ordinal.generation(number) < Ordinal.generation(resumedAt);
   }
 
+  /** Whether a restore may have given the file a content that it never had. */
+  public boolean isMixed(FileId file) {
+    return mixed.contains(file.value());
+  }
+
+  public int mixedCount() {
+    return mixed.size();
+  }
+
+  /** One page of the files that may be mixed, in the order of their ids. */
+  public List<FileId> mixedAfter(FileId after, int limit) {
+    return mixed.tailSet(after.value(), false).stream().limit(limit).map(FileId::new).toList();
+  }
+
+  public void markMixed(FileId file) {
+    mixed.add(file.value());
+  }
+
+  public void unmarkMixed(FileId file) {
+    mixed.remove(file.value());
+  }
+
   public void markRestored() {
     awaitsGeneration = true;
   }
@@ -78,6 +104,7 @@ public final class RestoreTable {
 
   public void forget(long file) {
     written.remove(file);
+    mixed.remove(file);
   }
 
   public void capture(StateSnapshot snapshot) {
@@ -87,6 +114,7 @@ public final class RestoreTable {
           sink.number(resumedAt);
         });
     snapshot.addList(new ArrayList<>(written), StateSink::number);
+    snapshot.addList(new ArrayList<>(mixed), StateSink::number);
   }
 
   public void read(StateSource source) {
@@ -94,6 +122,9 @@ public final class RestoreTable {
       awaitsGeneration = source.flag();
       resumedAt = source.number();
       written.addAll(ChunkEntryCodec.readList(source, StateSource::number));
+    }
+    if (source.format() >= 7) {
+      mixed.addAll(ChunkEntryCodec.readList(source, StateSource::number));
     }
   }
 }

@@ -49,6 +49,7 @@ public final class Namespace {
   private final Trash trash = new Trash();
   private final WriterTable writers = new WriterTable();
   private final HoldTable holds = new HoldTable();
+  final FormerAncestors formerAncestors = new FormerAncestors();
   private final RestoreTable restores = new RestoreTable();
   private final NavigableSet<Inode> pendingDeletion =
       new TreeSet<>(Comparator.comparingLong(inode -> inode.id));
@@ -88,6 +89,7 @@ public final class Namespace {
       snapshots.read(source, inodes);
       references.read(source);
     }
+    formerAncestors.read(source, inodes);
   }
 
   // ---------------------------------------------------------------- looking up
@@ -613,11 +615,13 @@ public final class Namespace {
   }
 
   void moveToTrash(Inode inode, FilePath path, String user, long ordinal, long wallMillis) {
+    formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
     detach(inode, wallMillis);
     trash.add(new Trash.Entry(ordinal, inode.id, path, wallMillis, user));
   }
 
   void deletePermanently(Inode inode, long wallMillis) {
+    formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
     detach(inode, wallMillis);
     deleteUnlessHeld(inode);
   }
@@ -660,6 +664,7 @@ public final class Namespace {
     Inode inode = known(entry.inode());
     quotas.checkMove(inode, 0, slot.existing(), null);
     trash.remove(entry);
+    formerAncestors.remove(inode);
     attach(slot.existing(), inode, wallMillis);
     return inode;
   }
@@ -681,6 +686,7 @@ public final class Namespace {
     inodes.remove(inode.id);
     writers.remove(inode);
     holds.remove(inode.id);
+    formerAncestors.remove(inode);
     restores.forget(inode.id);
     references.forget(inode.id);
   }
@@ -767,6 +773,7 @@ public final class Namespace {
     snapshot.add(holds::write);
     snapshots.capture(snapshot);
     references.capture(snapshot);
+    formerAncestors.capture(snapshot);
   }
 
   /** Walks everything and throws if a table disagrees with the tree. */

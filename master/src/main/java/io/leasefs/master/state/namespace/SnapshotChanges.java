@@ -213,6 +213,7 @@ public final class SnapshotChanges {
       namespace.discard(former);
     } else {
       FilePath path = namespace.pathOf(directory).child(CopyRules.FORMER_ENTRIES);
+      namespace.formerAncestors.add(former, directory);
       namespace
           .trash()
           .add(

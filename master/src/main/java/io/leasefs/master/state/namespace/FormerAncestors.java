@@ -1,0 +1,87 @@
+package io.leasefs.master.state.namespace;
+
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
+import io.leasefs.master.state.format.StateSnapshot;
+import io.leasefs.master.state.format.StateSource;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers the directories that were above each deleted file or tree, so that they keep protecting
+ * it until it is restored or purged.
+ */
+final class FormerAncestors {
+  private static final int SEARCHABLE_BY_ALL = 0111;
+
+  /**
+   * The place of one deleted inode.
+   *
+   * @param parent the id of its directory, which may have been purged since
+   * @param restricted the attributes, at the time of the deletion, of the ancestors that not
+   *     everyone could search
+   */
+  record Entry(long inode, long parent, List<InodeAttributes> restricted) {}
+
+  private final NavigableMap<Long, Entry> entries = new TreeMap<>();
+  private final Interner<List<InodeAttributes>> lists = Interners.newWeakInterner();
+
+  /** Call when the inode is deleted from this directory. */
+  void add(Inode inode, Inode.Directory parent) {
+    Set<InodeAttributes> restricted = new LinkedHashSet<>();
+    for (Inode.Directory at = parent; at != null; at = at.parent) {
+      if ((at.modeBits() & SEARCHABLE_BY_ALL) != SEARCHABLE_BY_ALL) {
+        restricted.add(at.attributes);
+      }
+    }
+    put(inode.id, parent.id, List.copyOf(restricted));
+  }
+
+  private void put(long inode, long parent, List<InodeAttributes> restricted) {
+    entries.put(inode, new Entry(inode, parent, lists.intern(restricted)));
+  }
+
+  void remove(Inode inode) {
+    entries.remove(inode.id);
+  }
+
+  /** Null if the inode never had a place, or was deleted before checkpoint format 7. */
+  @Nullable Entry of(Inode inode) {
+    return entries.get(inode.id);
+  }
+
+  void capture(StateSnapshot snapshot) {
+    snapshot.addList(
+        new ArrayList<>(entries.values()),
+        (sink, entry) -> {
+          sink.number(entry.inode);
+          sink.number(entry.parent);
+          sink.number(entry.restricted.size());
+          for (InodeAttributes directory : entry.restricted) {
+            sink.number(directory.mode());
+            sink.text(directory.owner());
+            sink.text(directory.group());
+          }
+        });
+  }
+
+  void read(StateSource source, InodeTable inodes) {
+    for (long left = source.format() >= 7 ? source.number() : 0; left > 0; left--) {
+      long inode = source.number();
+      long parent = source.number();
+      List<InodeAttributes> restricted = new ArrayList<>();
+      for (long more = source.number(); more > 0; more--) {
+        restricted.add(
+            inodes.share(
+                InodeAttributes.ofDirectory((int) source.number())
+                    .withOwner(source.text(), source.text())));
+      }
+      put(inode, parent, List.copyOf(restricted));
+    }
+  }
+}
