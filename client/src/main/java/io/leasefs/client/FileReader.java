@@ -1,6 +1,8 @@
 package io.leasefs.client;
 
-import io.leasefs.client.BoundedBufferPool.Loan;
+import io.leasefs.client.buffer.BoundedBufferPool;
+import io.leasefs.client.buffer.BoundedBufferPool.Loan;
+import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.data.DirectCursor;
 import io.leasefs.client.data.ReadCancellation;

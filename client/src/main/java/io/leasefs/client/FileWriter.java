@@ -1,6 +1,7 @@
 package io.leasefs.client;
 
-import io.leasefs.client.BoundedBufferPool.Loan;
+import io.leasefs.client.buffer.BoundedBufferPool.Loan;
+import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.FileSync;
 import io.leasefs.client.data.WriteCore;

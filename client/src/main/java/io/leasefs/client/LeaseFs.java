@@ -1,6 +1,7 @@
 package io.leasefs.client;
 
 import io.leasefs.client.FileLengths.IfUnavailable;
+import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.AsyncReader;

@@ -3,7 +3,8 @@ package io.leasefs.client;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.client.BoundedBufferPool.Loan;
+import io.leasefs.client.buffer.BoundedBufferPool.Loan;
+import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;

@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.buffer;
 
 import io.leasefs.client.edge.Futures;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  * turn, where no timeout runs, instead of in the queues of the network, the chunkservers and the
  * master. Thread-safe.
  */
-final class FramePermits {
+public final class FramePermits {
   private final Semaphore permits;
   private final long holdNanos;
 
@@ -19,13 +19,13 @@ final class FramePermits {
    * @param holdNanos a frame loses its permit after this time, so that writers that wait for a
    *     failover do not stop the others
    */
-  FramePermits(int frames, long holdNanos) {
+  public FramePermits(int frames, long holdNanos) {
     this.permits = new Semaphore(frames, true);
     this.holdNanos = holdNanos;
   }
 
   /** Sends a frame once there is a permit. An interrupt ends the wait and stays set. */
-  <T> CompletableFuture<T> send(Supplier<CompletableFuture<T>> frame) {
+  public <T> CompletableFuture<T> send(Supplier<CompletableFuture<T>> frame) {
     try {
       permits.acquire();
     } catch (InterruptedException e) {

@@ -1,9 +1,9 @@
-package io.leasefs.client;
+package io.leasefs.client.buffer;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.client.BoundedBufferPool.Loan;
+import io.leasefs.client.buffer.BoundedBufferPool.Loan;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.buffer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

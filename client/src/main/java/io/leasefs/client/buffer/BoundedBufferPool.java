@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.buffer;
 
 import io.leasefs.common.concurrent.BufferPool;
 import java.lang.ref.Reference;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * loan that is never ended stops counting once it has been garbage collected. Thread-safe; never
  * waits for a buffer.
  */
-final class BoundedBufferPool {
+public final class BoundedBufferPool {
   private final int bufferBytes;
   private final int maxBuffers;
   private volatile BufferPool buffers;
@@ -24,7 +24,7 @@ final class BoundedBufferPool {
   private final Set<Reference<Object>> loans = new HashSet<>();
   private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
 
-  BoundedBufferPool(int bufferBytes, long maxBytes, boolean direct) {
+  public BoundedBufferPool(int bufferBytes, long maxBytes, boolean direct) {
     this.bufferBytes = bufferBytes;
     this.maxBuffers = (int) Math.max(1, maxBytes / bufferBytes);
     this.buffers =
@@ -34,7 +34,7 @@ final class BoundedBufferPool {
   }
 
   /** The use of one buffer. Only the first call that ends it has an effect. */
-  interface Loan {
+  public interface Loan {
     ByteBuffer buffer();
 
     /** Ends the loan. Neither the buffer nor any view of it may be used afterwards. */
@@ -50,7 +50,7 @@ final class BoundedBufferPool {
   }
 
   /** Lends a cleared buffer, or returns null if all are in use. */
-  @Nullable Loan tryTake() {
+  public @Nullable Loan tryTake() {
     PooledLoan loan;
     synchronized (this) {
       if (lent() >= maxBuffers) {
@@ -70,7 +70,7 @@ final class BoundedBufferPool {
   }
 
   /** Returns the number of buffers in use. */
-  synchronized int lent() {
+  public synchronized int lent() {
     // A view of a collected loan's buffer may still be in use, so its memory is not reused.
     for (Reference<?> lost = collected.poll(); lost != null; lost = collected.poll()) {
       loans.remove(lost);
@@ -79,7 +79,7 @@ final class BoundedBufferPool {
   }
 
   /** Returns the total capacity of the buffers that wait to be reused. */
-  long idleBytes() {
+  public long idleBytes() {
     return buffers.idleBytes();
   }
 

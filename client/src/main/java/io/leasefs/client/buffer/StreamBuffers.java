@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.buffer;
 
 import io.leasefs.client.data.WriteLimits;
 import io.leasefs.common.api.Frame;
@@ -13,19 +13,19 @@ import io.leasefs.common.api.SmallFiles;
  * @param reads buffers for sequential reads and read-ahead
  * @param unpooledFrames limits the full frames that are sent from the streams' own buffers
  */
-record StreamBuffers(
+public record StreamBuffers(
     BoundedBufferPool frames,
     BoundedBufferPool smallFiles,
     BoundedBufferPool reads,
     FramePermits unpooledFrames) {
   /** The largest buffer that a stream allocates for itself. With it, a stream needs no pool. */
-  static final int MAX_UNPOOLED_BYTES = Frame.PIECE;
+  public static final int MAX_UNPOOLED_BYTES = Frame.PIECE;
 
   private static final int MAX_UNPOOLED_FRAMES = 32;
   private static final long MAX_TOTAL_BYTES = 256L << 20;
 
   /** Returns pools that together hold at most a quarter of the heap limit, up to 256 MiB. */
-  static StreamBuffers forHeap(long maxHeapBytes) {
+  public static StreamBuffers forHeap(long maxHeapBytes) {
     long total = Math.min(MAX_TOTAL_BYTES, maxHeapBytes / 4);
     return new StreamBuffers(
         new BoundedBufferPool(Frame.MAX_PAYLOAD, total / 2, true),
