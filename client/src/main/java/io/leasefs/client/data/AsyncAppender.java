@@ -98,8 +98,11 @@ public final class AsyncAppender {
   /** Closes this opening, and reports when the application last wrote. May be retried. */
   public CompletableFuture<FileStatus> closeWritten(
       Optional<SealedChunk> seal, Optional<Long> writtenMillis) {
+    if (writtenMillis.isEmpty()) {
+      return close(seal, false);
+    }
     leave();
-    return owner.closeWritten(status, toClose, seal, writtenMillis);
+    return owner.closeWritten(status, toClose, seal, writtenMillis.get());
   }
 
   /** Whether this opening keeps other writers out. */

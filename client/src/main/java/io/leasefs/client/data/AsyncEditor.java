@@ -233,11 +233,15 @@ public final class AsyncEditor {
   }
 
   private CompletableFuture<FileStatus> endSession(OpenFile open, Optional<Long> writtenMillis) {
+    FileId opened = open.status().id();
     return router.change(
         "close " + path(),
         (master, id) ->
-            master.closeWritten(
-                id, open.status().id(), open.openNumber(), Optional.empty(), writtenMillis, true));
+            writtenMillis.isPresent()
+                ? master.closeWritten(
+                    id, opened, open.openNumber(), Optional.empty(), writtenMillis.get(), true)
+                : master.close(
+                    id, opened, open.openNumber(), Optional.empty(), Optional.empty(), true));
   }
 
   private CompletableFuture<Void> awaitSealed(FileStatus status, long deadline, int round) {

@@ -151,10 +151,7 @@ public final class OpenFiles {
   }
 
   CompletableFuture<FileStatus> closeWritten(
-      FileStatus status,
-      long openNumber,
-      Optional<SealedChunk> seal,
-      Optional<Long> writtenMillis) {
+      FileStatus status, long openNumber, Optional<SealedChunk> seal, long writtenMillis) {
     return router.change(
         "close " + status.path(),
         (master, id) ->

@@ -187,7 +187,7 @@ public interface MasterApi extends LockApi, SnapshotApi {
       FileId file,
       long openNumber,
       Optional<SealedChunk> sealed,
-      Optional<Long> writtenMillis,
+      long writtenMillis,
       boolean endSession) {
     return close(id, file, openNumber, sealed, Optional.empty(), endSession);
   }

@@ -226,10 +226,10 @@ public final class ClientService implements MasterApi {
       FileId file,
       long openNumber,
       Optional<SealedChunk> sealed,
-      Optional<Long> writtenMillis,
+      long writtenMillis,
       boolean endSession) {
     return openFiles.close(
-        id, file, openNumber, sealed, Optional.empty(), writtenMillis, endSession);
+        id, file, openNumber, sealed, Optional.empty(), Optional.of(writtenMillis), endSession);
   }
 
   @Override

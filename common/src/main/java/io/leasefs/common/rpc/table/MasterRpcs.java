@@ -239,7 +239,7 @@ public interface MasterRpcs extends MasterApi {
         seal(request.hasSeal(), request.getSeal())
             .map(seal -> new SealedChunk(new ChunkHandle(request.getSealedChunk()), seal));
     if (request.hasWrittenMillis() && !request.hasPublication()) {
-      Optional<Long> written = Optional.of(request.getWrittenMillis());
+      long written = request.getWrittenMillis();
       return master.closeWritten(
           id, file, request.getOpenNumber(), sealed, written, request.getEndSession());
     }
@@ -270,11 +270,10 @@ public interface MasterRpcs extends MasterApi {
       FileId file,
       long openNumber,
       Optional<SealedChunk> sealed,
-      Optional<Long> writtenMillis,
+      long writtenMillis,
       boolean endSession) {
     CloseRequest.Builder request = closeRequest(id, file, openNumber, sealed, endSession);
-    writtenMillis.ifPresent(request::setWrittenMillis);
-    return CLOSE.call(calls(), request.build());
+    return CLOSE.call(calls(), request.setWrittenMillis(writtenMillis).build());
   }
 
   private static CloseRequest.Builder closeRequest(
