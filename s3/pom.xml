@@ -9,6 +9,8 @@
   <properties>
     <jetty.version>12.1.15</jetty.version>
     <awssdk.version>2.59.7</awssdk.version>
+    <minio.version>9.0.4</minio.version>
+    <okhttp.version>5.5.1</okhttp.version>
   </properties>
 
   <dependencies>
@@ -29,5 +31,8 @@
     <dependency>
       <groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId><version>${awssdk.version}</version><scope>test</scope>
     </dependency>
+    <dependency><groupId>io.minio</groupId><artifactId>minio</artifactId><version>${minio.version}</version><scope>test</scope></dependency>
+    <!-- MinIO's client depends on an artifact of OkHttp that has no classes under Maven. -->
+    <dependency><groupId>com.squareup.okhttp3</groupId><artifactId>okhttp-jvm</artifactId><version>${okhttp.version}</version><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -1,4 +1,4 @@
-"""Runs boto3, rclone and pyarrow against real gateways. .ci/s3-check starts it with the source tree's path."""
+"""Runs boto3, rclone, pyarrow and the SDK for JavaScript against real gateways. The argument is the source tree."""
 
 import concurrent.futures
 import contextlib
@@ -167,6 +167,9 @@ class Clients(unittest.TestCase):
             outcomes = list(pool.map(write, range(16)))
         self.assertEqual(sorted(outcomes), ["PreconditionFailed"] * 15 + ["won"])
         self.assertEqual(plain.get_object(Bucket="race", Key="log/0")["Body"].read(), b"%d" % outcomes.index("won"))
+
+    def test_default_settings_of_the_sdk_for_javascript(self):
+        subprocess.run(["node", SOURCE / "s3/src/test/js/sdk.js", endpoint], check=True)
 
     def test_default_presigned_url_of_boto3(self):
         plain.create_bucket(Bucket="presigned")

@@ -73,6 +73,19 @@ public final class AtomicPut implements AutoCloseable {
   }
 
   /**
+   * Flushes and closes the file without publishing it, for a caller that chooses the target later.
+   * Instead of a commit, rename the file by its {@linkplain FilePath#ofId id}. Until then it stays
+   * hidden, and is discarded by {@link #close} or with the session.
+   */
+  public synchronized FileStatus finish() {
+    try {
+      return writer.closeUnpublished();
+    } catch (LeaseFsException e) {
+      throw notPut(e);
+    }
+  }
+
+  /**
    * Translates a failure of the writer into one that names the target and says it was not
    * published.
    */

@@ -442,6 +442,16 @@ public final class FileWriter extends OutputStream {
     return closedAs().orElseThrow();
   }
 
+  /** Closes the file of an {@link AtomicPut} under its hidden name. */
+  synchronized FileStatus closeUnpublished() {
+    if (closed) {
+      throwFailure();
+      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the put has ended");
+    }
+    close(Optional.empty());
+    return closedAs().orElseThrow();
+  }
+
   /** Whether the rename has been requested. Until then it cannot have happened. */
   synchronized boolean isPublishing() {
     return publishing;

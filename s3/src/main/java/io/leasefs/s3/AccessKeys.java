@@ -1,14 +1,12 @@
 package io.leasefs.s3;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.config.TextFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -20,7 +18,6 @@ import java.util.Optional;
 public final class AccessKeys {
   static final String ID_VARIABLE = "LEASEFS_S3_ACCESS_KEY";
   static final String SECRET_VARIABLE = "LEASEFS_S3_SECRET_KEY";
-  private static final int MAX_FILE_BYTES = 1 << 20;
 
   private AccessKeys() {}
 
@@ -68,16 +65,14 @@ public final class AccessKeys {
     return List.copyOf(keys.values());
   }
 
-  private static String read(Path file) throws IOException {
+  private static String read(Path file) {
     if (!Files.isReadable(file) || Files.isDirectory(file)) {
       throw invalid(file + ": is not a readable file");
     }
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
-      if (bytes.length > MAX_FILE_BYTES) {
-        throw invalid(file + ": is larger than 1 MiB");
-      }
-      return new String(bytes, UTF_8);
+    try {
+      return TextFiles.read(file);
+    } catch (IOException e) {
+      throw invalid(file + ": " + e.getMessage());
     }
   }
 

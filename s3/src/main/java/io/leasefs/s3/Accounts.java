@@ -2,6 +2,8 @@ package io.leasefs.s3;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.config.Credentials;
+import io.leasefs.common.rpc.tls.Pem;
+import io.leasefs.common.security.Identity;
 import io.leasefs.s3.store.ObjectStore;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -25,12 +27,18 @@ final class Accounts implements AutoCloseable {
                 identity ->
                     LeaseFs.connect(
                         identity.map(config.cluster()::withCredentials).orElse(config.cluster())));
-        stores.put(key.id(), new ObjectStore(fs, config.skipTrash()));
+        String user =
+            key.identity().or(config.cluster()::credentials).map(Accounts::userOf).orElse("");
+        stores.put(key.id(), new ObjectStore(fs, user, config.skipTrash()));
       }
     } catch (RuntimeException e) {
       close();
       throw e;
     }
+  }
+
+  private static String userOf(Credentials credentials) {
+    return Identity.of(Pem.read(credentials.cert()).certificates().getFirst()).name();
   }
 
   ObjectStore store(String accessKey) {

@@ -40,7 +40,21 @@ final class HttpExchange {
     return id;
   }
 
-  S3Request parse(String domain) {
+  String host() {
+    return Objects.requireNonNullElse(request.getHttpURI().getHost(), "");
+  }
+
+  String path() {
+    return Objects.requireNonNullElse(request.getHttpURI().getPath(), "");
+  }
+
+  /** The scheme, host and port as the client sent them. */
+  String origin() {
+    return (request.isSecure() ? "https://" : "http://") + request.getHttpURI().getAuthority();
+  }
+
+  /** Takes the bucket that the host names, or the empty string. */
+  S3Request parse(String bucket) {
     SortedMap<String, String> headers = new TreeMap<>();
     for (HttpField field : request.getHeaders()) {
       headers.merge(
@@ -48,13 +62,8 @@ final class HttpExchange {
           Objects.requireNonNullElse(field.getValue(), ""),
           (first, next) -> first + "," + next);
     }
-    String host = Objects.requireNonNullElse(request.getHttpURI().getHost(), "");
-    String bucket =
-        !domain.isEmpty() && host.endsWith("." + domain)
-            ? host.substring(0, host.length() - domain.length() - 1)
-            : "";
-    String path = request.getHttpURI().getPath();
-    if (path == null || !path.startsWith("/")) {
+    String path = path();
+    if (!path.startsWith("/")) {
       throw S3Error.INVALID_URI.exception("The path must begin with '/'.");
     }
     return new S3Request(

@@ -110,7 +110,7 @@ final class HttpListener implements AutoCloseable {
           default ->
               S3Error.INVALID_REQUEST.exception("The HTTP request or its path is not valid.");
         };
-    S3Response answer = S3Response.of(error, "");
+    S3Response answer = S3Response.of(error, "", "");
     ByteBuffer document = ByteBuffer.allocate((int) answer.length());
     answer.body().fill(document);
     response.setStatus(answer.status());

@@ -8,6 +8,7 @@ import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
+import io.leasefs.s3.store.ObjectStore;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.stream.Collectors;
@@ -26,7 +27,7 @@ final class RequestHandler extends Handler.Abstract {
   private final Authenticator authenticator;
   private final Accounts accounts;
   private final GatewayMetrics metrics;
-  private final String domain;
+  private final BucketHosts hosts;
 
   RequestHandler(GatewayConfig config, Accounts accounts, GatewayMetrics metrics) {
     this.authenticator =
@@ -34,7 +35,7 @@ final class RequestHandler extends Handler.Abstract {
             config.keys().stream().collect(Collectors.toMap(AccessKey::id, AccessKey::secret)));
     this.accounts = accounts;
     this.metrics = metrics;
-    this.domain = config.domain();
+    this.hosts = new BucketHosts(config);
   }
 
   @Override
@@ -45,11 +46,12 @@ final class RequestHandler extends Handler.Abstract {
     IOException broken = null;
     try {
       try {
-        S3Request signed = exchange.parse(domain);
+        S3Request signed = exchange.parse(hosts.bucketOf(exchange.host()));
         Authenticator.Result caller = authenticator.authenticate(signed, Instant.now());
+        ObjectStore store = accounts.store(caller.accessKey());
+        hosts.checkUnambiguous(exchange.host(), store.buckets());
         S3Call call =
-            new S3Call(
-                signed.withQueryHeaders(), caller.payload(), accounts.store(caller.accessKey()));
+            new S3Call(signed.withQueryHeaders(), caller.payload(), store, exchange.origin());
         Operation operation = Operation.of(call.request());
         label = operation.label();
         try (S3Response answer = call.execute(operation)) {
@@ -98,6 +100,6 @@ final class RequestHandler extends Handler.Abstract {
     if (committed) {
       throw new IOException(error);
     }
-    exchange.send(S3Response.of(error, exchange.id()));
+    exchange.send(S3Response.of(error, exchange.path(), exchange.id()));
   }
 }

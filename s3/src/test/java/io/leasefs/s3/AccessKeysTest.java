@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,5 +33,12 @@ class AccessKeysTest {
   private void assertRefused(String content, boolean secure, String message) throws IOException {
     Path file = Files.writeString(directory.resolve("keys"), content);
     assertThatThrownBy(() -> AccessKeys.fromFile(file, secure)).hasMessage(file + message);
+  }
+
+  @Test
+  void aByteOrderMarkIsIgnored() throws IOException {
+    Path file = Files.writeString(directory.resolve("keys"), "\uFEFFA secret-a\r\n");
+    assertThat(AccessKeys.fromFile(file, false))
+        .containsExactly(new AccessKey("A", "secret-a", Optional.empty()));
   }
 }

@@ -38,6 +38,13 @@ class ListingTest {
   /** Names on both sides of '/', and two that UTF-16 orders differently from UTF-8. */
   private static final List<String> KEYS =
       Stream.of(
+              ".leasefs-s3",
+              ".leasefs-t/x",
+              ".snapshot/a",
+              ".snapshot/b/c",
+              ".snapshot.d",
+              "c/.snapshot/1",
+              "c/.snapshot/2",
               "a/",
               "a/x",
               "a/x.y/z",
@@ -66,7 +73,7 @@ class ListingTest {
     bucket = newBucket();
     KEYS.forEach(key -> put(bucket, key, new byte[0]));
     s3.createMultipartUpload(request -> request.bucket(bucket).key("unlisted"));
-    store = new ObjectStore(fs, false);
+    store = new ObjectStore(fs, "", false);
   }
 
   @Test

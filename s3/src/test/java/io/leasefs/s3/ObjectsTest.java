@@ -5,6 +5,7 @@ import static io.leasefs.s3.TestGateways.bytes;
 import static io.leasefs.s3.TestGateways.entries;
 import static io.leasefs.s3.TestGateways.fs;
 import static io.leasefs.s3.TestGateways.get;
+import static io.leasefs.s3.TestGateways.keys;
 import static io.leasefs.s3.TestGateways.newBucket;
 import static io.leasefs.s3.TestGateways.other;
 import static io.leasefs.s3.TestGateways.put;
@@ -153,6 +154,35 @@ class ObjectsTest {
   }
 
   @Test
+  void aHostThatBeginsWithABucketNeverReachesAnother() throws IOException {
+    String second = newBucket();
+    String path = "/" + second + "/key";
+    assertThat(RawRequest.put(path).header("host", bucket + ".LocalHost:9000").send("text"))
+        .startsWith("HTTP/1.1 200");
+    assertThat(RawRequest.put(path).header("host", "absent.localhost").send("text"))
+        .contains("NoSuchBucket");
+    s3.createBucket(request -> request.bucket("dotted." + bucket));
+    for (String name : List.of(bucket, "dotted." + bucket)) {
+      assertThat(RawRequest.put(path).header("host", name + ".gateway.test").send("text"))
+          .contains("InvalidRequest", "--domain gateway.test");
+    }
+    assertThat(keys(bucket, "")).containsExactly(second + "/key");
+    assertThat(keys(second, "")).isEmpty();
+    assertThat(RawRequest.put(path).header("host", "gateway.test").send("text"))
+        .startsWith("HTTP/1.1 200");
+    assertThat(keys(second, "")).containsExactly("key");
+  }
+
+  @Test
+  void onlyTheChecksumOfAnEmptyBodyInAUrlIsIgnored() throws IOException {
+    Function<String, RawRequest> withChecksum =
+        value ->
+            new RawRequest("PUT", "/" + bucket + "/key", Map.of("x-amz-checksum-crc32", value));
+    assertThat(withChecksum.apply("y/Q5Jg==").send("text")).contains("BadDigest");
+    assertThat(withChecksum.apply("AAAAAA==").send("text")).startsWith("HTTP/1.1 200");
+  }
+
+  @Test
   void rangesSelectTheirBytes() {
     byte[] content = bytes(1_000_000, 3);
     put(bucket, "key", content);
@@ -215,7 +245,10 @@ class ObjectsTest {
     assertThat(deleted.deleted()).extracting(DeletedObject::key).isEqualTo(keys);
     assertThat(s3.listObjectsV2(request -> request.bucket(bucket)).contents())
         .extracting(S3Object::key)
-        .containsExactly("limited/", "marked/");
+        .containsExactly("marked/");
+    assertThat(fs.entries("/" + bucket))
+        .extracting(entry -> entry.path().name())
+        .containsExactly("limited", "marked");
   }
 
   @Test

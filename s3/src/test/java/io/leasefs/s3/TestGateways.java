@@ -9,6 +9,7 @@ import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -128,5 +129,17 @@ final class TestGateways implements BeforeAllCallback {
   /** The number of entries of a bucket's directory, including hidden ones. */
   static int entries(String bucket) {
     return fs.stat("/" + bucket).chunkCount();
+  }
+
+  /** The keys and common prefixes of a bucket, listed one to a page. */
+  static List<String> keys(String bucket, String delimiter) {
+    List<String> found = new ArrayList<>();
+    for (var page :
+        other.listObjectsV2Paginator(
+            request -> request.bucket(bucket).delimiter(delimiter).maxKeys(1))) {
+      page.contents().forEach(object -> found.add(object.key()));
+      page.commonPrefixes().forEach(common -> found.add(common.prefix()));
+    }
+    return found;
   }
 }

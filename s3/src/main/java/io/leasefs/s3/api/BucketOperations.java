@@ -8,6 +8,7 @@ import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.Timestamps;
 import io.leasefs.s3.protocol.XmlElement;
 import io.leasefs.s3.protocol.XmlWriter;
+import io.leasefs.s3.store.Buckets;
 import java.util.List;
 
 /** The operations on buckets themselves. */
@@ -22,8 +23,14 @@ final class BucketOperations {
     List<FileStatus> found =
         call.store()
             .buckets()
-            .list(request.text("prefix"), request.text("continuation-token"), limit + 1);
-    XmlWriter result = new XmlWriter("ListAllMyBucketsResult").begin("Buckets");
+            .list(
+                request.text("prefix"),
+                request.text("continuation-token"),
+                region -> request.parameter("bucket-region").orElse(region).equals(region),
+                limit + 1);
+    XmlWriter result =
+        Owners.add(new XmlWriter("ListAllMyBucketsResult"), "Owner", call.store().user())
+            .begin("Buckets");
     found.stream()
         .limit(limit)
         .forEach(
@@ -32,6 +39,7 @@ final class BucketOperations {
                     .begin("Bucket")
                     .add("Name", bucket.path().name())
                     .add("CreationDate", Timestamps.xml(bucket.createdMillis()))
+                    .add("BucketRegion", Buckets.region(bucket))
                     .end());
     result.end().addIfSet("Prefix", request.text("prefix"));
     if (found.size() > limit) {
@@ -63,24 +71,20 @@ final class BucketOperations {
   }
 
   static S3Response head(S3Call call) {
-    String location = call.store().buckets().location(call.bucket());
+    FileStatus bucket = call.store().buckets().require(call.bucket());
     return S3Response.ok()
-        .header("x-amz-bucket-region", location.isEmpty() ? "us-east-1" : location);
+        .header("x-amz-bucket-region", Buckets.region(bucket))
+        .header("x-amz-access-point-alias", false);
   }
 
   static S3Response location(S3Call call) {
     return S3Response.of(
-        new XmlWriter("LocationConstraint").text(call.store().buckets().location(call.bucket())));
+        new XmlWriter("LocationConstraint")
+            .text(Buckets.locationConstraint(call.store().buckets().require(call.bucket()))));
   }
 
   static S3Response delete(S3Call call) {
     call.store().buckets().delete(call.bucket());
     return S3Response.noContent();
-  }
-
-  /** Versioning is never enabled. */
-  static S3Response versioning(S3Call call) {
-    call.store().buckets().require(call.bucket());
-    return S3Response.of(new XmlWriter("VersioningConfiguration"));
   }
 }

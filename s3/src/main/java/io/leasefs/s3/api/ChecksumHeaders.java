@@ -28,11 +28,19 @@ final class ChecksumHeaders {
         request.headersUnder(ChecksumAlgorithm.HEADER_PREFIX).entrySet().stream()
             .filter(header -> !SETTINGS.contains(header.getKey()))
             .map(header -> new Checksum(algorithmOf(header.getKey()), header.getValue()))
+            .filter(checksum -> !isPlaceholder(request, checksum))
             .toList();
     if (sent.size() > 1) {
       throw S3Error.INVALID_REQUEST.exception("A request can have only one x-amz-checksum- value.");
     }
     return sent.stream().findFirst();
+  }
+
+  /** The SDK for JavaScript presigns a URL with the checksum of an empty body, whatever is sent. */
+  private static boolean isPlaceholder(S3Request request, Checksum checksum) {
+    ChecksumAlgorithm algorithm = checksum.algorithm();
+    return request.text(algorithm.header()).equals(checksum.value())
+        && checksum.equals(Checksum.of(algorithm, algorithm.newDigest().digest()));
   }
 
   /** The algorithm of the checksum that follows the body. */
@@ -70,6 +78,11 @@ final class ChecksumHeaders {
                     .header(checksum.algorithm().header(), checksum.value())
                     .header(TYPE, checksum.type()));
     return response;
+  }
+
+  static XmlWriter addWithType(XmlWriter xml, StoredObject object) {
+    return add(xml, object)
+        .addIfSet("ChecksumType", object.metadata().checksum().map(Checksum::type).orElse(""));
   }
 
   static XmlWriter add(XmlWriter xml, StoredObject object) {

@@ -37,8 +37,13 @@ final class DeleteOperations {
     call.store().buckets().require(call.bucket());
     boolean quiet = request.find("Quiet").filter("true"::equals).isPresent();
     XmlWriter result = new XmlWriter("DeleteResult");
+    Optional<S3Exception> failure = Optional.empty();
     for (XmlElement object : objects) {
-      Optional<S3Exception> failure = delete(call, object);
+      // After an outage each remaining key would wait for the same timeout, so they share its
+      // error.
+      if (failure.filter(error -> error.error() == S3Error.SERVICE_UNAVAILABLE).isEmpty()) {
+        failure = delete(call, object);
+      }
       if (failure.isPresent() || !quiet) {
         result
             .begin(failure.isPresent() ? "Error" : "Deleted")
@@ -64,11 +69,7 @@ final class DeleteOperations {
     } catch (S3Exception failure) {
       return Optional.of(failure);
     } catch (LeaseFsException failure) {
-      S3Exception translated = S3Exception.of(failure);
-      if (translated.error() == S3Error.SERVICE_UNAVAILABLE) {
-        throw translated; // Each remaining key would wait for the same timeout.
-      }
-      return Optional.of(translated);
+      return Optional.of(S3Exception.of(failure));
     }
   }
 

@@ -2,7 +2,6 @@ package io.leasefs.s3.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.protocol.PercentEncoding;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
@@ -102,14 +101,12 @@ final class ListOperations {
             .add("IsTruncated", !page.nextKey().isEmpty())
             .add("KeyMarker", encode(query.marker()))
             .add("UploadIdMarker", request.text("upload-id-marker"))
-            .addIfSet("NextKeyMarker", encode(page.nextKey()))
-            .addIfSet("NextUploadIdMarker", page.nextId());
+            .add("NextKeyMarker", encode(page.nextKey()))
+            .add("NextUploadIdMarker", page.nextId());
     for (Upload upload : page.uploads()) {
-      xml.begin("Upload")
-          .add("Key", encode(upload.key().text()))
-          .add("UploadId", upload.id())
-          .add("Initiated", Timestamps.xml(upload.initiatedMillis()))
-          .add("StorageClass", "STANDARD")
+      xml.begin("Upload").add("Key", encode(upload.key().text())).add("UploadId", upload.id());
+      MultipartOperations.describe(xml, upload)
+          .add("Initiated", Timestamps.xml(upload.directory().createdMillis()))
           .end();
     }
     return finish(xml, page.commonPrefixes());
@@ -150,9 +147,15 @@ final class ListOperations {
         .add("ETag", object.quotedEtag())
         .add("Size", object.size())
         .add("StorageClass", "STANDARD");
+    object
+        .metadata()
+        .checksum()
+        .ifPresent(
+            checksum ->
+                xml.add("ChecksumAlgorithm", checksum.algorithm())
+                    .add("ChecksumType", checksum.type()));
     if (withOwner) {
-      String owner = FileStatus.displayName(object.status().owner());
-      xml.begin("Owner").add("ID", owner).add("DisplayName", owner).end();
+      Owners.add(xml, "Owner", object.status().owner());
     }
     return xml;
   }

@@ -69,8 +69,13 @@ final class MultipartOperations {
   static S3Response putPart(S3Call call) {
     int number = partNumber(call.request());
     Upload upload = upload(call);
-    return WriteOperations.stored(
-        call.store().uploads().putPart(upload, number, RequestContent.ofPart(call, upload)));
+    StoredObject part =
+        call.store().uploads().putPart(upload, number, RequestContent.ofPart(call, upload));
+    S3Response response = S3Response.ok().header("ETag", part.quotedEtag());
+    part.metadata()
+        .checksum()
+        .ifPresent(checksum -> response.header(checksum.algorithm().header(), checksum.value()));
+    return response;
   }
 
   static S3Response copyPart(S3Call call) {
@@ -86,8 +91,9 @@ final class MultipartOperations {
               .orElse(new ByteRange(0, size));
       CopiedContent content =
           new CopiedContent(source, range, upload.algorithm(), Collections.emptySortedMap());
-      return WriteOperations.copied(
-          "CopyPartResult", call.store().uploads().putPart(upload, number, content));
+      StoredObject part = call.store().uploads().putPart(upload, number, content);
+      return S3Response.of(
+          ChecksumHeaders.add(WriteOperations.copied("CopyPartResult", part), part));
     }
   }
 
@@ -97,11 +103,7 @@ final class MultipartOperations {
     Upload upload = upload(call);
     List<StoredObject> parts = call.store().uploads().parts(upload, marker, limit + 1);
     XmlWriter xml =
-        begin("ListPartsResult", call)
-            .add("UploadId", upload.id())
-            .add("StorageClass", "STANDARD")
-            .addIfSet("ChecksumAlgorithm", upload.algorithm().map(Enum::name).orElse(""))
-            .addIfSet("ChecksumType", upload.checksumType())
+        describe(begin("ListPartsResult", call).add("UploadId", upload.id()), upload)
             .add("PartNumberMarker", marker)
             .add("MaxParts", limit)
             .add("IsTruncated", limit > 0 && parts.size() > limit);
@@ -118,6 +120,14 @@ final class MultipartOperations {
     return S3Response.of(xml.add("NextPartNumberMarker", last));
   }
 
+  /** Adds what the listings of parts and of uploads both say about an upload. */
+  static XmlWriter describe(XmlWriter xml, Upload upload) {
+    return Owners.add(xml, upload)
+        .add("StorageClass", "STANDARD")
+        .addIfSet("ChecksumAlgorithm", upload.algorithm().map(Enum::name).orElse(""))
+        .addIfSet("ChecksumType", upload.checksumType());
+  }
+
   static S3Response complete(S3Call call) {
     S3Request request = call.request();
     // Here the checksum header describes the object, not the body.
@@ -132,10 +142,9 @@ final class MultipartOperations {
             .complete(call.key(), request.text("uploadId"), parts, WriteCondition.of(request));
     XmlWriter xml =
         begin("CompleteMultipartUploadResult", call)
-            .add("Location", request.rawPath())
-            .add("ETag", object.quotedEtag())
-            .addIfSet("ChecksumType", object.metadata().checksum().map(Checksum::type).orElse(""));
-    return S3Response.of(ChecksumHeaders.add(xml, object));
+            .add("Location", call.origin() + request.rawPath())
+            .add("ETag", object.quotedEtag());
+    return S3Response.of(ChecksumHeaders.addWithType(xml, object));
   }
 
   /** A client that has sent a part again may list it twice in a row. The later entry counts. */

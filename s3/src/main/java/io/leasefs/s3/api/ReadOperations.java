@@ -5,14 +5,13 @@ import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Request;
 import io.leasefs.s3.protocol.S3Response;
 import io.leasefs.s3.protocol.Timestamps;
-import io.leasefs.s3.protocol.XmlWriter;
 import io.leasefs.s3.store.OpenObject;
 import io.leasefs.s3.store.StoredObject;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** GetObject, HeadObject and GetObjectTagging. */
+/** GetObject and HeadObject. */
 final class ReadOperations {
   private ReadOperations() {}
 
@@ -24,12 +23,6 @@ final class ReadOperations {
 
   static S3Response head(S3Call call) {
     return respond(call.request(), call.store().stat(call.key()), _ -> _ -> {});
-  }
-
-  /** No object has tags. Clients ask for them when they copy in parts. */
-  static S3Response tags(S3Call call) {
-    call.store().stat(call.key());
-    return S3Response.of(new XmlWriter("Tagging").begin("TagSet"));
   }
 
   private static S3Response respond(
@@ -45,7 +38,7 @@ final class ReadOperations {
     List<ByteRange> parts = byPart ? object.metadata().parts().ranges() : List.of();
     Optional<ByteRange> range =
         byPart
-            ? part(request, parts)
+            ? part(request, parts, object.size())
             : request
                 .header("range")
                 .filter(_ -> conditions.allowsRange())
@@ -56,7 +49,7 @@ final class ReadOperations {
     if (!parts.isEmpty()) {
       response.header("x-amz-mp-parts-count", parts.size());
     }
-    if (range.isEmpty()
+    if ((range.isEmpty() || (byPart && parts.size() <= 1))
         && request.header(ChecksumHeaders.MODE).filter("ENABLED"::equalsIgnoreCase).isPresent()) {
       ChecksumHeaders.add(response, object);
     }
@@ -65,7 +58,7 @@ final class ReadOperations {
   }
 
   /** An object that was not uploaded in parts is its own first part. */
-  private static Optional<ByteRange> part(S3Request request, List<ByteRange> parts) {
+  private static Optional<ByteRange> part(S3Request request, List<ByteRange> parts, long size) {
     int number = MultipartOperations.partNumber(request);
     if (request.header("range").isPresent()) {
       throw S3Error.INVALID_REQUEST.exception("A request cannot have both Range and partNumber.");
@@ -73,7 +66,9 @@ final class ReadOperations {
     if (number > Math.max(1, parts.size())) {
       throw S3Error.INVALID_PART.exception("The object has no part " + number + ".");
     }
-    return parts.size() <= 1 ? Optional.empty() : Optional.of(parts.get(number - 1));
+    return size == 0
+        ? Optional.empty()
+        : Optional.of(parts.isEmpty() ? new ByteRange(0, size) : parts.get(number - 1));
   }
 
   private static S3Response describe(S3Response response, S3Request request, StoredObject object) {

@@ -20,12 +20,9 @@ final class WriteOperations {
   private WriteOperations() {}
 
   static S3Response put(S3Call call) {
-    return stored(
+    StoredObject object =
         call.store()
-            .put(call.key(), RequestContent.ofObject(call), WriteCondition.of(call.request())));
-  }
-
-  static S3Response stored(StoredObject object) {
+            .put(call.key(), RequestContent.ofObject(call), WriteCondition.of(call.request()));
     return ChecksumHeaders.add(S3Response.ok().header("ETag", object.quotedEtag()), object);
   }
 
@@ -59,17 +56,15 @@ final class WriteOperations {
                           algorithm.or(() -> metadata.checksum().map(Checksum::algorithm)),
                           metadata.headers()),
                       condition)
-              : call.store().copy(source, call.key(), metadata, condition);
-      return copied("CopyObjectResult", copy);
+              : call.store().copy(open, call.key(), metadata, condition);
+      return S3Response.of(ChecksumHeaders.addWithType(copied("CopyObjectResult", copy), copy));
     }
   }
 
-  static S3Response copied(String root, StoredObject copy) {
-    XmlWriter result =
-        new XmlWriter(root)
-            .add("ETag", copy.quotedEtag())
-            .add("LastModified", Timestamps.xml(copy.status().modifiedMillis()));
-    return S3Response.of(ChecksumHeaders.add(result, copy));
+  static XmlWriter copied(String root, StoredObject copy) {
+    return new XmlWriter(root)
+        .add("ETag", copy.quotedEtag())
+        .add("LastModified", Timestamps.xml(copy.status().modifiedMillis()));
   }
 
   private static boolean replacesHeaders(S3Request request) {

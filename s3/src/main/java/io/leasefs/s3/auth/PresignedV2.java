@@ -14,15 +14,29 @@ final class PresignedV2 {
   /** The parameters of supported operations that this version signs, besides response- ones. */
   private static final Set<String> SUBRESOURCES =
       Set.of(
+          "accelerate",
+          "acl",
+          "analytics",
+          "cors",
           "delete",
+          "inventory",
+          "lifecycle",
           "location",
+          "logging",
+          "metrics",
+          "notification",
+          "object-lock",
           "partNumber",
+          "policy",
+          "replication",
+          "requestPayment",
           "tagging",
           "uploadId",
           "uploads",
           "versionId",
           "versioning",
-          "versions");
+          "versions",
+          "website");
 
   private PresignedV2() {}
 

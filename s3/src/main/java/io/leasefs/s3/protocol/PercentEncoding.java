@@ -36,6 +36,10 @@ public final class PercentEncoding {
 
   /** Fails with InvalidURI on an incomplete escape or invalid UTF-8. A plus sign stays. */
   public static String decode(String text) {
+    // Unescaped bytes that are not UTF-8 arrive as U+FFFD, so different keys would collide.
+    if (text.indexOf(0xfffd) >= 0) {
+      throw invalid();
+    }
     if (text.indexOf('%') < 0) {
       return text;
     }
@@ -48,8 +52,12 @@ public final class PercentEncoding {
       }
       return UTF_8.newDecoder().decode(decoded.flip()).toString();
     } catch (CharacterCodingException | NumberFormatException e) {
-      throw S3Error.INVALID_URI.exception("Couldn't parse the specified URI.");
+      throw invalid();
     }
+  }
+
+  private static S3Exception invalid() {
+    return S3Error.INVALID_URI.exception("Couldn't parse the specified URI.");
   }
 
   private static int digit(ByteBuffer source) {

@@ -1,10 +1,13 @@
 package io.leasefs.s3.protocol;
 
 import io.leasefs.common.error.LeaseFsException;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /** A failure that is reported to the S3 client. */
 public final class S3Exception extends RuntimeException {
   private final S3Error error;
+  private final Map<String, String> details = new LinkedHashMap<>();
 
   S3Exception(S3Error error, String message) {
     super(message, null, false, false);
@@ -25,6 +28,16 @@ public final class S3Exception extends RuntimeException {
           default -> S3Error.SERVICE_UNAVAILABLE;
         };
     return error.exception(String.valueOf(failure.getMessage()));
+  }
+
+  /** Adds an element to the error document. */
+  public S3Exception with(String element, String text) {
+    details.put(element, text);
+    return this;
+  }
+
+  Map<String, String> details() {
+    return details;
   }
 
   public S3Error error() {

@@ -36,13 +36,14 @@ public final class S3Response implements AutoCloseable {
     return ok().xml(document);
   }
 
-  public static S3Response of(S3Exception failure, String requestId) {
+  public static S3Response of(S3Exception failure, String resource, String requestId) {
+    XmlWriter document =
+        XmlWriter.withoutNamespace("Error")
+            .add("Code", failure.error().code())
+            .add("Message", failure.description());
+    failure.details().forEach(document::addIfValid);
     return new S3Response(failure.error().status())
-        .xml(
-            XmlWriter.withoutNamespace("Error")
-                .add("Code", failure.error().code())
-                .add("Message", failure.description())
-                .add("RequestId", requestId));
+        .xml(document.addIfValid("Resource", resource).add("RequestId", requestId));
   }
 
   private S3Response xml(XmlWriter document) {

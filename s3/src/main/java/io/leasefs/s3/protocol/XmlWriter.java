@@ -16,8 +16,7 @@ public final class XmlWriter {
   }
 
   private XmlWriter(String root, String attributes) {
-    text.append('<').append(root).append(attributes).append('>');
-    open.push(root);
+    begin(root, attributes);
   }
 
   static XmlWriter withoutNamespace(String root) {
@@ -25,7 +24,17 @@ public final class XmlWriter {
   }
 
   public XmlWriter begin(String name) {
-    text.append('<').append(name).append('>');
+    return begin(name, "");
+  }
+
+  /** Begins an element that has a type of XML Schema. */
+  public XmlWriter beginTyped(String name, String type) {
+    return begin(
+        name, " xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\" xsi:type=\"" + type + '"');
+  }
+
+  private XmlWriter begin(String name, String attributes) {
+    text.append('<').append(name).append(attributes).append('>');
     open.push(name);
     return this;
   }
@@ -63,6 +72,11 @@ public final class XmlWriter {
   /** Adds an element unless its text is empty. */
   public XmlWriter addIfSet(String name, String value) {
     return value.isEmpty() ? this : add(name, value);
+  }
+
+  /** Adds an element unless its text is empty or could make the document unreadable. */
+  XmlWriter addIfValid(String name, String value) {
+    return value.chars().anyMatch(c -> c < ' ' || c >= 0xfffe) ? this : addIfSet(name, value);
   }
 
   byte[] finish() {

@@ -28,6 +28,8 @@ public record Bucket(String name) {
   }
 
   S3Exception missing() {
-    return S3Error.NO_SUCH_BUCKET.exception("The bucket '" + name + "' does not exist.");
+    return S3Error.NO_SUCH_BUCKET
+        .exception("The bucket '" + name + "' does not exist.")
+        .with("BucketName", name);
   }
 }

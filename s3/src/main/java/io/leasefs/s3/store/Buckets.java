@@ -1,15 +1,16 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** Creates, lists and deletes buckets. */
@@ -17,15 +18,19 @@ public final class Buckets {
   private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]");
   private static final Pattern FORBIDDEN = Pattern.compile("\\.\\.|\\.-|-\\.|^\\d+(\\.\\d+){3}$");
 
-  private final LeaseFs fs;
+  private static final String DEFAULT_REGION = "us-east-1";
 
-  Buckets(LeaseFs fs) {
+  private final LeaseFs fs;
+  private final ImplicitDirectories directories;
+
+  Buckets(LeaseFs fs, ImplicitDirectories directories) {
+    this.directories = directories;
     this.fs = fs;
   }
 
   /** Succeeds if the bucket exists and the caller may write to it, as S3 does in us-east-1. */
   public void create(Bucket bucket, String location) {
-    if (!NAME.matcher(bucket.name()).matches() || FORBIDDEN.matcher(bucket.name()).find()) {
+    if (!isHostName(bucket.name())) {
       // Tools create a bucket to make sure that it exists.
       if (Lookups.find(fs, bucket.path()).isEmpty()) {
         throw S3Error.INVALID_BUCKET_NAME.exception(
@@ -33,29 +38,36 @@ public final class Buckets {
       }
     }
     try {
-      if (Lookups.find(fs, bucket.path()).filter(FileStatus::isDirectory).isEmpty()) {
-        fs.mkdirs(bucket.path());
-        if (!location.isEmpty()) {
-          S3Attributes.setLocation(fs, bucket.path(), location);
+      if (Lookups.find(fs, bucket.path()).isEmpty()) {
+        if (location.isEmpty()) {
+          fs.mkdir(bucket.path());
+        } else {
+          Staging.createDirectory(
+              fs,
+              FilePath.ROOT,
+              bucket.path(),
+              InheritedModes.DEFAULT_DIRECTORY,
+              path -> S3Attributes.setLocation(fs, path, location));
         }
-      } else if (!isWritable(bucket)) {
-        throw taken(bucket);
+        return;
       }
     } catch (LeaseFsException failure) {
-      throw failure.code() == ErrorCode.ALREADY_EXISTS ? taken(bucket) : failure;
+      if (!Lookups.isOccupied(failure)) {
+        throw failure;
+      }
+    }
+    if (!exists(bucket) || !Lookups.permits(fs, bucket.path(), FileMode.WRITE)) {
+      throw taken(bucket);
     }
   }
 
-  private boolean isWritable(Bucket bucket) {
-    try {
-      fs.checkAccess(bucket.path(), FileMode.WRITE);
-      return true;
-    } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.PERMISSION) {
-        return false;
-      }
-      throw failure;
-    }
+  /** Whether a name follows S3's rules, so that clients may put it into a host name. */
+  public static boolean isHostName(String name) {
+    return NAME.matcher(name).matches() && !FORBIDDEN.matcher(name).find();
+  }
+
+  public boolean exists(Bucket bucket) {
+    return Lookups.find(fs, bucket.path()).filter(FileStatus::isDirectory).isPresent();
   }
 
   private static S3Exception taken(Bucket bucket) {
@@ -63,17 +75,32 @@ public final class Buckets {
         bucket.path() + " is a file or another user's directory.");
   }
 
-  /** Returns the region with which a bucket was created, or the empty string. */
-  public String location(Bucket bucket) {
-    return S3Attributes.location(Lookups.requireBucket(fs, bucket));
+  /** Returns the region with which a bucket was created, or S3's default. */
+  public static String region(FileStatus bucket) {
+    String location = S3Attributes.location(bucket);
+    return location.isEmpty() ? DEFAULT_REGION : location;
   }
 
-  public void require(Bucket bucket) {
-    Lookups.requireBucket(fs, bucket);
+  /** Like {@link #region}, but empty for the default. */
+  public static String locationConstraint(FileStatus bucket) {
+    return region(bucket).equals(DEFAULT_REGION) ? "" : region(bucket);
   }
 
-  /** Returns up to {@code limit} buckets that have a prefix and sort after a name. */
-  public List<FileStatus> list(String prefix, String after, int limit) {
+  /** Fails with NoSuchBucket. */
+  public FileStatus require(Bucket bucket) {
+    return Lookups.requireBucket(fs, bucket);
+  }
+
+  /**
+   * Returns up to {@code limit} buckets that have a prefix, sort after a name and are in a wanted
+   * region.
+   */
+  public List<FileStatus> list(String prefix, String after, Predicate<String> regions, int limit) {
+    return list(fs, prefix, after, regions, limit);
+  }
+
+  static List<FileStatus> list(
+      LeaseFs fs, String prefix, String after, Predicate<String> regions, int limit) {
     List<FileStatus> found = new ArrayList<>();
     for (Iterator<FileStatus> entries = fs.list("/"); found.size() < limit && entries.hasNext(); ) {
       FileStatus entry = entries.next();
@@ -81,6 +108,7 @@ public final class Buckets {
       if (entry.isDirectory()
           && Bucket.isValid(name)
           && name.startsWith(prefix)
+          && regions.test(region(entry))
           && KeyOrder.compare(name, after) > 0) {
         found.add(entry);
       }
@@ -95,18 +123,34 @@ public final class Buckets {
     if (new KeyCursor(fs, bucket, "", "", false, 1).next().isPresent()) {
       throw S3Error.BUCKET_NOT_EMPTY.exception(notEmpty);
     }
-    StagingName.list(fs, bucket).forEach(entry -> Lookups.discard(fs, entry.path().text()));
     try {
+      deleteInvisible(bucket.path());
       fs.delete(bucket.path(), false, true);
     } catch (LeaseFsException failure) {
       throw switch (failure.code()) {
         case NOT_EMPTY ->
             S3Error.BUCKET_NOT_EMPTY.exception(
                 notEmpty
-                    + " It may hold snapshots or symbolic links, which S3 does not list; see 'leasefs snapshot ls' and 'leasefs ls'.");
-        case NOT_FOUND -> bucket.missing();
+                    + " It may hold a PUT in progress, snapshots or symbolic links, which S3 does not list; see 'leasefs snapshot ls' and 'leasefs ls'.");
+        case NOT_FOUND ->
+            exists(bucket)
+                ? S3Error.OPERATION_ABORTED.exception("The bucket is being changed. Try again.")
+                : bucket.missing();
         default -> failure;
       };
+    }
+  }
+
+  /** Deletes the staging entries and directories below a path that are not objects. */
+  private void deleteInvisible(String path) {
+
+    for (FileStatus entry : fs.entries(path)) {
+      if (StagingName.isStaging(entry)) {
+        Lookups.discard(fs, directories.prepareDelete(entry.path()));
+      } else if (entry.isDirectory() && !StoredObject.isObject(entry)) {
+        deleteInvisible(entry.path().text());
+        fs.delete(directories.prepareDelete(entry.path()), false, true);
+      }
     }
   }
 }

@@ -20,6 +20,11 @@ import java.util.Optional;
 final class DirectoryCursor {
   private static final int MAX_PAGE = 1002;
 
+  /** No valid name sorts between this and {@link SnapshotApi#DIRECTORY_NAME}. */
+  private static final String BEFORE_SNAPSHOTS =
+      ".snapshos"
+          + Character.toString(Character.MAX_CODE_POINT).repeat(FilePath.MAX_NAME_BYTES / 4);
+
   private final LeaseFs fs;
   private final String path;
   private final Deque<FileStatus> held = new ArrayDeque<>();
@@ -47,10 +52,19 @@ final class DirectoryCursor {
   }
 
   private void holdIfDirectory(String name) {
-    // The directory of snapshots can be looked up, but is not an entry.
-    if (ObjectKey.problem(name).isEmpty() && !name.equals(SnapshotApi.DIRECTORY_NAME)) {
-      Lookups.find(fs, path + "/" + name).filter(FileStatus::isDirectory).ifPresent(held::push);
+    if (ObjectKey.problem(name).isEmpty()) {
+      Lookups.find(fs, path + "/" + name)
+          .filter(FileStatus::isDirectory)
+          .filter(this::isEntry)
+          .ifPresent(held::push);
     }
+  }
+
+  /** The directory of snapshots can be looked up but is not listed, unlike an ordinary namesake. */
+  private boolean isEntry(FileStatus directory) {
+    return !directory.path().name().equals(SnapshotApi.DIRECTORY_NAME)
+        || Lookups.ifPresent(() -> fs.list(path, BEFORE_SNAPSHOTS, 1)).orElse(List.of()).stream()
+            .anyMatch(entry -> entry.id().equals(directory.id()));
   }
 
   static String sortKey(FileStatus entry) {
@@ -82,7 +96,7 @@ final class DirectoryCursor {
     pageSize = Math.min(2 * pageSize, MAX_PAGE);
     for (FileStatus entry : page) {
       String name = entry.path().name();
-      boolean staging = name.startsWith(StagingName.PREFIX);
+      boolean staging = StagingName.isStaging(entry);
       after = staging && KeyOrder.compare(name, StagingName.END) < 0 ? StagingName.END : name;
       // Listing a file returns the file itself.
       if (!staging && !entry.path().text().equals(path)) {

@@ -1,6 +1,8 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -66,11 +68,26 @@ final class KeyCursor {
       if (recursive && status.isDirectory() && status.chunkCount() > 0) {
         pending = key;
       }
-      boolean listed = StoredObject.isObject(status) || (status.isDirectory() && !recursive);
-      if (listed && KeyOrder.compare(key, after) > 0) {
+      if (KeyOrder.compare(key, after) > 0
+          && (StoredObject.isObject(status) || (!recursive && hasKeysBelow(key, status)))) {
         expected = Math.max(1, expected - 1);
         return Optional.of(new Entry(key, status));
       }
+    }
+  }
+
+  /** A directory is a common prefix only if an object is below it, or may be. */
+  private boolean hasKeysBelow(String key, FileStatus status) {
+    if (!status.isDirectory() || status.chunkCount() == 0) {
+      return false;
+    }
+    try {
+      return new KeyCursor(fs, bucket, key, key, true, 1).next().isPresent();
+    } catch (LeaseFsException failure) {
+      if (failure.code() == ErrorCode.PERMISSION) {
+        return true;
+      }
+      throw failure;
     }
   }
 

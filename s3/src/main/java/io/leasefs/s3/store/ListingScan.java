@@ -92,7 +92,7 @@ final class ListingScan {
     if (common.isPresent()) {
       commonPrefixes.add(last);
     } else {
-      objects.add(StoredObject.of(last, entry.status()));
+      objects.add(StoredObject.of(fs, last, entry.status()));
     }
   }
 

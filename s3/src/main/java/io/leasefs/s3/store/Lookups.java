@@ -15,6 +15,24 @@ final class Lookups {
     return failure.code() == ErrorCode.NOT_FOUND || failure.code() == ErrorCode.NOT_A_DIRECTORY;
   }
 
+  /** Whether a rename failed because a file or directory is at its target. */
+  static boolean isOccupied(LeaseFsException failure) {
+    return failure.code() == ErrorCode.ALREADY_EXISTS || failure.code() == ErrorCode.IS_A_DIRECTORY;
+  }
+
+  /** Whether a path exists and grants the caller these {@link FileMode} bits. */
+  static boolean permits(LeaseFs fs, String path, int access) {
+    try {
+      fs.checkAccess(path, access);
+      return true;
+    } catch (LeaseFsException failure) {
+      if (failure.code() == ErrorCode.PERMISSION || isMissing(failure)) {
+        return false;
+      }
+      throw failure;
+    }
+  }
+
   static <T> Optional<T> ifPresent(Supplier<T> lookup) {
     try {
       return Optional.of(lookup.get());
@@ -33,7 +51,7 @@ final class Lookups {
   static Optional<StoredObject> findObject(LeaseFs fs, ObjectKey key) {
     return find(fs, key.path())
         .filter(status -> StoredObject.isObjectAt(key.text(), status))
-        .map(status -> StoredObject.of(key.text(), status));
+        .map(status -> StoredObject.of(fs, key.text(), status));
   }
 
   static FileStatus requireBucket(LeaseFs fs, Bucket bucket) {

@@ -2,6 +2,7 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.ChecksumAlgorithm;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
@@ -10,7 +11,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * Keeps each multipart upload in a directory of its bucket, so that any gateway can continue it.
+ * Keeps each multipart upload in a {@link Staging} directory, so that any gateway can continue it.
  */
 public final class MultipartUploads {
   public static final int MAX_PARTS = 10_000;
@@ -31,25 +32,24 @@ public final class MultipartUploads {
     if (key.isDirectory()) {
       throw ObjectStore.directoryWithContent();
     }
-    Upload upload =
-        new Upload(
-            key, StagingName.newId(), System.currentTimeMillis(), headers, algorithm, fullObject);
-    var _ =
-        Lookups.ifPresent(() -> fs.mkdir(upload.path(), false, 0700))
-            .orElseThrow(key.bucket()::missing);
-    S3Attributes.setUpload(fs, upload.path(), upload.toFields());
-    return upload;
+    Fields fields = Upload.toFields(key, headers, algorithm, fullObject);
+    FileStatus directory =
+        publisher.inNearestDirectory(
+            key,
+            nearest ->
+                Staging.create(fs, key, nearest, path -> S3Attributes.setUpload(fs, path, fields)));
+    return new Upload(key, directory, headers, algorithm, fullObject);
   }
 
   /** Fails with NoSuchUpload or NoSuchBucket. */
   public Upload require(ObjectKey key, String id) {
-    return find(key, id).orElseThrow(() -> missing(key));
+    return find(key, id).orElseThrow(() -> missing(key).with("UploadId", id));
   }
 
   private Optional<Upload> find(ObjectKey key, String id) {
     return Optional.of(id)
         .filter(StagingName::isId)
-        .flatMap(_ -> Lookups.find(fs, StagingName.path(key.bucket(), id)))
+        .flatMap(_ -> Staging.find(fs, key, id))
         .flatMap(directory -> Upload.of(key.bucket(), directory))
         .filter(upload -> upload.key().equals(key));
   }
@@ -73,7 +73,7 @@ public final class MultipartUploads {
         .orElseThrow(() -> missing(upload.key()))
         .stream()
         .filter(entry -> Character.isDigit(entry.path().name().charAt(0)))
-        .map(entry -> StoredObject.of(entry.path().name(), entry))
+        .map(entry -> StoredObject.of(fs, entry.path().name(), entry))
         .toList();
   }
 
@@ -87,11 +87,14 @@ public final class MultipartUploads {
       Optional<StoredObject> published = published(key, id, parts);
       if (published.isEmpty()) {
         publisher.check(key, condition);
-        StoredObject joined = new PartAssembly(fs, upload, parts).join();
+        StoredObject joined =
+            new PartAssembly(
+                    fs, upload, parts, publisher.inNearestDirectory(key, InheritedModes::fileIn))
+                .join();
         published =
             Optional.of(publisher.publish(joined.status(), key, joined.metadata(), condition));
       }
-      Lookups.discard(fs, upload.path());
+      Staging.abandon(fs, upload.path());
       return published.get();
     } catch (S3Exception | LeaseFsException failure) {
       return published(key, id, parts).orElseThrow(() -> failure);
@@ -113,8 +116,13 @@ public final class MultipartUploads {
 
   public UploadListing list(Bucket bucket, ObjectListing.Query query, String idMarker) {
     Lookups.requireBucket(fs, bucket);
+    Staging.Found found = Staging.search(fs, bucket, query.prefix());
+    if (!found.complete()) {
+      throw S3Error.ACCESS_DENIED.exception(
+          "The uploads cannot be listed here. Give the prefix of a directory that you can read and write.");
+    }
     return UploadListing.of(
-        StagingName.list(fs, bucket).stream().flatMap(entry -> Upload.of(bucket, entry).stream()),
+        found.entries().stream().flatMap(entry -> Upload.of(bucket, entry).stream()),
         query,
         idMarker);
   }

@@ -4,6 +4,8 @@ import com.google.common.base.Splitter;
 import com.google.common.base.Utf8;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.s3.protocol.S3Error;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -36,8 +38,8 @@ public record ObjectKey(Bucket bucket, String text) {
       if (Utf8.encodedLength(name) > FilePath.MAX_NAME_BYTES) {
         return Optional.of("a segment has more than " + FilePath.MAX_NAME_BYTES + " bytes");
       }
-      if (name.indexOf(0) >= 0 || name.indexOf(0xfffd) >= 0) {
-        return Optional.of("it contains U+0000 or U+FFFD");
+      if (name.indexOf(0) >= 0) {
+        return Optional.of("it contains U+0000");
       }
       if (name.startsWith(FilePath.HIDDEN_PREFIX) || name.startsWith(StagingName.PREFIX)) {
         return Optional.of(
@@ -57,6 +59,19 @@ public record ObjectKey(Bucket bucket, String text) {
 
   String path() {
     return bucket.child(withoutFinalSlash(text));
+  }
+
+  FilePath parent() {
+    return FilePath.parse(path()).parent();
+  }
+
+  /** The directories above the key, from its bucket down. */
+  List<FilePath> directories() {
+    List<FilePath> above = new ArrayList<>();
+    for (FilePath path = parent(); !path.isRoot(); path = path.parent()) {
+      above.add(path);
+    }
+    return above.reversed();
   }
 
   private static String withoutFinalSlash(String text) {

@@ -5,6 +5,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
@@ -13,18 +14,29 @@ import java.util.Optional;
 /** The objects of a cluster as one identity sees them. It keeps no state. Thread-safe. */
 public final class ObjectStore {
   private final LeaseFs fs;
+  private final String user;
   private final boolean skipTrash;
   private final Publisher publisher;
+  private final ImplicitDirectories directories;
 
-  /** With {@code skipTrash}, replaced and deleted objects are deleted permanently. */
-  public ObjectStore(LeaseFs fs, boolean skipTrash) {
+  /**
+   * @param user the name of the client's identity; empty without TLS
+   * @param skipTrash whether replaced and deleted objects are deleted permanently
+   */
+  public ObjectStore(LeaseFs fs, String user, boolean skipTrash) {
     this.fs = fs;
+    this.user = user;
     this.skipTrash = skipTrash;
-    this.publisher = new Publisher(fs, skipTrash);
+    this.directories = new ImplicitDirectories(fs, user);
+    this.publisher = new Publisher(fs, directories, skipTrash);
+  }
+
+  public String user() {
+    return user;
   }
 
   public Buckets buckets() {
-    return new Buckets(fs);
+    return new Buckets(fs, directories);
   }
 
   public MultipartUploads uploads() {
@@ -37,7 +49,7 @@ public final class ObjectStore {
 
   /** Fails with NoSuchKey or NoSuchBucket. */
   public StoredObject stat(ObjectKey key) {
-    return Lookups.findObject(fs, key).orElseThrow(() -> missing(key));
+    return readable(key, Lookups.findObject(fs, key).orElseThrow(() -> missing(key)));
   }
 
   /** Fails with NoSuchKey or NoSuchBucket. */
@@ -47,9 +59,8 @@ public final class ObjectStore {
     }
     try {
       FileReader reader = fs.open(key.path());
-      FileStatus status = fs.withFlushedLength(reader.status());
-
-      return new OpenObject(StoredObject.of(key.text(), status), reader);
+      return new OpenObject(
+          readable(key, StoredObject.of(fs, key.text(), reader.status())), reader);
     } catch (LeaseFsException failure) {
       throw Lookups.isMissing(failure)
               || failure.code() == ErrorCode.IS_A_DIRECTORY
@@ -59,9 +70,26 @@ public final class ObjectStore {
     }
   }
 
+  /** Without read permission an object would seem to have no metadata and another ETag. */
+  private StoredObject readable(ObjectKey key, StoredObject object) {
+    // The master shows extended attributes only to readers.
+    if (object.status().details().xattrs().isEmpty()) {
+      try {
+        fs.checkAccess(key.path(), FileMode.READ);
+      } catch (LeaseFsException failure) {
+        throw Lookups.isMissing(failure) ? missing(key) : failure;
+      }
+    }
+    if (object.status().lengthIncomplete()) {
+      throw S3Error.SERVICE_UNAVAILABLE.exception(
+          "The object was deleted while it was being read.");
+    }
+    return object;
+  }
+
   private S3Exception missing(ObjectKey key) {
     Lookups.requireBucket(fs, key.bucket());
-    return S3Error.NO_SUCH_KEY.exception("The key does not exist.");
+    return S3Error.NO_SUCH_KEY.exception("The key does not exist.").with("Key", key.text());
   }
 
   /** Stores an object atomically. After a failure nothing is left. */
@@ -75,13 +103,15 @@ public final class ObjectStore {
     return putDirectory(key, content.verify(), condition);
   }
 
-  /** Stores a copy of a non-empty object that shares its chunks. */
+  /** Stores a copy of a non-empty object that shares its chunks if it can. */
   public StoredObject copy(
-      StoredObject source, ObjectKey key, ObjectMetadata metadata, WriteCondition condition) {
+      OpenObject source, ObjectKey key, ObjectMetadata metadata, WriteCondition condition) {
     if (key.isDirectory()) {
       throw directoryWithContent();
     }
-    return publisher.copy(source, key, metadata, condition);
+    return publisher
+        .clone(source.object(), key, metadata, condition)
+        .orElseGet(() -> publisher.put(key, source.content(metadata), condition));
   }
 
   static S3Exception directoryWithContent() {
@@ -95,34 +125,43 @@ public final class ObjectStore {
       throw S3Error.NOT_IMPLEMENTED.exception(
           "A key that ends in '/' cannot be written conditionally.");
     }
-    Lookups.requireBucket(fs, key.bucket());
-    try {
-      FileStatus directory = fs.mkdirs(key.path());
-      S3Attributes.setMetadata(fs, directory, metadata);
-      return new StoredObject(key.text(), directory, metadata);
-    } catch (LeaseFsException failure) {
-      throw failure.code() == ErrorCode.ALREADY_EXISTS
-          ? S3Error.KEY_CONFLICT.exception(key.path() + ": is a file")
-          : failure;
-    }
+    return publisher.putDirectory(key, metadata);
   }
 
   /** Deletes an object if it exists. The objects below a directory stay. */
   public void delete(ObjectKey key) {
-    Optional<StoredObject> object = Lookups.findObject(fs, key);
+    Optional<FileStatus> object =
+        Lookups.find(fs, key.path()).filter(status -> StoredObject.isObjectAt(key.text(), status));
     if (object.isEmpty()) {
       Lookups.requireBucket(fs, key.bucket());
       return;
     }
     try {
-      fs.delete(key.path(), false, skipTrash || key.isDirectory());
-      EmptyDirectories.pruneAbove(fs, key);
+      String path = directories.prepareDelete(object.get().path());
+      if (key.isDirectory()) {
+        deleteDirectory(object.get(), path);
+      } else if (skipTrash) {
+        fs.delete(path, false, true);
+      } else {
+        fs.deleteExpendable(path);
+      }
     } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.NOT_EMPTY) {
-        S3Attributes.removeMetadata(fs, key.path());
-      } else if (!Lookups.isMissing(failure)) {
+      if (!Lookups.isMissing(failure)) {
         throw failure;
       }
+    }
+    directories.prune(key.parent());
+  }
+
+  private void deleteDirectory(FileStatus directory, String path) {
+    try {
+      fs.delete(path, false, true);
+    } catch (LeaseFsException failure) {
+      if (failure.code() != ErrorCode.NOT_EMPTY) {
+        throw failure;
+      }
+      directories.mark(directory);
+      S3Attributes.removeMetadata(fs, path);
     }
   }
 }

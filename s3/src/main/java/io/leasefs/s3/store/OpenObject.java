@@ -5,6 +5,7 @@ import io.leasefs.s3.protocol.ByteRange;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Response;
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** An object and a reader of exactly that file, which stays readable if it moves to the trash. */
@@ -40,6 +41,32 @@ public final class OpenObject implements AutoCloseable {
       @Override
       public void close() {
         OpenObject.this.close();
+      }
+    };
+  }
+
+  /** Returns the whole object as the content of a copy with this metadata. */
+  Content content(ObjectMetadata metadata) {
+    S3Response.Body body = body(new ByteRange(0, object.size()));
+    return new Content() {
+      private long left = object.size();
+
+      @Override
+      public OptionalLong length() {
+        return OptionalLong.of(object.size());
+      }
+
+      @Override
+      public int read(byte[] buffer) {
+        int count = (int) Math.min(buffer.length, left);
+        body.fill(ByteBuffer.wrap(buffer, 0, count));
+        left -= count;
+        return count;
+      }
+
+      @Override
+      public ObjectMetadata verify() {
+        return metadata;
       }
     };
   }

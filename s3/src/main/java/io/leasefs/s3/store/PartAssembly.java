@@ -22,9 +22,11 @@ final class PartAssembly {
   private final LeaseFs fs;
   private final Upload upload;
   private final PartList parts;
+  private final CreateOptions options;
   private final String path;
 
-  PartAssembly(LeaseFs fs, Upload upload, PartList parts) {
+  PartAssembly(LeaseFs fs, Upload upload, PartList parts, CreateOptions options) {
+    this.options = options;
     this.fs = fs;
     this.upload = upload;
     this.parts = parts;
@@ -53,13 +55,13 @@ final class PartAssembly {
   private StoredObject concat() {
     Map<String, StoredObject> stored = new HashMap<>();
     for (FileStatus entry : fs.entries(upload.path())) {
-      stored.put(entry.path().name(), StoredObject.of(entry.path().name(), entry));
+      stored.put(entry.path().name(), StoredObject.of(fs, entry.path().name(), entry));
     }
     List<StoredObject> selected = parts.select(stored);
     ObjectMetadata metadata = parts.describe(upload, selected);
     long chunkBytes =
         selected.stream().mapToLong(part -> part.status().chunkBytes()).max().orElseThrow();
-    fs.touch(path, CreateOptions.DEFAULT.withChunkBytes(chunkBytes), System.currentTimeMillis());
+    fs.touch(path, options.withChunkBytes(chunkBytes), System.currentTimeMillis());
     S3Attributes.setPlannedMetadata(fs, path, metadata);
     // By id, so that a part that has been replaced since it was checked is not used.
     List<String> sources =

@@ -2,10 +2,8 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.AtomicPut;
 import io.leasefs.client.BulkWriter;
-import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -15,36 +13,43 @@ import io.leasefs.s3.protocol.S3Error;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Makes objects and parts appear atomically, with their metadata.
  *
- * <p>Small content is held in memory and stored in one step. Anything else is first staged in the
- * bucket's directory and then renamed, so that a broken upload creates no directory of its key.
+ * <p>Small content is held in memory and stored in one step. Anything else is first written to a
+ * hidden file in the nearest existing directory of its key and then renamed. It so needs the same
+ * permission and gets the same group, and a broken upload creates no directory.
  *
  * <p>A condition is evaluated against the current file, and the master then replaces only that
  * version of that file. If it has changed meanwhile, the condition is evaluated again.
  */
 final class Publisher {
-  private static final int MAX_ATTEMPTS = 8;
+  private static final int MAX_ATTEMPTS = 32;
   private static final int BUFFER_BYTES = BulkWriter.MAX_FILE_BYTES + 1;
 
-  /** One attempt to place a file. */
+  /** One attempt to place a file below the nearest existing directory. */
   private interface Placement {
-    FileStatus place(Target target, boolean parents);
+    FileStatus place(Target target, FileStatus nearest);
   }
 
   /** A path, and what may be replaced there. */
   private record Target(String path, boolean replace, PublishOptions options) {}
 
+  /** A put that is never committed to its {@code path}, but renamed. */
+  private record HiddenFile(AtomicPut put, String path) {}
+
   private final LeaseFs fs;
+  private final ImplicitDirectories directories;
   private final BulkWriter smallFiles;
   private final PublishOptions defaults;
 
-  Publisher(LeaseFs fs, boolean skipTrash) {
+  Publisher(LeaseFs fs, ImplicitDirectories directories, boolean skipTrash) {
     this.fs = fs;
+    this.directories = directories;
     this.smallFiles = fs.bulkWriter();
-    this.defaults = PublishOptions.NONE.withSkipTrash(skipTrash);
+    this.defaults = PublishOptions.NONE.withSkipTrash(skipTrash).withExpendable(!skipTrash);
   }
 
   /** Fails if a condition does not hold now, which spares the client its upload. */
@@ -55,36 +60,79 @@ final class Publisher {
   StoredObject put(ObjectKey key, Content content, WriteCondition condition) {
     check(key, condition);
     return store(
-        key.bucket(), key.text(), content, placement -> placeObject(key, condition, placement));
+        key.text(),
+        content,
+        () -> inNearestDirectory(key, nearest -> begin(nearest, key.path())),
+        placement -> placeObject(key, condition, placement));
   }
 
   /** Fails with NOT_FOUND if the upload has ended. */
   StoredObject putPart(Upload upload, String name, Content content) {
+    Target target =
+        new Target(upload.path() + "/" + name, true, PublishOptions.NONE.withSkipTrash(true));
     return store(
-        upload.key().bucket(),
         name,
         content,
-        placement ->
-            placement.place(
-                new Target(upload.path() + "/" + name, true, defaults.withSkipTrash(true)), false));
+        () -> begin(upload.directory(), target.path()),
+        placement -> placement.place(target, upload.directory()));
   }
 
-  StoredObject copy(
+  /** Publishes a clone. Returns empty, having changed nothing, if the source cannot be cloned. */
+  Optional<StoredObject> clone(
       StoredObject source, ObjectKey key, ObjectMetadata metadata, WriteCondition condition) {
-    Lookups.requireBucket(fs, key.bucket());
-    return withStagingPath(
-        key.bucket(),
-        key.text(),
-        path -> {
-          String byId = FilePath.ofId(source.status().id()).text();
-          fs.clone(byId, path);
-          if (fs.stat(byId).details().contentVersion()
-              != source.status().details().contentVersion()) {
-            throw S3Error.SERVICE_UNAVAILABLE.exception(
-                "The source was modified while it was being copied.");
-          }
-          S3Attributes.setPlannedMetadata(fs, path, metadata);
-          return publish(fs.stat(path), key, metadata, condition);
+    FileStatus staging =
+        inNearestDirectory(key, nearest -> Staging.create(fs, key, nearest, _ -> {}));
+    String path = staging.path().child("copy").text();
+    try {
+      if (!tryClone(source.status(), path)) {
+        return Optional.empty();
+      }
+      int mode = inNearestDirectory(key, InheritedModes::fileIn).mode();
+      if (source.status().mode() != mode) {
+        fs.setMode(path, mode);
+      }
+      S3Attributes.setPlannedMetadata(fs, path, metadata);
+      return Optional.of(publish(fs.withFlushedLength(fs.stat(path)), key, metadata, condition));
+    } catch (LeaseFsException failure) {
+      throw Staging.renamed(failure, path, key.path());
+    } finally {
+      Staging.abandon(fs, staging.path().text());
+    }
+  }
+
+  /**
+   * QUOTA_EXCEEDED includes the limit on clones of one chunk, and a file quota with no room for the
+   * staging directory. A source that has been deleted since it was opened may still be readable.
+   */
+  private boolean tryClone(FileStatus source, String path) {
+    String byId = FilePath.ofId(source.id()).text();
+    try {
+      fs.clone(byId, path);
+      if (fs.stat(byId).details().contentVersion() != source.details().contentVersion()) {
+        throw S3Error.SERVICE_UNAVAILABLE.exception(
+            "The source was modified while it was being copied.");
+      }
+      return true;
+    } catch (LeaseFsException failure) {
+      if (failure.code() == ErrorCode.QUOTA_EXCEEDED || failure.code() == ErrorCode.NOT_FOUND) {
+        return false;
+      }
+      throw failure;
+    }
+  }
+
+  /** Stores the metadata of a key that ends in a slash. */
+  StoredObject putDirectory(ObjectKey key, ObjectMetadata metadata) {
+    return inNearestDirectory(
+        key,
+        nearest -> {
+          FilePath path = FilePath.parse(key.path());
+          FileStatus directory =
+              Lookups.find(fs, key.path())
+                  .filter(FileStatus::isDirectory)
+                  .orElseGet(() -> directories.create(nearest, path));
+          S3Attributes.setMetadata(fs, directory, metadata);
+          return new StoredObject(key.text(), directory, metadata);
         });
   }
 
@@ -92,11 +140,16 @@ final class Publisher {
   StoredObject publish(
       FileStatus staged, ObjectKey key, ObjectMetadata metadata, WriteCondition condition) {
     return new StoredObject(
-        key.text(), placeObject(key, condition, renaming(staged, metadata)), metadata);
+        key.text(),
+        placeObject(key, condition, renaming(staged.path(), staged, metadata)),
+        metadata);
   }
 
   private StoredObject store(
-      Bucket bucket, String key, Content content, Function<Placement, FileStatus> destination) {
+      String key,
+      Content content,
+      Supplier<HiddenFile> hidden,
+      Function<Placement, FileStatus> destination) {
     // One byte more than the content, so that a single read also finds its end.
     byte[] buffer =
         new byte[(int) Math.min(content.length().orElse(BUFFER_BYTES) + 1, BUFFER_BYTES)];
@@ -106,106 +159,103 @@ final class Publisher {
       return new StoredObject(
           key, destination.apply(putting(ByteBuffer.wrap(buffer, 0, count), metadata)), metadata);
     }
-    return withStagingPath(
-        bucket,
-        key,
-        path -> {
-          try (AtomicPut put =
-              Lookups.ifPresent(() -> fs.put(path, CreateOptions.DEFAULT, false))
-                  .orElseThrow(bucket::missing)) {
-            for (int filled = count; filled > 0; filled = content.read(buffer)) {
-              put.writer().write(buffer, 0, filled);
-            }
-            ObjectMetadata metadata = content.verify();
-            return new StoredObject(
-                key, destination.apply(renaming(put.commit(), metadata)), metadata);
-          }
-        });
+    HiddenFile file = hidden.get();
+    try {
+      long length = 0;
+      for (int filled = count; filled > 0; filled = content.read(buffer)) {
+        file.put().writer().write(buffer, 0, filled);
+        length += filled;
+      }
+      ObjectMetadata metadata = content.verify();
+      FileStatus written = file.put().finish().withLength(length);
+      return new StoredObject(
+          key,
+          destination.apply(renaming(FilePath.ofId(written.id()), written, metadata)),
+          metadata);
+    } catch (RuntimeException failure) {
+      file.put().close();
+      directories.prune(FilePath.parse(file.path()).parent());
+      throw failure instanceof LeaseFsException named
+          ? Staging.renamed(named, file.path(), key)
+          : failure;
+    }
   }
 
-  /** Failures name the key instead of the staging path, which is deleted. */
-  private StoredObject withStagingPath(
-      Bucket bucket, String key, Function<String, StoredObject> work) {
-    String path = StagingName.path(bucket, StagingName.newId());
+  /** The master deletes the file if this gateway dies. */
+  private HiddenFile begin(FileStatus directory, String target) {
+    String path = StagingName.path(directory.path(), StagingName.newId());
     try {
-      return work.apply(path);
-    } catch (RuntimeException failure) {
-      try {
-        Lookups.discard(fs, path);
-      } catch (LeaseFsException leftToExpire) {
-        failure.addSuppressed(leftToExpire);
-      }
-      throw failure instanceof LeaseFsException named
-          ? named.saying(String.valueOf(named.getMessage()).replace(path, key))
-          : failure;
+      return new HiddenFile(fs.put(path, InheritedModes.fileIn(directory), false), path);
+    } catch (LeaseFsException failure) {
+      throw Staging.renamed(failure, path, target);
     }
   }
 
   private Placement putting(ByteBuffer content, ObjectMetadata metadata) {
     Xattrs attributes = S3Attributes.ofNewFile(metadata, content.remaining());
-    return (target, parents) ->
-        LeaseFs.join(
-            smallFiles.put(
-                target.path(),
-                content,
-                CreateOptions.DEFAULT.withParents(parents),
-                target.replace(),
-                Optional.empty(),
-                target.options().withXattrs(attributes)));
-  }
-
-  private Placement renaming(FileStatus staged, ObjectMetadata metadata) {
-    Xattrs attributes = S3Attributes.ofStagedFile(metadata, staged);
-    return (target, parents) -> {
-      if (parents) {
-        createParents(target.path());
+    return (target, nearest) -> {
+      FilePath parent = FilePath.parse(target.path()).parent();
+      // The master creates missing parents in the same step, but only with the default mode.
+      boolean parents =
+          !parent.equals(nearest.path())
+              && InheritedModes.directoryIn(nearest) == InheritedModes.DEFAULT_DIRECTORY;
+      if (!parents) {
+        directories.create(nearest, parent);
       }
-      return fs.rename(
-          staged.path().text(),
-          target.path(),
-          target.replace(),
-          target.options().withXattrs(attributes));
+      return LeaseFs.join(
+          smallFiles.put(
+              target.path(),
+              content,
+              InheritedModes.fileIn(nearest).withParents(parents),
+              target.replace(),
+              Optional.empty(),
+              target.options().withXattrs(attributes)));
     };
   }
 
-  private void createParents(String path) {
-    String parent = FilePath.parse(path).parent().text();
+  private Placement renaming(FilePath from, FileStatus staged, ObjectMetadata metadata) {
+    Xattrs attributes = S3Attributes.ofStagedFile(metadata, staged);
+    return (target, nearest) -> {
+      directories.create(nearest, FilePath.parse(target.path()).parent());
+      return fs.rename(
+          from.text(), target.path(), target.replace(), target.options().withXattrs(attributes));
+    };
+  }
+
+  private FileStatus placeObject(ObjectKey key, WriteCondition condition, Placement placement) {
     try {
-      fs.mkdirs(parent);
-    } catch (LeaseFsException failure) {
-      throw failure.code() == ErrorCode.ALREADY_EXISTS
-          ? S3Error.KEY_CONFLICT.exception(parent + ": is a file")
-          : failure;
+      return inNearestDirectory(
+          key,
+          nearest -> {
+            try {
+              return placement.place(target(key, condition), nearest);
+            } catch (LeaseFsException failure) {
+              if (failure.code() == ErrorCode.IS_A_DIRECTORY
+                  && directories.clear(FilePath.parse(key.path()))) {
+                return placement.place(target(key, condition), nearest);
+              }
+              throw failure;
+            }
+          });
+    } catch (RuntimeException failure) {
+      directories.prune(key.parent());
+      throw failure;
     }
   }
 
-  /** The first attempt creates no directories, so that it cannot create the bucket. */
-  private FileStatus placeObject(ObjectKey key, WriteCondition condition, Placement placement) {
-    boolean parents = false;
-    try {
-      for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-        try {
-          return placement.place(target(key, condition), parents);
-        } catch (LeaseFsException failure) {
-          if (Lookups.isMissing(failure)) {
-            Lookups.requireBucket(fs, key.bucket());
-          }
-          if (failure.reason() == ErrorReason.NO_PARENT) {
-            parents = true;
-          } else if (failure.code() != ErrorCode.ALREADY_EXISTS
-              && failure.code() != ErrorCode.NOT_FOUND) {
-            throw failure;
-          }
+  /** Runs a step again whenever another request has changed the key or pruned its directories. */
+  <T> T inNearestDirectory(ObjectKey key, Function<FileStatus, T> step) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      try {
+        return step.apply(directories.nearest(key));
+      } catch (LeaseFsException failure) {
+        if (failure.code() != ErrorCode.ALREADY_EXISTS && failure.code() != ErrorCode.NOT_FOUND) {
+          throw failure;
         }
       }
-      throw S3Error.CONDITIONAL_REQUEST_CONFLICT.exception(
-          "The key keeps being changed by other requests. Try again.");
-    } catch (RuntimeException failure) {
-      if (parents) {
-        EmptyDirectories.pruneAbove(fs, key);
-      }
-      throw failure;
     }
+    throw S3Error.CONDITIONAL_REQUEST_CONFLICT.exception(
+        "The key keeps being changed by other requests. Try again.");
   }
 
   private Target target(ObjectKey key, WriteCondition condition) {
@@ -214,9 +264,12 @@ final class Publisher {
     }
     Optional<FileStatus> current = Lookups.find(fs, key.path());
     if (current.filter(FileStatus::isDirectory).isPresent()) {
-      throw S3Error.KEY_CONFLICT.exception(key.path() + ": is a directory");
+      if (!directories.clear(FilePath.parse(key.path()))) {
+        throw S3Error.KEY_CONFLICT.exception(key.path() + ": is a directory");
+      }
+      current = Optional.empty();
     }
-    condition.check(current.map(status -> StoredObject.of(key.text(), status)));
+    condition.check(current.map(status -> StoredObject.of(fs, key.text(), status)));
     return new Target(
         key.path(), current.isPresent(), current.map(defaults::ifUnchanged).orElse(defaults));
   }

@@ -17,6 +17,7 @@ final class S3Attributes {
   private static final String OBJECT = "s3.object";
   private static final String UPLOAD = "s3.upload";
   private static final String BUCKET = "s3.bucket";
+  private static final String IMPLICIT = "s3.implicit";
 
   /** Stands for the content of a staged file whose version is not known yet. */
   private static final String PLANNED = "planned";
@@ -73,6 +74,19 @@ final class S3Attributes {
 
   static void setPlannedMetadata(LeaseFs fs, String stagedPath, ObjectMetadata metadata) {
     fs.setXattr(stagedPath, OBJECT, metadata.toFields(PLANNED).encode());
+  }
+
+  /** See {@link ImplicitDirectories}. */
+  static boolean isImplicit(FileStatus directory) {
+    return directory.isDirectory() && directory.details().xattrs().get(IMPLICIT).isPresent();
+  }
+
+  static void setImplicit(LeaseFs fs, String path) {
+    fs.setXattr(path, IMPLICIT, new byte[0]);
+  }
+
+  static boolean hasOthersThanImplicit(FileStatus directory) {
+    return !directory.details().xattrs().names().stream().allMatch(IMPLICIT::equals);
   }
 
   static Optional<Fields> upload(FileStatus directory) {

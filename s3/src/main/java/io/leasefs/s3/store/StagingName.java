@@ -1,6 +1,7 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -8,16 +9,14 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/**
- * Names the entries that the gateway keeps in a bucket's directory, where its quota and permissions
- * apply: a directory for each multipart upload, and a file for each object about to be renamed.
- */
+/** Names the entries that the gateway keeps for unfinished work. Listings leave them out. */
 final class StagingName {
   static final String PREFIX = ".leasefs-s3-";
 
   /** Sorts after all staging names. */
   static final String END = PREFIX + "~";
 
+  private static final String NEW_DIRECTORY = PREFIX + "new-";
   private static final Pattern ID = Pattern.compile("[0-9a-f]{27}");
   private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -33,21 +32,36 @@ final class StagingName {
     return ID.matcher(id).matches();
   }
 
-  static String path(Bucket bucket, String id) {
-    return bucket.child(PREFIX + id);
+  static String path(FilePath directory, String id) {
+    return directory.child(PREFIX + id).text();
+  }
+
+  /** The path of an empty directory that is about to be renamed. */
+  static String newDirectory(FilePath parent) {
+    return parent.child(NEW_DIRECTORY + newId()).text();
+  }
+
+  static boolean isNewDirectory(FileStatus entry) {
+    return entry.path().name().startsWith(NEW_DIRECTORY);
+  }
+
+  static boolean isStaging(FileStatus entry) {
+    return entry.path().name().startsWith(PREFIX);
   }
 
   static String idOf(FileStatus entry) {
     return entry.path().name().substring(PREFIX.length());
   }
 
-  /** Lists the staging entries of a bucket without reading its other entries. */
-  static List<FileStatus> list(LeaseFs fs, Bucket bucket) {
+  /** Lists the staging entries of a directory without reading its other entries. */
+  static List<FileStatus> list(LeaseFs fs, String directory) {
     List<FileStatus> found = new ArrayList<>();
     for (String after = PREFIX; ; after = found.getLast().path().name()) {
-      List<FileStatus> page = fs.list(bucket.path(), after, 100);
+      String start = after;
+      List<FileStatus> page =
+          Lookups.ifPresent(() -> fs.list(directory, start, 100)).orElse(List.of());
       for (FileStatus entry : page) {
-        if (!entry.path().name().startsWith(PREFIX)) {
+        if (!isStaging(entry)) {
           return found;
         }
         found.add(entry);

@@ -2,6 +2,7 @@ package io.leasefs.s3.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.checksum.Digests;
 import io.leasefs.s3.protocol.EntityTags;
@@ -12,7 +13,9 @@ import java.util.Optional;
 public record StoredObject(String key, FileStatus status, ObjectMetadata metadata) {
   private static final String EMPTY_MD5 = Digests.hex(Digests.md5().digest());
 
-  static StoredObject of(String key, FileStatus status) {
+  /** Waits for the length of an open file, on which both the size and the ETag depend. */
+  static StoredObject of(LeaseFs fs, String key, FileStatus found) {
+    FileStatus status = fs.withFlushedLength(found);
     return new StoredObject(
         key,
         status,
@@ -23,10 +26,14 @@ public record StoredObject(String key, FileStatus status, ObjectMetadata metadat
                         derivedEtag(status), Optional.empty(), Collections.emptySortedMap())));
   }
 
-  /** A directory is an object if a client has put it, or if it is empty. A link is not. */
+  /**
+   * A directory is an object if a client has put it, or if it is empty and not implicit. A link is
+   * not.
+   */
   static boolean isObject(FileStatus status) {
     return status.isDirectory()
-        ? status.chunkCount() == 0 || S3Attributes.metadata(status).isPresent()
+        ? (status.chunkCount() == 0 && !S3Attributes.isImplicit(status))
+            || S3Attributes.metadata(status).isPresent()
         : !status.isSymlink();
   }
 

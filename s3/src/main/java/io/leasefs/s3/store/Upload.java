@@ -11,14 +11,14 @@ import java.util.SortedMap;
 /**
  * A multipart upload in progress.
  *
+ * @param directory holds the parts, and belongs to the identity that began the upload
  * @param headers those of the future object
  * @param algorithm the checksum that each part has
  * @param fullObject whether the object's checksum covers its bytes instead of its parts' checksums
  */
 public record Upload(
     ObjectKey key,
-    String id,
-    long initiatedMillis,
+    FileStatus directory,
     SortedMap<String, String> headers,
     Optional<ChecksumAlgorithm> algorithm,
     boolean fullObject) {
@@ -26,12 +26,12 @@ public record Upload(
   /** Returns empty if the entry is not the directory of an upload. */
   static Optional<Upload> of(Bucket bucket, FileStatus directory) {
     return S3Attributes.upload(directory)
+        .filter(_ -> StagingName.isId(StagingName.idOf(directory)))
         .map(
             fields ->
                 new Upload(
                     new ObjectKey(bucket, PercentEncoding.decode(fields.get("key"))),
-                    StagingName.idOf(directory),
-                    directory.createdMillis(),
+                    directory,
                     fields.headers(),
                     Optional.of(fields.get("algorithm"))
                         .filter(name -> !name.isEmpty())
@@ -39,21 +39,33 @@ public record Upload(
                     fields.get("type").equals(Checksum.FULL_OBJECT)));
   }
 
-  Fields toFields() {
+  static Fields toFields(
+      ObjectKey key,
+      SortedMap<String, String> headers,
+      Optional<ChecksumAlgorithm> algorithm,
+      boolean fullObject) {
     return new Fields()
         .put("key", PercentEncoding.encodePath(key.text()))
         .putHeaders(headers)
         .put("algorithm", algorithm.map(Enum::name).orElse(""))
-        .put("type", checksumType());
+        .put("type", checksumType(algorithm, fullObject));
   }
 
   /** The value of x-amz-checksum-type; empty without an algorithm. */
   public String checksumType() {
+    return checksumType(algorithm, fullObject);
+  }
+
+  private static String checksumType(Optional<ChecksumAlgorithm> algorithm, boolean fullObject) {
     return algorithm.map(_ -> fullObject ? Checksum.FULL_OBJECT : Checksum.COMPOSITE).orElse("");
   }
 
+  public String id() {
+    return StagingName.idOf(directory);
+  }
+
   String path() {
-    return StagingName.path(key.bucket(), id);
+    return directory.path().text();
   }
 
   /** The names of parts sort by number. */

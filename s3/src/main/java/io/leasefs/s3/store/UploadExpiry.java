@@ -16,11 +16,11 @@ public final class UploadExpiry {
 
   /** Deletes what this client may delete and has not changed since a time. */
   public static void run(LeaseFs fs, Instant unchangedSince) {
-    for (FileStatus directory : new Buckets(fs).list("", "", Integer.MAX_VALUE)) {
+    for (FileStatus directory : Buckets.list(fs, "", "", _ -> true, Integer.MAX_VALUE)) {
       Bucket bucket = new Bucket(directory.path().name());
       unlessForeign(
           () -> {
-            for (FileStatus entry : StagingName.list(fs, bucket)) {
+            for (FileStatus entry : Staging.search(fs, bucket, "").entries()) {
               if (Math.max(entry.createdMillis(), entry.modifiedMillis())
                   < unchangedSince.toEpochMilli()) {
                 unlessForeign(() -> expire(fs, entry));

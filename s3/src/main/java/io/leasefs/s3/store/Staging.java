@@ -1,0 +1,135 @@
+package io.leasefs.s3.store;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates and finds the private directories in which uploads and copies are prepared.
+ *
+ * <p>Each is kept in the highest directory above its key that the caller may write to, which is
+ * usually the bucket's. A search therefore never looks below a directory that it may write to.
+ */
+final class Staging {
+  private static final Logger LOG = LoggerFactory.getLogger(Staging.class);
+  private static final int MAX_SEARCHED_ENTRIES = 10_000;
+
+  /** Staging entries, and whether the search could look everywhere. */
+  record Found(List<FileStatus> entries, boolean complete) {}
+
+  private Staging() {}
+
+  /**
+   * Creates a private directory. It begins in the key's nearest directory, which checks the
+   * caller's permission there and gives the directory and its files the right group.
+   */
+  static FileStatus create(
+      LeaseFs fs, ObjectKey key, FileStatus nearest, Consumer<String> prepare) {
+    FilePath home =
+        key.directories().stream()
+            .filter(
+                path ->
+                    path.equals(nearest.path()) || Lookups.permits(fs, path.text(), FileMode.WRITE))
+            .findFirst()
+            .orElseThrow();
+    String path = StagingName.path(home, StagingName.newId());
+    try {
+      return createDirectory(fs, nearest.path(), path, 0700, prepare);
+    } catch (LeaseFsException failure) {
+      throw renamed(failure, path, key.path());
+    }
+  }
+
+  /** Creates a directory under a staging name, prepares it there and renames it to its path. */
+  static FileStatus createDirectory(
+      LeaseFs fs, FilePath parent, String path, int mode, Consumer<String> prepare) {
+    String staged = StagingName.newDirectory(parent);
+    try {
+      fs.mkdir(staged, false, mode);
+      prepare.accept(staged);
+      return fs.rename(staged, path, false);
+    } catch (LeaseFsException failure) {
+      abandon(fs, staged);
+      throw renamed(failure, staged, path);
+    }
+  }
+
+  /** Makes a failure name a path that the user knows. */
+  static LeaseFsException renamed(LeaseFsException failure, String staged, String path) {
+    return failure.saying(String.valueOf(failure.getMessage()).replace(staged, path));
+  }
+
+  /** Deletes a staging entry or leaves it to expire. Never fails. */
+  static void abandon(LeaseFs fs, String path) {
+    try {
+      Lookups.discard(fs, path);
+    } catch (LeaseFsException failure) {
+      LOG.debug("staging entry not deleted path={}", path, failure);
+    }
+  }
+
+  /**
+   * Returns the entry with an id. It looks in all directories above the key, as access may change.
+   */
+  static Optional<FileStatus> find(LeaseFs fs, ObjectKey key, String id) {
+    for (FilePath directory : key.directories()) {
+      Optional<FileStatus> found = Lookups.find(fs, StagingName.path(directory, id));
+      if (found.isPresent()) {
+        return found;
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** Searches, breadth first, where the caller stages the keys that have a prefix. */
+  static Found search(LeaseFs fs, Bucket bucket, String prefix) {
+    String wanted = bucket.child(prefix);
+    List<FileStatus> found = new ArrayList<>();
+    Deque<String> pending = new ArrayDeque<>(List.of(bucket.path()));
+    int searched = 0;
+    boolean complete = true;
+    while (!pending.isEmpty()) {
+      String directory = pending.remove();
+      boolean readable = Lookups.permits(fs, directory, FileMode.READ | FileMode.EXECUTE);
+      boolean writable = Lookups.permits(fs, directory, FileMode.WRITE);
+      boolean onPrefix = wanted.startsWith(directory + "/");
+      int slash = onPrefix ? wanted.indexOf('/', directory.length() + 1) : -1;
+      if (readable) {
+        found.addAll(StagingName.list(fs, directory));
+      }
+      if (!writable && slash >= 0) {
+        if (ObjectKey.problem(wanted.substring(1, slash)).isEmpty()) {
+          pending.add(wanted.substring(0, slash));
+        }
+      } else if (!readable) {
+        complete &=
+            !onPrefix || Lookups.find(fs, directory).filter(FileStatus::isDirectory).isEmpty();
+      } else if (!writable) {
+        Iterator<FileStatus> entries =
+            Lookups.ifPresent(() -> fs.list(directory)).orElse(Collections.emptyIterator());
+        for (; entries.hasNext() && searched < MAX_SEARCHED_ENTRIES; searched++) {
+          FileStatus entry = entries.next();
+          if (entry.isDirectory()
+              && !StagingName.isStaging(entry)
+              && entry.path().text().startsWith(wanted)) {
+            pending.add(entry.path().text());
+          }
+        }
+        complete &= !entries.hasNext();
+      }
+    }
+    return new Found(found, complete);
+  }
+}

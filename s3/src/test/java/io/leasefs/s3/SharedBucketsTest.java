@@ -1,0 +1,231 @@
+package io.leasefs.s3;
+
+import static io.leasefs.s3.TestGateways.assertFails;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.ServerAddress;
+import io.leasefs.common.security.Identity;
+import io.leasefs.common.security.Role;
+import io.leasefs.s3.store.UploadExpiry;
+import io.leasefs.testkit.MiniCluster;
+import io.leasefs.testkit.MiniConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+
+/** Alice and Bob are in the group "data" of a secure cluster. */
+@Tag("slow")
+class SharedBucketsTest {
+  private static MiniCluster cluster;
+  private static LeaseFs admin;
+  private static S3Gateway gateway;
+  private static S3Client alice;
+  private static S3Client bob;
+  private static List<AccessKey> accessKeys;
+
+  /** The ways to store an object. A copy reads {@code source} in the bucket {@code public}. */
+  enum Method {
+    SMALL,
+    LARGE,
+    COPY,
+    PARTS
+  }
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws IOException {
+    cluster =
+        MiniCluster.start(
+            MiniConfig.inNewFolder("leasefs-s3-", false, 3, List.of(), List.of())
+                .withJvmFlags("-XX:TieredStopAtLevel=1")
+                .withSecure(true));
+    admin = cluster.connect();
+    Instant now = Instant.now();
+    for (String name : List.of("alice", "bob")) {
+      cluster
+          .authority()
+          .issue(
+              new Identity(name, Role.USER, List.of("data")),
+              List.of(),
+              now.minusSeconds(60),
+              now.plusSeconds(3600),
+              directory);
+    }
+    accessKeys =
+        AccessKeys.fromFile(
+            Files.writeString(directory.resolve("keys"), "A secret-a alice\nB secret-b bob\n"),
+            true);
+    ServerAddress free = new ServerAddress("127.0.0.1", 0);
+    gateway =
+        S3Gateway.start(
+            new GatewayConfig(
+                cluster.clientConfig(),
+                accessKeys,
+                free,
+                free,
+                Optional.empty(),
+                "",
+                Duration.ofDays(1),
+                false));
+    alice = TestGateways.client(gateway, accessKeys.get(0)).build();
+    bob = TestGateways.client(gateway, accessKeys.get(1)).build();
+    directory("/public", "alice", "", 0755);
+    store(alice, Method.SMALL, "public", "source");
+    admin.setMode("/public/source", 0444);
+  }
+
+  @AfterAll
+  static void stop() {
+    alice.close();
+    bob.close();
+    gateway.close();
+    admin.close();
+    cluster.close();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aGroupSharesEveryPrefix(Method method) {
+    String bucket = "group-" + method;
+    directory("/" + bucket, "", "data", 0770);
+    store(alice, method, bucket, "logs/day/a");
+    assertThat(admin.stat("/" + bucket + "/logs/day/a").mode()).isEqualTo(0664);
+    for (String key : List.of("logs/day/a", "logs/day/b", "logs/c")) {
+      store(bob, method, bucket, key);
+      bob.deleteObject(request -> request.bucket(bucket).key(key));
+    }
+    assertThat(admin.entries("/" + bucket)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aUserWritesToHerOwnDirectoryAndKeepsIt(Method method) {
+    String bucket = "homes-" + method;
+    String home = "/" + bucket + "/users/alice";
+    directory(home, "alice", "", 0755);
+    for (String key : List.of("users/alice/a", "users/alice/new/a")) {
+      store(alice, method, bucket, key);
+      assertFails("AccessDenied", () -> store(bob, method, bucket, key));
+      alice.deleteObject(request -> request.bucket(bucket).key(key));
+    }
+    assertThat(admin.entries(home)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void writingNeedsNoReadPermission(Method method) {
+    String bucket = "drop-" + method;
+    directory("/" + bucket, "", "data", 0730);
+    for (String key : List.of("a", "new/a")) {
+      store(alice, method, bucket, key);
+      admin.setMode("/" + bucket + "/" + key, 0600);
+      store(bob, method, bucket, key);
+      assertThat(admin.stat("/" + bucket + "/" + key).owner()).isEqualTo("bob");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anObjectBelongsToTheGroupOfItsDirectory(Method method) {
+    String bucket = "teams-" + method;
+    directory("/" + bucket, "alice", "data", 0755);
+    directory("/" + bucket + "/audit", "alice", "auditors", 0750);
+    store(alice, method, bucket, "audit/new/a");
+    assertThat(admin.stat("/" + bucket + "/audit/new/a").group()).isEqualTo("auditors");
+  }
+
+  @Test
+  void readingNeedsReadPermissionWhateverTheSize() {
+    alice.putObject(request -> request.bucket("public").key("empty"), RequestBody.empty());
+    admin.setMode("/public/empty", 0622);
+    assertFails(
+        "AccessDenied",
+        () -> bob.getObjectAsBytes(request -> request.bucket("public").key("empty")));
+    assertThatThrownBy(() -> bob.headObject(request -> request.bucket("public").key("empty")))
+        .hasMessageContaining("403");
+  }
+
+  @Test
+  void uploadsInAUsersDirectoryAreListedAndExpire() {
+    directory("/uploads/users/alice", "alice", "", 0700);
+    String id =
+        alice
+            .createMultipartUpload(request -> request.bucket("uploads").key("users/alice/a"))
+            .uploadId();
+    for (String prefix : List.of("", "users/al", "users/alice/a")) {
+      assertThat(
+              alice
+                  .listMultipartUploads(request -> request.bucket("uploads").prefix(prefix))
+                  .uploads())
+          .extracting(upload -> upload.uploadId() + " " + upload.initiator().id())
+          .containsExactly(id + " alice");
+    }
+    assertThat(bob.listMultipartUploads(request -> request.bucket("uploads")).uploads()).isEmpty();
+    assertThat(bob.listBuckets().owner().id()).isEqualTo("bob");
+    try (LeaseFs client =
+        LeaseFs.connect(
+            cluster
+                .clientConfig()
+                .withCredentials(accessKeys.getFirst().identity().orElseThrow()))) {
+      UploadExpiry.run(client, Instant.now().plusSeconds(3600));
+    }
+    assertThat(admin.entries("/uploads/users/alice")).isEmpty();
+  }
+
+  private static void directory(String path, String owner, String group, int mode) {
+    admin.mkdirs(path);
+    admin.setOwner(path, owner.isEmpty() ? null : owner, group.isEmpty() ? null : group);
+    admin.setMode(path, mode);
+  }
+
+  private static void store(S3Client client, Method method, String bucket, String key) {
+    switch (method) {
+      case SMALL, LARGE ->
+          client.putObject(
+              request -> request.bucket(bucket).key(key),
+              RequestBody.fromBytes(new byte[method == Method.SMALL ? 1 : 300_000]));
+      case COPY ->
+          client.copyObject(
+              request ->
+                  request
+                      .sourceBucket("public")
+                      .sourceKey("source")
+                      .destinationBucket(bucket)
+                      .destinationKey(key));
+      case PARTS -> {
+        String id =
+            client.createMultipartUpload(request -> request.bucket(bucket).key(key)).uploadId();
+        String etag =
+            client
+                .uploadPart(
+                    request -> request.bucket(bucket).key(key).uploadId(id).partNumber(1),
+                    RequestBody.fromBytes(new byte[300_000]))
+                .eTag();
+        client.completeMultipartUpload(
+            request ->
+                request
+                    .bucket(bucket)
+                    .key(key)
+                    .uploadId(id)
+                    .multipartUpload(
+                        list ->
+                            list.parts(CompletedPart.builder().partNumber(1).eTag(etag).build())));
+      }
+    }
+  }
+}
