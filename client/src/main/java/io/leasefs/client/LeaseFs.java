@@ -1029,6 +1029,12 @@ public final class LeaseFs implements AutoCloseable {
    * with QUOTA_EXCEEDED. In secure mode this needs an administrator.
    */
   public void setQuota(String path, Quota quota) {
+    if (quota.maxRetainedBytes() != Quota.UNLIMITED && quota(path).retained().isEmpty()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          path + ": the master cannot limit retained bytes",
+          "upgrade the masters");
+    }
     beforeRequest();
     FilePath parsed = FilePath.parse(path);
     Waits.change(

@@ -11,6 +11,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
+import io.leasefs.common.model.RetainedBytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,8 +31,8 @@ import picocli.CommandLine.Parameters;
     },
     footer =
         """
-        Bytes are counted before replication, and a chunk counts at its full size while it is open.
-        Files include directories. The trash does not count.
+        Bytes are counted before replication, and files include directories. Retained bytes are those
+        that the trash, snapshots and deleted open files keep; they have their own limit.
 
         Examples:
           leasefs mkdir -p /projects
@@ -120,13 +121,13 @@ final class QuotaCommand extends CommandGroup {
 
   @Command(
       name = "set",
-      description = "Set one or both limits of directories.",
+      description = "Set some of the limits of directories.",
       footer =
           """
 
           Examples:
             leasefs mkdir -p /projects
-            leasefs quota set --bytes 10GiB /projects
+            leasefs quota set --bytes 10GiB --retained 20GiB /projects
             leasefs quota set --bytes none --files 5000 /projects
           """)
   static final class Set extends BaseCommand {
@@ -142,14 +143,20 @@ final class QuotaCommand extends CommandGroup {
         description = "Number of files and directories, or 'none'.")
     private @Nullable String files;
 
+    @Option(
+        names = "--retained",
+        paramLabel = "SIZE",
+        description = "Bytes in the trash, snapshots and deleted open files, or 'none'.")
+    private @Nullable String retained;
+
     @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
     private List<String> paths = new ArrayList<>();
 
     @Override
     protected int run() throws Exception {
-      if (bytes == null && files == null) {
+      if (bytes == null && files == null && retained == null) {
         throw new LeaseFsException(
-            ErrorCode.INVALID_ARGUMENT, "no limit given", "pass --bytes, --files or both");
+            ErrorCode.INVALID_ARGUMENT, "no limit given", "pass --bytes, --files or --retained");
       }
       Quota _ = update(Quota.NONE); // Rejects an invalid limit once, not for each path.
       return each(paths, this::set);
@@ -159,22 +166,25 @@ final class QuotaCommand extends CommandGroup {
       QuotaUsage before = client().quota(path.text());
       Quota quota = update(before.quota());
       client().setQuota(path.text(), quota);
-      out().answer(json(path, new QuotaUsage(quota, before.usedBytes(), before.usedFiles())), "");
-      long chunkBytes = client().greeting().chunkBytes();
+      out()
+          .answer(
+              json(
+                  path,
+                  new QuotaUsage(quota, before.usedBytes(), before.usedFiles(), before.retained())),
+              "");
+      long retainedBytes = before.retained().map(RetainedBytes::totalBytes).orElse(0L);
       if (exceeds(before.usedBytes(), quota.maxBytes())
-          || exceeds(before.usedFiles(), quota.maxFiles())) {
+          || exceeds(before.usedFiles(), quota.maxFiles())
+          || exceeds(retainedBytes, quota.maxRetainedBytes())) {
         note("leasefs: warning: " + path + " already exceeds this quota");
-      } else if (exceeds(before.usedBytes() + chunkBytes, quota.maxBytes())) {
-        note(
-            "leasefs: warning: %s has no room for a chunk of %s; large files need a smaller --chunk-size"
-                .formatted(path, Quantities.human(chunkBytes)));
       }
     }
 
     private Quota update(Quota current) {
       return new Quota(
           bytes == null ? current.maxBytes() : parseBytes(bytes),
-          files == null ? current.maxFiles() : parseFiles(files));
+          files == null ? current.maxFiles() : parseFiles(files),
+          retained == null ? current.maxRetainedBytes() : parseBytes(retained));
     }
 
     private static long parseBytes(String text) {
@@ -201,7 +211,7 @@ final class QuotaCommand extends CommandGroup {
 
   @Command(
       name = "clear",
-      description = "Remove both limits of directories.",
+      description = "Remove all limits of directories.",
       footer =
           """
 
@@ -226,7 +236,10 @@ final class QuotaCommand extends CommandGroup {
   }
 
   private static Listing listing(BaseCommand command) {
-    return command.out().listing(">BYTES", ">MAX-BYTES", ">FILES", ">MAX-FILES", "PATH");
+    return command
+        .out()
+        .listing(
+            ">BYTES", ">MAX-BYTES", ">FILES", ">MAX-FILES", ">RETAINED", ">MAX-RETAINED", "PATH");
   }
 
   private static void add(Listing listing, FilePath path, QuotaUsage usage, boolean human) {
@@ -237,6 +250,8 @@ final class QuotaCommand extends CommandGroup {
         cell(usage.quota().maxBytes(), human),
         cell(usage.usedFiles(), false),
         cell(usage.quota().maxFiles(), false),
+        usage.retained().map(retained -> cell(retained.totalBytes(), human)).orElse("-"),
+        cell(usage.quota().maxRetainedBytes(), human),
         path.text());
   }
 
@@ -259,6 +274,16 @@ final class QuotaCommand extends CommandGroup {
         "usedFiles",
         usage.usedFiles(),
         "maxFiles",
-        quota.maxFiles() == Quota.UNLIMITED ? null : quota.maxFiles());
+        quota.maxFiles() == Quota.UNLIMITED ? null : quota.maxFiles(),
+        "retainedBytes",
+        usage.retained().map(RetainedBytes::totalBytes).orElse(null),
+        "trashBytes",
+        usage.retained().map(RetainedBytes::trashBytes).orElse(null),
+        "snapshotBytes",
+        usage.retained().map(RetainedBytes::snapshotBytes).orElse(null),
+        "openBytes",
+        usage.retained().map(RetainedBytes::openBytes).orElse(null),
+        "maxRetainedBytes",
+        quota.maxRetainedBytes() == Quota.UNLIMITED ? null : quota.maxRetainedBytes());
   }
 }

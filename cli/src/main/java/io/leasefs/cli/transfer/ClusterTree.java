@@ -209,28 +209,6 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   @Override
-  public CompletableFuture<Long> writeAlone(
-      FilePath path, TreeEntry<?> source, InputStream in, LongConsumer progress)
-      throws IOException {
-    CreateOptions options = settings.apply(source.options());
-    boolean chosenByUser = settings.apply(CreateOptions.DEFAULT).chunkBytes() != 0;
-    if (chosenByUser || source.lengthBytes() <= BulkWriter.MAX_FILE_BYTES) {
-      return write(path, source, in, progress);
-    }
-    long preferred =
-        options.chunkBytes() != 0 ? options.chunkBytes() : client.greeting().chunkBytes();
-    long fitting =
-        QuotaFit.chunkBytes(source.lengthBytes(), preferred, QuotaFit.freeBytes(client, path));
-    return CompletableFuture.completedFuture(
-        putAtomically(
-            path,
-            options.withChunkBytes(fitting),
-            time.apply(source.modifiedMillis()),
-            in,
-            progress));
-  }
-
-  @Override
   public int checksum(TreeEntry<FilePath> file) {
     return client.checksum(file.path().text()).crc32c();
   }

@@ -9,12 +9,8 @@ import java.util.function.LongConsumer;
 
 /** Copies single files and links from one tree to another. Thread-safe. */
 record FileCopy<S, T>(FileTree<S> from, FileTree<T> to, Throttle throttle, LongConsumer progress) {
-  /**
-   * Reads the source. The future completes with the length once the target is in place.
-   *
-   * @param alone whether this is the second attempt of {@link FileTree#writeAlone}
-   */
-  CompletableFuture<Long> start(TreeEntry<S> source, T target, boolean alone) throws IOException {
+  /** Reads the source. The future completes with the length once the target is in place. */
+  CompletableFuture<Long> start(TreeEntry<S> source, T target) throws IOException {
     if (source.isLink()) {
       to.link(target, source);
       return CompletableFuture.completedFuture(0L);
@@ -27,9 +23,7 @@ record FileCopy<S, T>(FileTree<S> from, FileTree<T> to, Throttle throttle, LongC
     AtomicLong counted = new AtomicLong();
     LongConsumer counter = progress.andThen(counted::addAndGet);
     try (InputStream in = throttle.limit(from.open(source))) {
-      return alone
-          ? to.writeAlone(target, source, in, counter)
-          : to.write(target, source, in, counter);
+      return to.write(target, source, in, counter);
     } catch (IOException | RuntimeException e) {
       progress.accept(-counted.get());
       throw e;

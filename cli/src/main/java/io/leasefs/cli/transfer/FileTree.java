@@ -43,15 +43,9 @@ interface FileTree<P> {
   /** Creates a symbolic link with the target and time of {@code source}. */
   void link(P path, TreeEntry<?> source) throws IOException;
 
-  /** Whether {@link #writeAlone} may succeed where {@link #write} failed in this way. */
+  /** Whether a {@link #write} that failed in this way may succeed while no other is running. */
   default boolean mayWriteAlone(Throwable failure) {
     return false;
-  }
-
-  /** Like {@link #write}, for a second attempt during which no other file is written. */
-  default CompletableFuture<Long> writeAlone(
-      P path, TreeEntry<?> source, InputStream in, LongConsumer progress) throws IOException {
-    return write(path, source, in, progress);
   }
 
   /** The CRC32C of a file's content. */

@@ -63,15 +63,7 @@ abstract class TransferCommand extends BaseCommand {
       throws IOException {
     try (Progress progress = progress(commandName() + " " + target, source.lengthBytes())) {
       FileCopy<S, T> copy = new FileCopy<>(from, to, copying.throttle(), progress::add);
-      long length;
-      try {
-        length = LeaseFs.join(copy.start(source, target, false));
-      } catch (LeaseFsException e) {
-        if (!to.mayWriteAlone(e)) {
-          throw e;
-        }
-        length = LeaseFs.join(copy.start(source, target, true));
-      }
+      long length = LeaseFs.join(copy.start(source, target));
       progress.finish("");
       return length;
     }

@@ -280,7 +280,7 @@ final class TreeCopy<S, T> {
     var _ =
         tasks.submit(
             parent.created,
-            () -> files.start(source, target, alone),
+            () -> files.start(source, target),
             length -> {
               report.copied(String.valueOf(target), length);
               release(parent);

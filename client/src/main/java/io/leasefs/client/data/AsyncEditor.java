@@ -307,9 +307,11 @@ public final class AsyncEditor {
       } else if (chunk == null
           || (offset == end && chunk.withoutPlaceholder().seal().isPresent())) {
         int last = layout.status().chunkCount() - 1;
+        int needed = Math.min(data.remaining(), Frame.MAX_PAYLOAD);
         Futures.onDone(
             router.change(
-                "add a chunk", (master, id) -> master.addChunk(id, file, last, Optional.empty())),
+                "add a chunk",
+                (master, id) -> master.addChunk(id, file, last, Optional.empty(), needed)),
             added -> retry("the new chunk"),
             this::masterFailed);
       } else if (offset < end && chunk.primary().isPresent()) {

@@ -270,7 +270,9 @@ final class FileWrites
         confirmed(
             router.change(
                 path() + ": next chunk",
-                (master, id) -> master.addChunk(id, file(), action.afterIndex(), action.seal()))),
+                (master, id) ->
+                    master.addChunk(
+                        id, file(), action.afterIndex(), action.seal(), action.neededBytes()))),
         added ->
             mailbox.execute(
                 () -> {

@@ -52,8 +52,13 @@ public sealed interface WriteAction<T> {
     }
   }
 
-  /** Request the next chunk, then call {@code chunkAdded} or {@code addFailed}. */
-  record AddChunk<T>(int afterIndex, Optional<ChunkSeal> seal) implements WriteAction<T> {
+  /**
+   * Request the next chunk, then call {@code chunkAdded} or {@code addFailed}.
+   *
+   * @param neededBytes the length of the first waiting write; at least 1
+   */
+  record AddChunk<T>(int afterIndex, Optional<ChunkSeal> seal, int neededBytes)
+      implements WriteAction<T> {
     @Override
     public void carryOut(Carrier<T> carrier) {
       carrier.addChunk(this);

@@ -305,6 +305,9 @@ public final class WriteCore<T> {
     sender.addAsked = false;
     if (failure.code() == ErrorCode.UNKNOWN_SESSION) {
       sender.sessionLost = true;
+    } else if (failure.code() == ErrorCode.QUOTA_EXCEEDED && !window.hasUnknownOutcome()) {
+      // A shorter write may still fit, and asks for a chunk itself.
+      window.failFromLength(sender.neededBytes, failure);
     } else {
       // The chunk may have been reopened; its layout will show that.
       cursor.layoutWanted |= failure.code() == ErrorCode.STALE_VERSION;

@@ -13,6 +13,7 @@ import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.SessionId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -35,6 +36,9 @@ final class WriteSender<T> {
 
   /** The token of all unfinished writes: the largest among this process's openings of the file. */
   long token;
+
+  /** The room that the latest request for a chunk asked for. */
+  int neededBytes;
 
   boolean addAsked;
   boolean sessionLost;
@@ -114,7 +118,8 @@ final class WriteSender<T> {
       actions.add(new WriteAction.Reopen<>());
     } else {
       addAsked = true;
-      actions.add(new WriteAction.AddChunk<>(after, by));
+      neededBytes = Math.max(1, Objects.requireNonNull(window.firstWaiting()).length());
+      actions.add(new WriteAction.AddChunk<>(after, by, neededBytes));
     }
   }
 

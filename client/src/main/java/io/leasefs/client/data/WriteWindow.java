@@ -119,10 +119,17 @@ final class WriteWindow<T> {
   }
 
   void failAll(LeaseFsException failure) {
+    failFromLength(0, failure);
+  }
+
+  /** Fails the writes that need at least this much room. An empty one needs a byte. */
+  void failFromLength(int bytes, LeaseFsException failure) {
     List<PendingWrite<T>> all = new ArrayList<>(numbered.values());
     all.addAll(queue);
     for (PendingWrite<T> write : all) {
-      fail(write, failure);
+      if (Math.max(1, write.length()) >= bytes) {
+        fail(write, failure);
+      }
     }
   }
 

@@ -43,7 +43,10 @@ import java.util.function.Function;
  * many operations are pending. Content is copied before a call returns.
  */
 public final class SmallFileClient {
-  /** Each further attempt means that a server or session failed between storing and committing. */
+  /**
+   * Each further attempt means that a server or session failed between storing and committing, or
+   * that the master had to seal open chunks to find room in a quota.
+   */
   private static final int MAX_COMMIT_ATTEMPTS = 16;
 
   private final Executor serial = SerialExecutor.direct();
@@ -293,7 +296,7 @@ public final class SmallFileClient {
     private void answered(Optional<Stored> stored, Answer answer) {
       stored.ifPresent(chunk -> chunk.range().done(1));
       if (answer.outcome() instanceof Failed failed
-          && failed.code() == ErrorCode.STALE_VERSION
+          && (failed.code() == ErrorCode.STALE_VERSION || failed.code() == ErrorCode.BUSY)
           && attempts < MAX_COMMIT_ATTEMPTS) {
         stored.ifPresent(chunk -> chunk.range().retire());
         attempt();

@@ -247,7 +247,7 @@ class WriteCoreTest {
     answer(0, 2, new FrameAnswer.ChunkFull(1, seal));
     assertThat(asked).isEmpty();
     applied(0, 1, 0);
-    assertThat(asked).containsExactly(new WriteAction.AddChunk<>(0, Optional.of(seal)));
+    assertThat(asked).containsExactly(new WriteAction.AddChunk<>(0, Optional.of(seal), 10));
     assertThat(sent).isEmpty();
     take(core.chunkAdded(chunk(1, 10, 1, 3), Optional.empty(), now));
     assertThat(sendings()).containsExactly("cs3 v1 #2 after 0", "cs3 v1 #3 after 2");
@@ -281,7 +281,7 @@ class WriteCoreTest {
     answer(0, 2, new FrameAnswer.Applied(10, 1, 2, Optional.empty()));
     assertThat(asked).isEmpty();
     answer(0, 3, new FrameAnswer.NotApplied());
-    assertThat(asked).containsExactly(new WriteAction.AddChunk<>(0, Optional.of(seal)));
+    assertThat(asked).containsExactly(new WriteAction.AddChunk<>(0, Optional.of(seal), 10));
     clear();
     take(core.chunkAdded(chunk(1, 20, 1, 2), Optional.empty(), now));
     assertThat(sendings()).containsExactly("cs2 v1 #3 after 0");
@@ -365,7 +365,7 @@ class WriteCoreTest {
       applied(0, i, (i - 1) * MIB);
     }
     answer(0, 4, new FrameAnswer.Applied(3 * MIB, 1, 4, Optional.of(seal)));
-    assertThat(asked).containsExactly(new WriteAction.AddChunk<>(0, Optional.of(seal)));
+    assertThat(asked).containsExactly(new WriteAction.AddChunk<>(0, Optional.of(seal), (int) MIB));
     take(core.chunkAdded(chunk(1, 4 * MIB, 1, 1), Optional.empty(), now));
     assertThat(sent).hasSize(8);
     assertThat(sent.get(4).frame().sequence()).isEqualTo(5);
@@ -481,7 +481,7 @@ class WriteCoreTest {
     WriteCore<String> empty = core(Optional.empty());
     List<WriteAction<String>> actions =
         empty.append("a", ByteBuffer.allocate(1), Checksums.NONE, false, now);
-    assertThat(actions).containsExactly(new WriteAction.AddChunk<>(-1, Optional.empty()));
+    assertThat(actions).containsExactly(new WriteAction.AddChunk<>(-1, Optional.empty(), 1));
     List<WriteAction<String>> late = empty.tick(now + 30 * SECOND);
     assertThat(late).hasSize(1);
     assertThat(((WriteAction.Failed<String>) late.get(0)).failure().code())
@@ -671,7 +671,7 @@ class WriteCoreTest {
     clear();
     ChunkSeal seal = new ChunkSeal(9, 4 * MIB - 5, 0);
     answer(0, 1, new FrameAnswer.ChunkFull(3, seal));
-    assertThat(asked).containsExactly(new WriteAction.AddChunk<>(0, Optional.of(seal)));
+    assertThat(asked).containsExactly(new WriteAction.AddChunk<>(0, Optional.of(seal), (int) MIB));
   }
 
   @Test

@@ -34,15 +34,16 @@ class QuotaCommandsTest {
     run("mkdir /q/d").mustFail(9, "2 of 2 files");
     assertThat(pipe(3 * MIB, "append - /q/f").mustBe(9).err()).contains("quota exceeded");
     run("truncate -s 10 /q/f").mustBe(0);
-    assertThat(run("quota get /q").outLines().getLast()).matches(" *10 +2097152 +2 +2 +/q");
+    assertThat(run("quota get /q").outLines().getLast())
+        .matches(" *10 +2097152 +2 +2 +0 +none +/q");
     run("quota clear /q").mustBe(0);
     run("mv /big /q/big").mustBe(0);
   }
 
   @Test
-  void aSealedChunkIsNotReopenedWithoutRoom() {
+  void noCommandWritesMoreThanFits() {
     pipe(10, "put -p - /small/f").mustBe(0);
-    assertThat(run("quota set --bytes 100 /small").mustBe(0).err()).contains("no room for a chunk");
+    assertThat(run("quota set --bytes 100 /small").mustBe(0).err()).isEmpty();
     pipe(200, "append - /small/f").mustBe(9);
     pipe(200, "write --offset 5 - /small/f").mustBe(9);
     pipe(200, "put -f - /small/f").mustBe(9);
@@ -52,30 +53,43 @@ class QuotaCommandsTest {
   }
 
   @Test
-  void aRefusedCopyNamesItsTargetAndSuggestsSmallerChunks() {
+  void aRefusedCopyNamesItsTarget() {
     run("mkdir /tight").mustBe(0);
     run("quota set --bytes 8MiB /tight").mustBe(0);
     pipe(9 * MIB, "put --chunk-size 16MiB - /source").mustBe(0);
     for (String copy : List.of("put --chunk-size 16MiB - /tight/f", "cp /source /tight/f")) {
-      assertThat(pipe(2 * MIB, copy).mustBe(9).err())
+      assertThat(pipe(9 * MIB, copy).mustBe(9).err())
           .contains("/tight/f: upload failed, nothing was stored: /tight: quota exceeded")
-          .contains("--chunk-size")
           .doesNotContain(FilePath.HIDDEN_PREFIX);
     }
-    pipe(2 * MIB, "put --chunk-size 1MiB - /tight/f").mustBe(0);
+    pipe(8 * MIB, "put --chunk-size 16MiB - /tight/f").mustBe(0);
   }
 
   @Test
   void aRefusedAppendIsKnownNotToBeInTheFile() {
     run("mkdir /logs").mustBe(0);
     run("put - /logs/f").mustBe(0);
-    run("quota set --bytes 1KiB /logs").mustBe(0);
+    run("quota set --bytes 2 /logs").mustBe(0);
     for (String append : List.of("append - /logs/f", "record - /logs/f")) {
       assertThat(pipe(3, append).mustBe(9).err())
           .contains("quota exceeded")
           .doesNotContain("unknown");
     }
     assertThat(run("cat /logs/f").outBytes()).isEmpty();
+  }
+
+  @Test
+  void retainedBytesAreShownAndLimited() {
+    pipe(10, "put -p - /kept/f").mustBe(0);
+    pipe(10, "put - /kept/g").mustBe(0);
+    run("quota set --retained 15 /kept").mustBe(0);
+    run("quota set --files 5 /kept").mustBe(0);
+    run("rm /kept/f").mustBe(0);
+    run("rm /kept/g").mustFail(9, "10 of 15 retained bytes used");
+    assertThat(run("quota get /kept").outLines().getLast())
+        .matches(" *10 +none +1 +5 +10 +15 +/kept");
+    assertThat(run("quota get --json /kept").out()).containsPattern("\"trashBytes\": ?10");
+    run("quota set --retained much /kept").mustBe(2);
   }
 
   @Test

@@ -157,6 +157,15 @@ public interface MasterApi extends LockApi, SnapshotApi {
   CompletableFuture<AddedChunk> addChunk(
       RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal);
 
+  /**
+   * Adds a chunk for a write of this length. Under a quota the chunk may be as small as that;
+   * without the length, it has room for a whole frame.
+   */
+  default CompletableFuture<AddedChunk> addChunk(
+      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal, int neededBytes) {
+    return addChunk(id, file, afterIndex, seal);
+  }
+
   /** A chunk and, if this request created it, the lease grant to send with its first frame. */
   record AddedChunk(ChunkLayout layout, Optional<LeaseGrant> birth) {}
 

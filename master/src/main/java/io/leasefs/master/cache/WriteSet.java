@@ -103,6 +103,7 @@ final class WriteSet {
           Operation.ReserveCopy _,
           Operation.AbandonCopy _,
           Operation.EmptyTrash _,
+          Operation.EvictVersions _,
           Operation.SetQuota _,
           Operation.PurgeFiles _,
           Operation.OpenCacheSession _,

@@ -41,6 +41,7 @@ public final class TrashCollector {
   private final OrphanCollector orphans;
   private final ReplicaDeleter deleter;
   private final RetentionPolicy retention;
+  private final VersionEvictor evictor;
 
   public TrashCollector(
       LeaderContext context,
@@ -54,6 +55,7 @@ public final class TrashCollector {
     this.orphans = orphans;
     this.deleter = deleter;
     this.retention = new RetentionPolicy(context);
+    this.evictor = new VersionEvictor(context, this::purgeBatch);
   }
 
   public RetentionPolicy retention() {
@@ -63,6 +65,7 @@ public final class TrashCollector {
   /** Called once a second. */
   public void tick() {
     sealDeletedChunks();
+    evictor.tick();
     long before = context.clock.wallMillis() - context.settings.trashExpiryMillis();
     if (!inFlight && context.read(StateView::oldestTrashMillis).orElse(before) < before) {
       inFlight = true;

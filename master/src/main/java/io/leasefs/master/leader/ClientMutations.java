@@ -29,6 +29,7 @@ import io.leasefs.master.state.namespace.SnapshotGuard;
 import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.term.LeaderCheck;
 import io.leasefs.master.term.LeaderContext;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -98,7 +99,12 @@ final class ClientMutations {
       made =
           operation.apply(
               new ClientCall(
-                  id, context.settings.clientTtlNanos(), context.role().term(), caller, true));
+                  id,
+                  context.settings.clientTtlNanos(),
+                  context.role().term(),
+                  caller,
+                  true,
+                  !context.read(StateView::hasCurrentRules)));
       checkRestoredFiles(made);
     } catch (LeaseFsException e) {
       // An earlier attempt that is still being logged may be applied, so no refusal is final yet.
@@ -135,8 +141,33 @@ final class ClientMutations {
           if (committed.result() instanceof OperationResult.Applied applied) {
             propagate(made, applied.value());
           }
-          result.complete(committed.result());
+          seal(committed.toSeal(), () -> result.complete(committed.result()));
         });
+  }
+
+  /**
+   * Seals the chunks whose reservations fill a quota. The reply waits briefly for that, so that the
+   * client's next attempt finds their real lengths.
+   */
+  private void seal(List<ChunkHandle> chunks, Runnable reply) {
+    List<CompletableFuture<Boolean>> seals = new ArrayList<>();
+    long deadline = context.clock.nanos() + FileEdits.WAIT_NANOS;
+    for (ChunkHandle chunk : chunks) {
+      ChunkEntry entry = context.chunk(chunk);
+      if (entry != null) {
+        if (entry.pending().isEmpty()) {
+          closer.sealUnused(entry, Operation.ChangeReason.CLOSE);
+        }
+        CompletableFuture<Boolean> sealed = new CompletableFuture<>();
+        changes.waiters().await(chunk, ChunkEntry::hasFinalLength, deadline, sealed::complete);
+        seals.add(sealed);
+      }
+    }
+    if (seals.isEmpty()) {
+      reply.run();
+    } else {
+      var _ = CompletableFuture.allOf(seals.toArray(CompletableFuture<?>[]::new)).thenRun(reply);
+    }
   }
 
   private static LeaseFsException stillLogging() {

@@ -6,11 +6,23 @@ import io.leasefs.common.model.FilePath;
 import java.util.Optional;
 
 /**
- * Recognizes operations of released kinds that carry a path by id or publish options. An older
- * master would apply them differently, so they are logged under a tag that makes it stop.
+ * Recognizes operations of released kinds that carry a path by id or publish options, or that
+ * upgrade the rules. An older master would apply them differently, so they are logged under a tag
+ * that makes it stop.
  */
 final class ExtendedOperations {
   private ExtendedOperations() {}
+
+  static boolean upgradesRules(Operation operation) {
+    return switch (operation) {
+      case Operation.NamespaceOperation o -> o.call().upgradesRules();
+      case Operation.ReserveChunks o -> o.call().upgradesRules();
+      case Operation.WriteFiles o -> o.call().upgradesRules();
+      case Operation.EmptyTrash o ->
+          o.call().filter(Operation.ClientCall::upgradesRules).isPresent();
+      default -> false;
+    };
+  }
 
   static boolean isExtended(Operation operation) {
     return switch (operation) {

@@ -73,6 +73,7 @@ final class FileOperationCodec {
             .setCall(OperationCodec.toProto(o.call()))
             .setFile(o.file().value())
             .setAfterIndex(o.afterIndex())
+            .setNeededBytes(o.neededBytes())
             .addAllPlacements(each(o.placements(), OperationCodec::toProto))
             .setWallMillis(o.wallMillis());
     o.seal().ifPresent(seal -> to.setSeal(ProtoCodec.toProto(seal)));
@@ -86,7 +87,8 @@ final class FileOperationCodec {
         from.getAfterIndex(),
         from.hasSeal() ? Optional.of(ProtoCodec.toModel(from.getSeal())) : Optional.empty(),
         each(from.getPlacementsList(), OperationCodec::toModel),
-        from.getWallMillis());
+        from.getWallMillis(),
+        from.getNeededBytes());
   }
 
   static OperationProto.CloseFile toProto(Operation.CloseFile o) {
@@ -201,6 +203,7 @@ final class FileOperationCodec {
         .setPath(o.path().text())
         .setRecursive(o.recursive())
         .setSkipTrash(o.skipTrash())
+        .setExpendable(o.expendable())
         .setWallMillis(o.wallMillis())
         .build();
   }
@@ -211,7 +214,8 @@ final class FileOperationCodec {
         new FilePath(from.getPath()),
         from.getRecursive(),
         from.getSkipTrash(),
-        from.getWallMillis());
+        from.getWallMillis(),
+        from.getExpendable());
   }
 
   static OperationProto.Restore toProto(Operation.Restore o) {
@@ -389,6 +393,10 @@ final class FileOperationCodec {
     return new Operation.EmptyTrash(
         from.hasCall() ? Optional.of(OperationCodec.toModel(from.getCall())) : Optional.empty(),
         from.getDeletedBeforeMillis());
+  }
+
+  static OperationProto.EvictVersions toProto(Operation.EvictVersions o) {
+    return OperationProto.EvictVersions.newBuilder().addAllDeletions(o.deletions()).build();
   }
 
   static OperationProto.PurgeFiles toProto(Operation.PurgeFiles o) {

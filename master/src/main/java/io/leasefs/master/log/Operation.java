@@ -69,9 +69,21 @@ public sealed interface Operation {
    * @param caller empty without TLS
    * @param onlyInTerm whether it is rejected in any other term, because a later leader may have
    *     refused the request without logging anything; false in older entries
+   * @param upgradesRules whether the state follows the current rules from this call on; a leader
+   *     sets it until the state does
    */
   record ClientCall(
-      RequestId id, long ttlNanos, long term, Optional<Identity> caller, boolean onlyInTerm) {
+      RequestId id,
+      long ttlNanos,
+      long term,
+      Optional<Identity> caller,
+      boolean onlyInTerm,
+      boolean upgradesRules) {
+    public ClientCall(
+        RequestId id, long ttlNanos, long term, Optional<Identity> caller, boolean onlyInTerm) {
+      this(id, ttlNanos, term, caller, onlyInTerm, false);
+    }
+
     public ClientCall(RequestId id, long ttlNanos, long term, Optional<Identity> caller) {
       this(id, ttlNanos, term, caller, false);
     }
@@ -271,6 +283,8 @@ public sealed interface Operation {
    * Adds a chunk after chunk {@code afterIndex} (-1 for an empty file), logging that chunk's seal
    * and ending its lease and any pending change. If it already has a successor, that is the result.
    * Rejected if the chunk is not sealed and no seal is given.
+   *
+   * @param neededBytes the least capacity that a quota may leave the chunk; 0 for a whole frame
    */
   record AddChunk(
       ClientCall call,
@@ -278,10 +292,21 @@ public sealed interface Operation {
       int afterIndex,
       Optional<ChunkSeal> seal,
       List<Placement> placements,
-      long wallMillis)
+      long wallMillis,
+      int neededBytes)
       implements FileOperation {
     public AddChunk {
       placements = List.copyOf(placements);
+    }
+
+    public AddChunk(
+        ClientCall call,
+        FileId file,
+        int afterIndex,
+        Optional<ChunkSeal> seal,
+        List<Placement> placements,
+        long wallMillis) {
+      this(call, file, afterIndex, seal, placements, wallMillis, 0);
     }
   }
 
@@ -341,10 +366,24 @@ public sealed interface Operation {
   record Rename(ClientCall call, FilePath from, FilePath to, boolean replace, long wallMillis)
       implements FileOperation {}
 
-  /** Moves a path to the trash, or with {@code skipTrash} marks it for purging. */
+  /**
+   * Moves a path to the trash, or with {@code skipTrash} marks it for purging.
+   *
+   * @param expendable whether {@link EvictVersions} may remove the trash entry
+   */
   record Delete(
-      ClientCall call, FilePath path, boolean recursive, boolean skipTrash, long wallMillis)
-      implements FileOperation {}
+      ClientCall call,
+      FilePath path,
+      boolean recursive,
+      boolean skipTrash,
+      long wallMillis,
+      boolean expendable)
+      implements FileOperation {
+    public Delete(
+        ClientCall call, FilePath path, boolean recursive, boolean skipTrash, long wallMillis) {
+      this(call, path, recursive, skipTrash, wallMillis, false);
+    }
+  }
 
   /** Restores the file or directory that was most recently deleted at this path. */
   record Restore(ClientCall call, FilePath path, long wallMillis) implements FileOperation {}
@@ -424,6 +463,15 @@ public sealed interface Operation {
   record EmptyTrash(Optional<ClientCall> call, long deletedBeforeMillis) implements Operation {}
 
   // ---------------------------------------------------------------- purging
+
+  /**
+   * Marks the trash entries with these ordinals for purging, if they are expendable and not held.
+   */
+  record EvictVersions(List<Long> deletions) implements Operation {
+    public EvictVersions {
+      deletions = List.copyOf(deletions);
+    }
+  }
 
   /**
    * Removes permanently deleted files with their chunks, and permanently deleted directories. Skips

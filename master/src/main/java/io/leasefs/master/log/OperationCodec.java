@@ -28,6 +28,9 @@ public final class OperationCodec {
     if (ExtendedOperations.hasWriteTime(operation)) {
       plain = OperationProto.newBuilder().setWithWriteTime(plain).build();
     }
+    if (ExtendedOperations.upgradesRules(operation)) {
+      return OperationProto.newBuilder().setUpgrading(plain).build().toByteArray();
+    }
     return ExtendedOperations.isExtended(operation)
         ? OperationProto.newBuilder().setExtended(plain).build().toByteArray()
         : plain.toByteArray();
@@ -98,6 +101,7 @@ public final class OperationCodec {
       case Operation.ChangePath o -> to.setChangePath(FileOperationCodec.toProto(o)).build();
       case Operation.SetQuota o -> to.setSetQuota(FileOperationCodec.toProto(o)).build();
       case Operation.EmptyTrash o -> to.setEmptyTrash(FileOperationCodec.toProto(o)).build();
+      case Operation.EvictVersions o -> to.setEvictVersions(FileOperationCodec.toProto(o)).build();
       case Operation.PurgeFiles o -> to.setPurgeFiles(FileOperationCodec.toProto(o)).build();
       case Operation.BeginChange o -> to.setBeginChange(ChunkOperationCodec.toProto(o)).build();
       case Operation.RecoverChange o -> to.setRecoverChange(ChunkOperationCodec.toProto(o)).build();
@@ -174,6 +178,9 @@ public final class OperationCodec {
       case CHANGE_PATH -> FileOperationCodec.toModel(from.getChangePath());
       case WITH_WRITE_TIME -> toModel(from.getWithWriteTime());
       case EXTENDED -> toModel(from.getExtended());
+      case UPGRADING -> toModel(from.getUpgrading());
+      case EVICT_VERSIONS ->
+          new Operation.EvictVersions(from.getEvictVersions().getDeletionsList());
       case SET_QUOTA -> FileOperationCodec.toModel(from.getSetQuota());
       case EMPTY_TRASH -> FileOperationCodec.toModel(from.getEmptyTrash());
       case PURGE_FILES -> FileOperationCodec.toModel(from.getPurgeFiles());
@@ -206,6 +213,7 @@ public final class OperationCodec {
         .setTtlNanos(call.ttlNanos())
         .setTerm(call.term())
         .setOnlyInTerm(call.onlyInTerm())
+        .setUpgradesRules(call.upgradesRules())
         .build();
   }
 
@@ -218,7 +226,8 @@ public final class OperationCodec {
         from.getTtlNanos(),
         from.getTerm(),
         IdentityCodec.toModel(from.getCaller()),
-        from.getOnlyInTerm());
+        from.getOnlyInTerm(),
+        from.getUpgradesRules());
   }
 
   static OperationProto.Placement toProto(Placement place) {

@@ -24,10 +24,16 @@ public interface OperationLog extends AutoCloseable {
    * An applied entry.
    *
    * @param freed the chunks that lost their last reference in it
+   * @param toSeal the open chunks whose reservations made a quota reject it, or a part of it
    */
-  record Committed(long ordinal, long term, OperationResult result, List<ChunkHandle> freed) {
+  record Committed(
+      long ordinal,
+      long term,
+      OperationResult result,
+      List<ChunkHandle> freed,
+      List<ChunkHandle> toSeal) {
     public Committed(long ordinal, long term, OperationResult result) {
-      this(ordinal, term, result, List.of());
+      this(ordinal, term, result, List.of(), List.of());
     }
   }
 

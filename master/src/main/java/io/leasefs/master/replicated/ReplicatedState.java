@@ -64,18 +64,20 @@ public class ReplicatedState {
     long ordinal;
     OperationResult result;
     List<ChunkHandle> freed;
+    List<ChunkHandle> toSeal;
     lock.writeLock().lock();
     try {
       ordinal = state.nextOrdinal(index);
       result = state.apply(ordinal, term, operation);
       freed = state.freedChunks();
+      toSeal = state.chunksToSeal();
     } finally {
       lock.writeLock().unlock();
     }
     for (ApplyListener listener : listeners) {
       listener.applied(ordinal, term, operation, result);
     }
-    return new Committed(ordinal, term, result, freed);
+    return new Committed(ordinal, term, result, freed, toSeal);
   }
 
   /** For log implementations: advances past an entry that has no operation. */

@@ -153,7 +153,15 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<AddedChunk> addChunk(
       RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
-    return openFiles.addChunk(id, file, afterIndex, seal);
+    return addChunk(id, file, afterIndex, seal, 0);
+  }
+
+  @Override
+  public CompletableFuture<AddedChunk> addChunk(
+      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal, int neededBytes) {
+    return neededBytes < 0
+        ? Requests.invalid("negative length: " + neededBytes)
+        : openFiles.addChunk(id, file, afterIndex, seal, neededBytes);
   }
 
   @Override
@@ -359,6 +367,11 @@ public final class ClientService implements MasterApi {
   public CompletableFuture<Void> delete(
       RequestId id, FilePath path, boolean recursive, boolean skipTrash) {
     return deletes.delete(id, path, recursive, skipTrash);
+  }
+
+  @Override
+  public CompletableFuture<Void> deleteExpendable(RequestId id, FilePath path) {
+    return deletes.deleteExpendable(id, path);
   }
 
   @Override

@@ -45,6 +45,16 @@ final class DeleteService {
         .thenCompose(seals -> CompletableFuture.allOf(seals.toArray(CompletableFuture<?>[]::new)));
   }
 
+  CompletableFuture<Void> deleteExpendable(RequestId id, FilePath path) {
+    return loop.mutate(
+            id,
+            (leader, call) ->
+                new Operation.Delete(
+                    call, path, false, false, leader.context().clock.wallMillis(), true),
+            (_, value) -> value)
+        .thenAccept(_ -> {});
+  }
+
   /** Throws NOT_FOUND if the file has been deleted permanently, even if it is not yet purged. */
   static void checkNotDeleted(LeaderState leader, FileId file) {
     if (isDeleted(leader, file)) {

@@ -72,10 +72,6 @@ final class EditService {
           "token " + token + " is below the file's fencing token " + file.fenceFloor());
     }
     Optional<ChunkEntry> chunk = view.chunkAt(id, offset);
-    Optional<LeaseFsException> overQuota = chunk.flatMap(view::quotaErrorOnReopen);
-    if (overQuota.isPresent()) {
-      throw overQuota.get();
-    }
     int index = chunk.map(ChunkEntry::index).orElse(0);
     return layouts.file(view, id, index, 1, loop.unreachable());
   }

@@ -220,7 +220,7 @@ final class OpenFileService {
   }
 
   CompletableFuture<AddedChunk> addChunk(
-      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
+      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal, int neededBytes) {
     Optional<Identity> caller = Caller.current();
     // Stale attributes are harmless, but "not found" must come from current state.
     Optional<FileEntry> known = state.read(view -> view.file(file));
@@ -246,7 +246,8 @@ final class OpenFileService {
                       afterIndex,
                       seal,
                       leader.placer().places(found.replication(), found.chunkBytes()),
-                      wallMillis.getAsLong());
+                      wallMillis.getAsLong(),
+                      neededBytes);
                 },
                 (leader, value) -> state.read(view -> added(leader, view, file, (Added) value))));
   }

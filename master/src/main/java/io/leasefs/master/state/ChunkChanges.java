@@ -108,7 +108,8 @@ final class ChunkChanges {
   }
 
   /** Creates a chunk at version 1 and grants its lease to the first placement. */
-  ChunkHandle create(Inode.File file, List<Placement> placements, long ordinal) {
+  ChunkHandle create(
+      Inode.File file, long capacityBytes, List<Placement> placements, long ordinal) {
     ChunkHandle handle = new ChunkHandle(ordinal);
     List<Member> members = new ArrayList<>();
     List<Participant> birth = new ArrayList<>();
@@ -118,8 +119,7 @@ final class ChunkChanges {
       birth.add(new Participant(member, place.incarnation()));
     }
     Placement first = placements.getFirst();
-    ChunkSpec spec =
-        new ChunkSpec(handle, new FileId(file.id), file.chunkBytes(), file.durability());
+    ChunkSpec spec = new ChunkSpec(handle, new FileId(file.id), capacityBytes, file.durability());
     chunks.put(
         new ChunkEntry(
             spec,
@@ -169,13 +169,16 @@ final class ChunkChanges {
   }
 
   /**
-   * A chunk with a successor keeps its length, because the offsets of later chunks depend on it.
+   * A chunk with a successor keeps its length, because the offsets of later chunks depend on it. So
+   * does a last chunk that a quota keeps from growing.
    */
   private ChunkEntry forReopening(ChunkEntry chunk, BeginChange operation) {
     Inode.File file = namespace.requireFile(chunk.spec().file());
     boolean last = file.chunks[file.chunks.length - 1] == chunk.handle().value();
+    boolean keepsLength =
+        !last || (namespace.hasCurrentRules() && quotaErrorOnReopen(chunk).isPresent());
     long fixedLength =
-        !last && operation.reason() == ChangeReason.OVERWRITE
+        keepsLength && operation.reason() == ChangeReason.OVERWRITE
             ? chunk.loggedLength().orElseThrow()
             : chunk.fixedLength();
     if ((!last && fixedLength == 0)
@@ -185,24 +188,40 @@ final class ChunkChanges {
         || namespace.placeOf(file) == Place.DOOMED) {
       throw stale(chunk, "cannot be reopened");
     }
-    checkQuotaToReopen(chunk);
+    if (fixedLength == 0) {
+      checkQuotaToReopen(chunk);
+    }
     return chunk.withFixedLength(fixedLength);
+  }
+
+  Optional<LeaseFsException> quotaErrorOnReopen(ChunkEntry chunk) {
+    try {
+      checkQuotaToReopen(chunk);
+      return Optional.empty();
+    } catch (LeaseFsException exceeded) {
+      return Optional.of(exceeded);
+    }
   }
 
   /**
    * Reopening a file's last chunk lets its writers fill it. A repair, which has no writer, is
    * exempt.
    */
-  void checkQuotaToReopen(ChunkEntry chunk) {
+  private void checkQuotaToReopen(ChunkEntry chunk) {
     if (chunk.isShareable()
         && !chunks.isImmutable(chunk)
         && namespace.find(chunk.spec().file()) instanceof Inode.File file
         && chunk.index() == file.chunks.length - 1
         && !namespace.writers().openings(chunk.spec().file()).isEmpty()) {
-      namespace
-          .quotas()
-          .checkOpenChunk(
-              file.parent, chunk.spec().capacityBytes() - chunk.loggedLength().orElseThrow());
+      long growth = chunk.spec().capacityBytes() - chunk.loggedLength().orElseThrow();
+      namespace.quotas().checkOpenChunk(file.parent, growth);
+      if (namespace.hasCurrentRules()
+          && growth > 0
+          && !ChunkSizing.mayReserve(growth, namespace.quotas().room(file))) {
+        throw new LeaseFsException(
+            ErrorCode.QUOTA_EXCEEDED,
+            "chunk " + chunk.handle() + ": would reserve too much of a quota");
+      }
     }
   }
 

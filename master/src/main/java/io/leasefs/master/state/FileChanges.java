@@ -122,7 +122,13 @@ final class FileChanges {
     }
     chunkChanges.checkPlacements(operation.firstChunk());
     namespace.checkQuota(slot, 0);
-    if (!operation.firstChunk().isEmpty()) {
+    // Without room to spare, the first write asks for a chunk that fits.
+    boolean withChunk =
+        !operation.firstChunk().isEmpty()
+            && (!namespace.hasCurrentRules()
+                || ChunkSizing.mayReserve(
+                    operation.chunkBytes(), namespace.quotas().room(slot.existing())));
+    if (withChunk) {
       namespace.quotas().checkOpenChunk(slot.existing(), operation.chunkBytes());
     }
     Inode.File file =
@@ -138,8 +144,10 @@ final class FileChanges {
             operation.wallMillis());
     namespace.writers().open(file, new Opening(session, ordinal, 0));
     Optional<ChunkHandle> chunk = Optional.empty();
-    if (!operation.firstChunk().isEmpty()) {
-      chunk = Optional.of(chunkChanges.create(file, operation.firstChunk(), ordinal));
+    if (withChunk) {
+      chunk =
+          Optional.of(
+              chunkChanges.create(file, file.chunkBytes(), operation.firstChunk(), ordinal));
     }
     return new Opened(
         new FileId(file.id), session, ordinal, chunk, chunk.isPresent(), touched(file).status());
@@ -213,13 +221,35 @@ final class FileChanges {
           ErrorCode.TOO_FEW_SERVERS, "file " + operation.file() + ": no server for its next chunk");
     }
     chunkChanges.checkPlacements(operation.placements());
-    long released = last.map(chunk -> releasedBySeal(chunk, seal)).orElse(0L);
-    namespace.quotas().checkOpenChunk(file.parent, file.chunkBytes() - released);
+    long capacity = checkedCapacity(file, seal, operation.neededBytes());
     if (last.isPresent() && chunks.get(last.get()).fixedLength() == 0) {
       sealBeforeSuccessor(file, index, seal, operation.wallMillis());
     }
-    ChunkHandle chunk = chunkChanges.create(file, operation.placements(), ordinal);
+    ChunkHandle chunk = chunkChanges.create(file, capacity, operation.placements(), ordinal);
     return new Added(chunk, index + 1, true);
+  }
+
+  /** Returns the capacity of the file's next chunk, or throws if its quotas have no room. */
+  private long checkedCapacity(Inode.File file, Optional<ChunkSeal> seal, int neededBytes) {
+    Optional<ChunkHandle> last = lastChunk(file);
+    long released = last.map(chunk -> releasedBySeal(chunk, seal)).orElse(0L);
+    if (!namespace.hasCurrentRules()) {
+      namespace.quotas().checkOpenChunk(file.parent, file.chunkBytes() - released);
+      return file.chunkBytes();
+    }
+    long room = namespace.quotas().room(file);
+    if (room == Long.MAX_VALUE) {
+      return file.chunkBytes();
+    }
+    long needed =
+        neededBytes > 0 ? Math.min(neededBytes, ChunkSpec.MIN_CAPACITY) : ChunkSpec.MIN_CAPACITY;
+    namespace.quotas().checkGrowth(file, needed - released);
+    long previous =
+        last.map(
+                chunk -> chunks.usage(chunk).lengthBytes() + chunks.reservedBytes(chunk) - released)
+            .orElse(-1L);
+    long roomAfterSeal = Math.min(room, Long.MAX_VALUE / 2) + released;
+    return ChunkSizing.capacity(file.chunkBytes(), needed, previous, roomAfterSeal);
   }
 
   /** The part of a chunk's reserved bytes that stops counting when it gets a successor. */
@@ -392,7 +422,7 @@ final class FileChanges {
     namespace.delete(
         operation.path(),
         operation.recursive(),
-        operation.skipTrash(),
+        Namespace.IfExists.removal(operation.skipTrash(), operation.expendable()),
         operation.call().user(),
         ordinal,
         operation.wallMillis());
@@ -437,7 +467,7 @@ final class FileChanges {
   }
 
   private Value setQuota(Operation.SetQuota operation) {
-    namespace.edit(namespace.requireDirectory(operation.path())).quota = operation.quota();
+    namespace.setQuota(namespace.requireDirectory(operation.path()), operation.quota());
     return Done.DONE;
   }
 

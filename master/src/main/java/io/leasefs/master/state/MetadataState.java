@@ -54,6 +54,7 @@ import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.namespace.ChunkReferences;
+import io.leasefs.master.state.namespace.Evictions;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.namespace.FileEntry.Place;
@@ -90,6 +91,7 @@ public final class MetadataState implements StateView {
   private final Namespace namespace;
   private final ChunkTable chunks;
   private List<ChunkHandle> freedChunks = List.of();
+  private List<ChunkHandle> chunksToSeal = List.of();
   private final SessionTable sessions;
   private final RequestHistory history;
   private final ChunkChanges chunkChanges;
@@ -159,6 +161,7 @@ public final class MetadataState implements StateView {
       throw new IllegalStateException("entry " + ordinal + " after entry " + lastApplied);
     }
     lastApplied = ordinal;
+    namespace.quotas().beginEntry();
     try {
       cacheSessions.checkTerm(operation, entryTerm);
       return route(ordinal, entryTerm, operation);
@@ -166,7 +169,13 @@ public final class MetadataState implements StateView {
       return rejected(e);
     } finally {
       freedChunks = chunks.takeFreed();
+      chunksToSeal = namespace.quotas().endEntry();
     }
+  }
+
+  /** The open chunks whose reservations made a quota reject the latest entry, or a part of it. */
+  public List<ChunkHandle> chunksToSeal() {
+    return chunksToSeal;
   }
 
   /** The chunks that the latest entry has freed. They are not part of the state. */
@@ -216,6 +225,8 @@ public final class MetadataState implements StateView {
                 return smallFiles.write(o, permissions(o.call()), session, at, term);
               });
       case EmptyTrash o -> emptyTrash(o, at, term);
+      case Operation.EvictVersions o ->
+          applied(new OperationResult.Counted(namespace.evict(o.deletions())));
       case PurgeFiles o -> applied(fileChanges.purge(o));
       case FileOperation o ->
           once(
@@ -272,6 +283,9 @@ public final class MetadataState implements StateView {
 
   private OperationResult once(
       ClientCall call, long ordinal, long entryTerm, Function<SessionId, Value> body) {
+    if (call.upgradesRules()) {
+      namespace.upgradeRules();
+    }
     if (call.onlyInTerm()) {
       SessionChanges.checkTerm(call.term(), entryTerm);
     }
@@ -377,6 +391,7 @@ public final class MetadataState implements StateView {
   void captureTreeAndChunks(StateSnapshot snapshot) {
     namespace.capture(snapshot);
     chunks.capture(snapshot);
+    namespace.captureOrigins(snapshot);
   }
 
   /** Reads the content of a {@link #snapshot}. */
@@ -390,6 +405,7 @@ public final class MetadataState implements StateView {
     ChunkTable chunks = new ChunkTable();
     Namespace namespace = new Namespace(chunks, source);
     chunks.read(source);
+    namespace.readOrigins(source);
     MetadataState state = new MetadataState(namespace, chunks, sessions, history);
     state.lastApplied = lastApplied;
     state.clusterId = clusterId;
@@ -725,12 +741,17 @@ public final class MetadataState implements StateView {
 
   @Override
   public Optional<LeaseFsException> quotaErrorOnReopen(ChunkEntry chunk) {
-    try {
-      chunkChanges.checkQuotaToReopen(chunk);
-      return Optional.empty();
-    } catch (LeaseFsException exceeded) {
-      return Optional.of(exceeded);
-    }
+    return chunkChanges.quotaErrorOnReopen(chunk);
+  }
+
+  @Override
+  public Evictions evictions() {
+    return new Evictions(namespace);
+  }
+
+  @Override
+  public boolean hasCurrentRules() {
+    return namespace.hasCurrentRules();
   }
 
   @Override

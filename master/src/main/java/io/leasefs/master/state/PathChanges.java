@@ -106,7 +106,7 @@ final class PathChanges {
                     target + ErrorReason.CONDITION_FAILED.text());
               }
             });
-    return !replace ? IfExists.FAIL : options.skipTrash() ? IfExists.DELETE : IfExists.TRASH;
+    return replace ? IfExists.removal(options.skipTrash(), options.expendable()) : IfExists.FAIL;
   }
 
   private static LeaseFsException noSuchXattr(FilePath path) {

@@ -193,7 +193,7 @@ final class SmallFileChanges {
       Inode replaced = namespace.findOrNull(publication.get().target());
       namespace.quotas().checkMove(file, bytes, target, replaced);
     } else {
-      namespace.quotas().checkAdd(file.parent, bytes, 0, null);
+      namespace.quotas().checkGrowth(file, bytes);
     }
   }
 

@@ -18,6 +18,7 @@ import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.namespace.ChunkReferences;
+import io.leasefs.master.state.namespace.Evictions;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.state.namespace.SnapshotReads;
@@ -178,8 +179,14 @@ public interface StateView {
 
   QuotaUsage quota(FilePath directory);
 
-  /** Present if a quota keeps writers from reopening this chunk. */
+  /** Present if a quota keeps writers from reopening this chunk in order to extend it. */
   Optional<LeaseFsException> quotaErrorOnReopen(ChunkEntry chunk);
+
+  /** The result must not be kept beyond the read. */
+  Evictions evictions();
+
+  /** Whether a logged call has upgraded the rules; see {@code ClientCall.upgradesRules}. */
+  boolean hasCurrentRules();
 
   /** What a caller may do. The result must not be kept beyond the read. */
   FileAccess access(Optional<Identity> caller);

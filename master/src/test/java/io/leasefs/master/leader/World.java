@@ -356,7 +356,8 @@ final class World {
           () -> {
             long ordinal = state.nextOrdinal(++index);
             OperationResult result = state.apply(ordinal, term, operation);
-            done.complete(new Committed(ordinal, term, result, state.freedChunks()));
+            done.complete(
+                new Committed(ordinal, term, result, state.freedChunks(), state.chunksToSeal()));
           };
       if (quorum) {
         commit.run();

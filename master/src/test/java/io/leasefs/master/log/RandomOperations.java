@@ -118,13 +118,21 @@ public final class RandomOperations {
       case 15 -> hdfsOperation();
       case 16 -> new Operation.Rename(call(), path(), path(), random.nextBoolean(), wall);
       case 17, 18 ->
-          new Operation.Delete(call(), path(), random.nextInt(3) > 0, random.nextBoolean(), wall);
+          new Operation.Delete(
+              call(),
+              path(),
+              random.nextInt(3) > 0,
+              random.nextBoolean(),
+              wall,
+              state.hasCurrentRules() && wall % 2 == 0);
       case 19 -> new Operation.Restore(call(), trashedPath(), wall);
       case 20 -> random.nextBoolean() ? setAttributes() : truncate();
       case 21 ->
-          new Operation.EmptyTrash(
-              random.nextBoolean() ? Optional.of(call()) : Optional.empty(),
-              wall - random.nextInt(2_000));
+          wall % 3 == 0
+              ? new Operation.EvictVersions(state.evictions().oldest(wall, 2).deletions())
+              : new Operation.EmptyTrash(
+                  random.nextBoolean() ? Optional.of(call()) : Optional.empty(),
+                  wall - random.nextInt(2_000));
       case 22 -> new Operation.PurgeFiles(random.nextBoolean() ? state.purgeable(5) : someFiles());
       case 23 -> begin();
       case 24 -> recover();
@@ -343,7 +351,8 @@ public final class RandomOperations {
     long greeted = random.nextInt(20) == 0 ? 0 : state.lastApplied();
     RequestId id = new RequestId(client, sequence, floor, greeted);
     return wall % 16 == 0
-        ? new ClientCall(id, 60_000_000_000L, wall % 64 == 0 ? 2 : 3, Optional.empty(), true)
+        ? new ClientCall(
+            id, 60_000_000_000L, wall % 64 == 0 ? 2 : 3, Optional.empty(), true, wall % 256 == 16)
         : new ClientCall(id, 60_000_000_000L);
   }
 
@@ -362,7 +371,7 @@ public final class RandomOperations {
           default -> {
             FilePath target = path();
             PublishOptions options =
-                new PublishOptions(Optional.empty(), random.nextBoolean(), xattr);
+                new PublishOptions(Optional.empty(), random.nextBoolean(), xattr, wall % 2 == 0);
             yield new PathChange.Publish(
                 target,
                 random.nextBoolean(),
@@ -402,7 +411,12 @@ public final class RandomOperations {
             random.nextBoolean() ? Optional.of("data") : Optional.empty(),
             wall)
         : new Operation.SetQuota(
-            call(), path, new Quota((1L << random.nextInt(36)) - 2, random.nextInt(12) - 1));
+            call(),
+            path,
+            new Quota(
+                (1L << random.nextInt(36)) - 2,
+                random.nextInt(12) - 1,
+                wall % 3 == 0 ? 1L << (wall % 28) : Quota.UNLIMITED));
   }
 
   private FilePath trashedPath() {
@@ -510,7 +524,8 @@ public final class RandomOperations {
         count - 1 - (random.nextInt(6) == 0 ? 1 : 0),
         last.flatMap(this::someSeal),
         placements(),
-        wall);
+        wall,
+        (int) (wall % 3) * 1_000);
   }
 
   /** The right one, none at all as in format 1, or another. */

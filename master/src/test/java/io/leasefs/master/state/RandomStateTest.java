@@ -93,7 +93,7 @@ class RandomStateTest {
   @Test
   void theseRunsApplyEveryKindOfOperation() {
     Set<String> applied = new TreeSet<>();
-    for (int seed = 1; seed <= 16; seed++) {
+    for (int seed = 1; seed <= 24; seed++) {
       Run run = run(seed);
       for (int step = 0; step < STEPS; step++) {
         if (run.results.get(step).isApplied()) {
@@ -116,7 +116,9 @@ class RandomStateTest {
     for (int step = 0; step < STEPS; step++) {
       Operation operation = random.next();
       byte[] before = treeAndChunks(state);
-      if (!apply(state, step, operation).isApplied()) {
+      boolean upgraded = state.hasCurrentRules();
+      // The one call that upgrades the rules does so whatever becomes of its request.
+      if (!apply(state, step, operation).isApplied() && state.hasCurrentRules() == upgraded) {
         assertThat(treeAndChunks(state)).as("%s", operation).isEqualTo(before);
       }
     }

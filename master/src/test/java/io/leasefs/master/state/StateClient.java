@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
@@ -20,6 +21,7 @@ import io.leasefs.common.security.Identity;
 import io.leasefs.common.security.Role;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.namespace.FileAccess;
@@ -147,6 +149,32 @@ final class StateClient {
 
   String setQuota(String path, long bytes, long files) {
     return run(call -> new Operation.SetQuota(call, path(path), new Quota(bytes, files)));
+  }
+
+  /** Logs the call with which a leader of this release upgrades the rules. */
+  StateClient withCurrentRules() {
+    ok(
+        run(
+            call ->
+                new Operation.Mkdir(
+                    new ClientCall(call.id(), 1_000, TERM, identity, true, true),
+                    FilePath.ROOT,
+                    true,
+                    0755,
+                    0)));
+    return this;
+  }
+
+  String snapshot(String directory, String name) {
+    return copy(CopyTree.Kind.SNAPSHOT, directory, directory + "/.snapshot/" + name);
+  }
+
+  String copy(CopyTree.Kind kind, String source, String target) {
+    return run(call -> new CopyTree(call, kind, path(source), path(target), Integer.MAX_VALUE, 0));
+  }
+
+  String change(String path, PathChange change) {
+    return run(call -> new Operation.ChangePath(call, path(path), change, 0));
   }
 
   String run(Function<ClientCall, Operation> operation) {

@@ -44,13 +44,13 @@ public record DirectoryIdentity(int format, String role, String server, Optional
    * <p>Master formats: in 2, a close names the chunk that it seals; in 3, raising the generation
    * ends sessions and advances versions; in 4, registrations have a lineage; 5 has batched log
    * entries and checkpoint format 3; 6 has callers in the log and checkpoint format 5; 7 has
-   * checkpoint format 6.
+   * checkpoint format 6; 8 has checkpoint format 7.
    *
    * <p>Chunkserver formats: in 2, the file {@code server} has an ordinal; 3 stores sealed replicas
    * in packs.
    */
   public static int newestFormat(String role) {
-    return role.equals(MASTER) ? 7 : 3;
+    return role.equals(MASTER) ? 8 : 3;
   }
 
   public DirectoryIdentity {

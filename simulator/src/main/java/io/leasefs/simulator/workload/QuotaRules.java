@@ -1,6 +1,8 @@
 package io.leasefs.simulator.workload;
 
-import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.api.MasterApi.Trashed;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -14,15 +16,19 @@ import io.leasefs.simulator.rules.Checks;
 import io.leasefs.simulator.runtime.EventLoop;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Recounts the directories of the {@link QuotaWorkload} after every logged operation. The master's
  * totals must equal the recount, no total may grow beyond its limit, and a rejected operation must
- * change nothing.
+ * change nothing. A chunk is refused only if its first write does not fit, and only expendable
+ * versions leave the trash early, oldest first.
  */
 public final class QuotaRules implements Checks.LogObserver {
   private final EventLoop loop;
@@ -30,8 +36,15 @@ public final class QuotaRules implements Checks.LogObserver {
   /** Every file that was an unfinished put. These count, but are not listed. */
   private final Set<FileId> hidden = new LinkedHashSet<>();
 
+  /** A repeated request gets its first result, whatever the state is by then. */
+  private final Set<String> refusedChunks = new HashSet<>();
+
+  /** What was deleted below the workload's root, newest first. */
+  private List<Trashed> trash = List.of();
+
   private Map<FileId, QuotaUsage> totals = Map.of();
   private List<FileStatus> entries = List.of();
+  private long keptBytes;
 
   public QuotaRules(EventLoop loop) {
     this.loop = loop;
@@ -47,12 +60,20 @@ public final class QuotaRules implements Checks.LogObserver {
       violated(operation + " is rejected and changes " + entries + " to " + now);
     }
     entries = now;
+    checkTrash(operation, view);
+    if (operation instanceof Operation.AddChunk add
+        && result instanceof OperationResult.Rejected rejected
+        && rejected.code() == ErrorCode.QUOTA_EXCEEDED
+        && refusedChunks.add(add.call().id().toString())
+        && fits(add, view)) {
+      violated(operation + " is refused although it fits: " + rejected.message());
+    }
     Map<FileId, QuotaUsage> before = totals;
     totals = new HashMap<>();
     for (FileStatus directory : entries) {
       if (directory.folder()) {
         QuotaUsage usage = view.quota(directory.path());
-        QuotaUsage recount = recount(view, directory.path(), usage.quota());
+        QuotaUsage recount = recount(view, directory.path(), usage);
         if (!usage.equals(recount)) {
           violated(directory.path() + " has " + usage + ", but a recount gives " + recount);
         }
@@ -64,6 +85,83 @@ public final class QuotaRules implements Checks.LogObserver {
         }
       }
     }
+  }
+
+  private void checkTrash(Operation operation, StateView view) {
+    List<Trashed> before = trash;
+    trash =
+        view.trash(Optional.empty()).stream()
+            .filter(entry -> entry.path().isWithin(QuotaWorkload.ROOT))
+            .toList();
+    if (operation instanceof Operation.EvictVersions) {
+      checkEvictions(before);
+    }
+    if (!view.exists(QuotaWorkload.ROOT)) {
+      return;
+    }
+    long counted = view.quota(QuotaWorkload.ROOT).retained().orElseThrow().trashBytes();
+    long recount = trash.stream().mapToLong(entry -> chargedBytes(view, entry.id())).sum();
+    if (counted != recount) {
+      violated(
+          "the trash has " + counted + " bytes, but a recount of " + trash + " gives " + recount);
+    }
+    checkRetainedLimits(operation, view);
+  }
+
+  /** The inner directory moves, so only versions from the other two are compared by path. */
+  private void checkEvictions(List<Trashed> before) {
+    Set<FileId> left = trash.stream().map(Trashed::id).collect(Collectors.toSet());
+    Set<FilePath> newerEvicted = new HashSet<>();
+    for (Trashed entry : before) {
+      if (left.contains(entry.id())) {
+        if (newerEvicted.contains(entry.path()) && !isFromInner(entry)) {
+          violated(entry + " stays in the trash, and a newer version is evicted");
+        }
+      } else if (isVersion(entry)) {
+        newerEvicted.add(entry.path());
+      } else {
+        violated(entry + " is evicted, but is not expendable");
+      }
+    }
+  }
+
+  /** What cannot be evicted from the outer directory's trash must not grow beyond its limit. */
+  private void checkRetainedLimits(Operation operation, StateView view) {
+    long before = keptBytes;
+    keptBytes =
+        trash.stream()
+            .filter(entry -> entry.path().parent().equals(QuotaWorkload.OUTER) && !isVersion(entry))
+            .mapToLong(entry -> chargedBytes(view, entry.id()))
+            .sum();
+    if (view.exists(QuotaWorkload.OUTER)
+        && exceeds(before, keptBytes, view.quota(QuotaWorkload.OUTER).quota().maxRetainedBytes())
+        && !isExempt(operation, view)) {
+      violated(operation + " takes the retained bytes from " + before + " to " + keptBytes);
+    }
+  }
+
+  private static boolean isVersion(Trashed entry) {
+    return entry.path().name().equals(QuotaWorkload.VERSION);
+  }
+
+  private static boolean isFromInner(Trashed entry) {
+    return entry.path().parent().name().equals(QuotaWorkload.INNER.name());
+  }
+
+  /** Whether the known lengths leave room for the write in every directory above a visible file. */
+  private static boolean fits(Operation.AddChunk add, StateView view) {
+    FilePath path = view.path(add.file()).orElse(null);
+    if (path == null || add.neededBytes() == 0) {
+      return false;
+    }
+    long needed = add.neededBytes() + add.seal().map(ChunkSeal::lengthBytes).orElse(0L);
+    for (FilePath below = path; !below.isRoot(); below = below.parent()) {
+      long length = view.usage(below.parent()).lengthBytes();
+      if (exceeds(length, length + needed, view.quota(below.parent()).quota().maxBytes())) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private List<FileStatus> entries(OperationResult result, StateView view) {
@@ -89,20 +187,24 @@ public final class QuotaRules implements Checks.LogObserver {
         .isPresent();
   }
 
-  private QuotaUsage recount(StateView view, FilePath directory, Quota quota) {
+  private QuotaUsage recount(StateView view, FilePath directory, QuotaUsage usage) {
     long bytes = 0;
     long files = 0;
     for (FileStatus entry : entries) {
       if (entry.path().parent().isWithin(directory)) {
         files++;
         if (!entry.folder()) {
-          for (ChunkHandle chunk : view.file(entry.id()).orElseThrow().chunks()) {
-            bytes += chargedBytes(view.chunk(chunk).orElseThrow());
-          }
+          bytes += chargedBytes(view, entry.id());
         }
       }
     }
-    return new QuotaUsage(quota, bytes, files);
+    return new QuotaUsage(usage.quota(), bytes, files, usage.retained());
+  }
+
+  private static long chargedBytes(StateView view, FileId file) {
+    return view.file(file).orElseThrow().chunks().stream()
+        .mapToLong(chunk -> chargedBytes(view.chunk(chunk).orElseThrow()))
+        .sum();
   }
 
   private static long chargedBytes(ChunkEntry chunk) {

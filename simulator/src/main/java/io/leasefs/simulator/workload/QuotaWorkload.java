@@ -22,14 +22,17 @@ public final class QuotaWorkload extends SteppedWorkload {
 
   private static final int STEPS = 14;
   private static final int CELL_BYTES = 512;
-  private static final FilePath OUTER = ROOT.child("outer");
-  private static final FilePath INNER = OUTER.child("inner");
+  static final FilePath OUTER = ROOT.child("outer");
+  static final FilePath INNER = OUTER.child("inner");
   private static final List<FilePath> DIRECTORIES = List.of(ROOT, OUTER, INNER);
 
-  /** Only files of this name are deleted, replaced or truncated. */
+  /** Apart from versions, only files of this name are deleted, replaced or truncated. */
   private static final String SCRATCH = "scratch";
 
   private static final String KEPT = "kept";
+
+  /** Only files of this name are deleted as expendable. */
+  static final String VERSION = "version";
 
   private final CellFiles files;
 
@@ -78,7 +81,7 @@ public final class QuotaWorkload extends SteppedWorkload {
     FilePath path = directory.child(name);
     FilePath other =
         DIRECTORIES.get((index + 1 + random.nextInt(2)) % DIRECTORIES.size()).child(name);
-    return switch (random.nextInt(16)) {
+    return switch (random.nextInt(19)) {
       case 0, 1, 2, 3 -> files.put(path, scratch);
       case 4, 5, 6 -> files.append(path, scratch);
       case 7, 8 ->
@@ -88,6 +91,13 @@ public final class QuotaWorkload extends SteppedWorkload {
       case 12 -> deleteAndRestore(directory.child(SCRATCH));
       case 13 -> client.mkdirs(directory.child("x").child("y"));
       case 14 -> moveInnerOutAndBack();
+      case 15, 16 ->
+          putAndExpend(directory.child(VERSION))
+              .thenCompose(_ -> putAndExpend(directory.child(VERSION)));
+      case 17 ->
+          files
+              .append(directory.child(SCRATCH), true)
+              .thenCombine(delete(directory.child(SCRATCH), false), (_, _) -> true);
       default -> setQuota(pick(List.of(OUTER, INNER)));
     };
   }
@@ -96,7 +106,11 @@ public final class QuotaWorkload extends SteppedWorkload {
   private CompletableFuture<?> setQuota(FilePath directory) {
     long bytes =
         (long) random.nextInt(3) * CellFiles.CHUNK_BYTES + (long) random.nextInt(6) * CELL_BYTES;
-    Quota quota = new Quota(bytes, random.nextBoolean() ? Quota.UNLIMITED : 1 + random.nextInt(5));
+    Quota quota =
+        new Quota(
+            bytes,
+            random.nextBoolean() ? Quota.UNLIMITED : 1 + random.nextInt(5),
+            random.nextBoolean() ? Quota.UNLIMITED : (long) random.nextInt(4) * CELL_BYTES);
     return client.router.change(
         "quota of " + directory, (master, id) -> master.setQuota(id, directory, quota));
   }
@@ -108,13 +122,24 @@ public final class QuotaWorkload extends SteppedWorkload {
 
   /** The put in between may use the quota that the deletion has freed. */
   private CompletableFuture<?> deleteAndRestore(FilePath path) {
-    boolean skipTrash = random.nextInt(4) == 0;
-    return client
-        .router
-        .change("delete " + path, (master, id) -> master.delete(id, path, false, skipTrash))
+    return delete(path, random.nextInt(4) == 0)
         .thenCompose(_ -> files.put(path.parent().child(KEPT), false).handle((_, _) -> true))
         .thenCompose(
             _ -> client.router.change("restore " + path, (master, id) -> master.restore(id, path)));
+  }
+
+  private CompletableFuture<?> delete(FilePath path, boolean skipTrash) {
+    return client.router.change(
+        "delete " + path, (master, id) -> master.delete(id, path, false, skipTrash));
+  }
+
+  private CompletableFuture<?> putAndExpend(FilePath path) {
+    return files
+        .put(path, true)
+        .thenCompose(
+            _ ->
+                client.router.change(
+                    "delete " + path, (master, id) -> master.deleteExpendable(id, path)));
   }
 
   private CompletableFuture<?> moveInnerOutAndBack() {

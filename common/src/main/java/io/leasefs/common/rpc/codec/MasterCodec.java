@@ -8,7 +8,9 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.common.model.ReplicaId;
+import io.leasefs.common.model.RetainedBytes;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.proto.v1.AddedChunkProto;
@@ -26,6 +28,8 @@ import io.leasefs.proto.v1.OpenFileProto;
 import io.leasefs.proto.v1.PendingChangeProto;
 import io.leasefs.proto.v1.QuarantineReasonProto;
 import io.leasefs.proto.v1.QuarantinedCopyProto;
+import io.leasefs.proto.v1.QuotaUsageProto;
+import io.leasefs.proto.v1.RetainedBytesProto;
 import io.leasefs.proto.v1.SetAttributesRequest;
 import io.leasefs.proto.v1.SeverityProto;
 import io.leasefs.proto.v1.TrashedProto;
@@ -74,6 +78,36 @@ public final class MasterCodec {
         value.getReplication(),
         value.getSmallFiles(),
         value.getFileDetails());
+  }
+
+  public static QuotaUsageProto toProto(QuotaUsage value) {
+    QuotaUsageProto.Builder to =
+        QuotaUsageProto.newBuilder()
+            .setQuota(ProtoCodec.toProto(value.quota()))
+            .setUsedBytes(value.usedBytes())
+            .setUsedFiles(value.usedFiles());
+    value
+        .retained()
+        .ifPresent(
+            retained ->
+                to.getRetainedBuilder()
+                    .setTrashBytes(retained.trashBytes())
+                    .setSnapshotBytes(retained.snapshotBytes())
+                    .setOpenBytes(retained.openBytes()));
+    return to.build();
+  }
+
+  public static QuotaUsage toModel(QuotaUsageProto value) {
+    RetainedBytesProto retained = value.getRetained();
+    return new QuotaUsage(
+        ProtoCodec.toModel(value.getQuota()),
+        value.getUsedBytes(),
+        value.getUsedFiles(),
+        value.hasRetained()
+            ? Optional.of(
+                new RetainedBytes(
+                    retained.getTrashBytes(), retained.getSnapshotBytes(), retained.getOpenBytes()))
+            : Optional.empty());
   }
 
   /** The caller adds the request id. */

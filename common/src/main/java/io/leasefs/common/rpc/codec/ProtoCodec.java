@@ -193,7 +193,9 @@ public final class ProtoCodec {
     return ChunkSpecProto.newBuilder()
         .setHandle(value.handle().value())
         .setFile(value.file().value())
-        .setCapacityBytes(value.capacityBytes())
+        .setCapacityBytes(Math.max(ChunkSpec.MIN_CAPACITY, value.capacityBytes()))
+        .setSmallCapacityBytes(
+            value.capacityBytes() < ChunkSpec.MIN_CAPACITY ? value.capacityBytes() : 0)
         .setDurability(toProto(value.durability()))
         .build();
   }
@@ -202,7 +204,9 @@ public final class ProtoCodec {
     return new ChunkSpec(
         new ChunkHandle(value.getHandle()),
         new FileId(value.getFile()),
-        value.getCapacityBytes(),
+        value.getSmallCapacityBytes() != 0
+            ? value.getSmallCapacityBytes()
+            : value.getCapacityBytes(),
         toModel(value.getDurability()));
   }
 
@@ -362,14 +366,19 @@ public final class ProtoCodec {
   }
 
   public static QuotaProto toProto(Quota value) {
-    return QuotaProto.newBuilder()
-        .setMaxBytes(value.maxBytes())
-        .setMaxFiles(value.maxFiles())
-        .build();
+    QuotaProto.Builder to =
+        QuotaProto.newBuilder().setMaxBytes(value.maxBytes()).setMaxFiles(value.maxFiles());
+    if (value.maxRetainedBytes() != Quota.UNLIMITED) {
+      to.setMaxRetainedBytes(value.maxRetainedBytes());
+    }
+    return to.build();
   }
 
   public static Quota toModel(QuotaProto value) {
-    return new Quota(value.getMaxBytes(), value.getMaxFiles());
+    return new Quota(
+        value.getMaxBytes(),
+        value.getMaxFiles(),
+        value.hasMaxRetainedBytes() ? value.getMaxRetainedBytes() : Quota.UNLIMITED);
   }
 
   public static FileLayoutProto toProto(FileLayout value) {

@@ -61,7 +61,6 @@ import io.leasefs.proto.v1.MoveRequest;
 import io.leasefs.proto.v1.OpenCacheSessionRequest;
 import io.leasefs.proto.v1.OpenForWriteRequest;
 import io.leasefs.proto.v1.PathChangeRequest;
-import io.leasefs.proto.v1.QuotaUsageProto;
 import io.leasefs.proto.v1.RenameRequest;
 import io.leasefs.proto.v1.RenewCacheSessionRequest;
 import io.leasefs.proto.v1.RenewRequest;
@@ -203,23 +202,33 @@ public interface MasterRpcs extends MasterApi {
       TABLE.add(
           MasterServiceGrpc.getAddChunkMethod(),
           Access.CLIENTS,
-          (master, request) ->
-              master.addChunk(
-                  ProtoCodec.toModel(request.getId()),
-                  new FileId(request.getFile()),
-                  request.getAfterIndex(),
-                  seal(request.hasSeal(), request.getSeal())),
+          (master, request) -> {
+            RequestId id = ProtoCodec.toModel(request.getId());
+            FileId file = new FileId(request.getFile());
+            Optional<ChunkSeal> seal = seal(request.hasSeal(), request.getSeal());
+            return request.getNeededBytes() == 0
+                ? master.addChunk(id, file, request.getAfterIndex(), seal)
+                : master.addChunk(
+                    id, file, request.getAfterIndex(), seal, request.getNeededBytes());
+          },
           MasterCodec::toProto,
           MasterCodec::toModel);
 
   @Override
   default CompletableFuture<AddedChunk> addChunk(
       RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal) {
+    return addChunk(id, file, afterIndex, seal, 0);
+  }
+
+  @Override
+  default CompletableFuture<AddedChunk> addChunk(
+      RequestId id, FileId file, int afterIndex, Optional<ChunkSeal> seal, int neededBytes) {
     AddChunkRequest.Builder request =
         AddChunkRequest.newBuilder()
             .setId(ProtoCodec.toProto(id))
             .setFile(file.value())
-            .setAfterIndex(afterIndex);
+            .setAfterIndex(afterIndex)
+            .setNeededBytes(neededBytes);
     seal.ifPresent(value -> request.setSeal(ProtoCodec.toProto(value)));
     return ADD_CHUNK.call(calls(), request.build());
   }
@@ -892,17 +901,8 @@ public interface MasterRpcs extends MasterApi {
           MasterServiceGrpc.getGetQuotaMethod(),
           Access.CLIENTS,
           (master, request) -> master.quota(new FilePath(request.getPath())),
-          usage ->
-              QuotaUsageProto.newBuilder()
-                  .setQuota(ProtoCodec.toProto(usage.quota()))
-                  .setUsedBytes(usage.usedBytes())
-                  .setUsedFiles(usage.usedFiles())
-                  .build(),
-          reply ->
-              new QuotaUsage(
-                  ProtoCodec.toModel(reply.getQuota()),
-                  reply.getUsedBytes(),
-                  reply.getUsedFiles()));
+          MasterCodec::toProto,
+          MasterCodec::toModel);
 
   @Override
   default CompletableFuture<QuotaUsage> quota(FilePath path) {

@@ -108,6 +108,7 @@ final class CopyRules {
     if (namespace.snapshots().count() >= SnapshotApi.MAX_SNAPSHOTS) {
       throw limit("a cluster has at most " + SnapshotApi.MAX_SNAPSHOTS + " snapshots");
     }
+    namespace.quotas().checkSnapshot(directory);
     return directory;
   }
 
@@ -140,6 +141,7 @@ final class CopyRules {
       }
     }
     checkQuota(directory, snapshot, directory);
+    namespace.quotas().checkRetainEntries(directory);
     return snapshot;
   }
 
@@ -163,6 +165,7 @@ final class CopyRules {
     }
     if (existing != null) {
       namespace.writers().checkReplaceWithToken(target, existing.id, 0);
+      namespace.quotas().checkRetain(existing);
     }
     checkQuota(parent, source, existing);
     return source;

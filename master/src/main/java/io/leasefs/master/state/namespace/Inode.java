@@ -132,6 +132,9 @@ public abstract sealed class Inode {
     /** How much the subtree's open chunks may still add to its length. Not in checkpoints. */
     long reservedBytes;
 
+    /** The totals of {@link RetainedTable} by kind; null if all are 0. Not in checkpoints. */
+    long @Nullable [] retainedBytes;
+
     /** Set by {@link SnapshotTable}. Such a directory is not part of its ancestors' totals. */
     boolean holdsSnapshots;
 

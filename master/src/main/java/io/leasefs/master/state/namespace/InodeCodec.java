@@ -55,6 +55,7 @@ final class InodeCodec {
         sink.number(directory.pathBytesBelow);
         sink.number(directory.quota.maxBytes());
         sink.number(directory.quota.maxFiles());
+        sink.number(directory.quota.maxRetainedBytes());
       }
       case Inode.File file -> {
         sink.number(file.chunks.length);
@@ -178,10 +179,11 @@ final class InodeCodec {
   private static Quota readQuota(StateSource source) {
     long bytes = source.number();
     long files = source.number();
-    if (Math.min(bytes, files) < Quota.UNLIMITED) {
+    long retained = source.format() >= 7 ? source.number() : Quota.UNLIMITED;
+    if (Math.min(bytes, Math.min(files, retained)) < Quota.UNLIMITED) {
       throw new IllegalStateException("a negative quota");
     }
-    Quota quota = new Quota(bytes, files);
+    Quota quota = new Quota(bytes, files, retained);
     return quota.equals(Quota.NONE) ? Quota.NONE : quota;
   }
 

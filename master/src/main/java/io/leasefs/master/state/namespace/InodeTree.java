@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 final class InodeTree {
   private static final Usage EMPTY_FILE = new Usage(1, 0, 0, 0, 0);
 
+  final RetainedTable retained = new RetainedTable();
   private final InodeTable inodes;
   private final ChunkTable chunks;
 
@@ -30,8 +31,11 @@ final class InodeTree {
   void link(Inode.Directory parent, Inode child) {
     parent.add(child);
     inodes.edit(child).parent = parent;
-    addToAncestors(child, usage(child), 1);
+    Usage usage = usage(child);
+    addToAncestors(child, usage, 1);
+    retained.resized(child, usage.lengthBytes(), 0);
     reserveInAncestors(child, reservedBytes(child));
+    retained.moved(child, 1);
     int below = child instanceof Inode.Directory directory ? directory.pathBytesBelow : 0;
     for (Inode at = child; at.parent != null; at = at.parent) {
       below = Math.min(FilePath.MAX_PATH_BYTES, below + 1 + at.name.length);
@@ -45,8 +49,11 @@ final class InodeTree {
   /** Returns the former parent. */
   Inode.Directory unlink(Inode child) {
     Inode.Directory parent = Objects.requireNonNull(child.parent);
-    addToAncestors(child, usage(child), -1);
+    Usage usage = usage(child);
+    addToAncestors(child, usage, -1);
+    retained.resized(child, -usage.lengthBytes(), 0);
     reserveInAncestors(child, -reservedBytes(child));
+    retained.moved(child, -1);
     parent.remove(child);
     inodes.edit(child).parent = null;
     return parent;
@@ -55,9 +62,11 @@ final class InodeTree {
   /** Exchanges the entries of a directory with those of one that has no parent. */
   void exchangeEntries(Inode.Directory directory, Inode.Directory detached) {
     Inode.Directory parent = directory.parent == null ? null : unlink(directory);
+    directory.subdirectories().forEach(child -> retained.moved(child, -1));
     inodes.edit(directory).exchangeEntries(inodes.edit(detached));
     directory.children.forEach(child -> inodes.edit(child).parent = directory);
     detached.children.forEach(child -> inodes.edit(child).parent = detached);
+    detached.subdirectories().forEach(child -> retained.moved(child, 1));
     if (parent != null) {
       link(parent, directory);
     }
@@ -76,6 +85,35 @@ final class InodeTree {
         yield total;
       }
     };
+  }
+
+  /** What a subtree counts against a quota. */
+  long quotaBytes(Inode inode) {
+    return usage(inode).lengthBytes() + reservedBytes(inode);
+  }
+
+  /** The length of the chunks that a subtree owns. Skips the directories that own none. */
+  long ownedBytes(Inode top) {
+    long total = 0;
+    Deque<Inode> todo = new ArrayDeque<>(List.of(top));
+    while (!todo.isEmpty()) {
+      switch (todo.removeLast()) {
+        case Inode.Directory directory -> {
+          if (directory.usage.storedBytes() > 0) {
+            directory.children.forEach(todo::add);
+          }
+        }
+        case Inode.File file -> {
+          for (int i = 0; i < file.chunks.length; i++) {
+            ChunkHandle chunk = new ChunkHandle(file.chunks[i]);
+            if (chunks.isOwner(chunk, new ChunkReference(new FileId(file.id), i))) {
+              total += chunks.usage(chunk).lengthBytes();
+            }
+          }
+        }
+      }
+    }
+    return total;
   }
 
   /** Only a file's last chunk can grow. */
@@ -112,7 +150,11 @@ final class InodeTree {
   }
 
   private void fileChanged(FileId file, Usage change) {
-    addToAncestors(fileOfChunk(file), change, 1);
+    Inode inode = fileOfChunk(file);
+    addToAncestors(inode, change, 1);
+    // Replicas count only towards the owner of a chunk.
+    retained.resized(
+        inode, change.lengthBytes(), change.storedBytes() == 0 ? 0 : change.lengthBytes());
   }
 
   private Inode fileOfChunk(FileId file) {
@@ -123,7 +165,8 @@ final class InodeTree {
     return inode;
   }
 
-  private static void reserveInAncestors(Inode inode, long bytes) {
+  private void reserveInAncestors(Inode inode, long bytes) {
+    retained.resized(inode, bytes, 0);
     for (Inode.Directory at = inode.parent; at != null && bytes != 0; at = at.parent) {
       at.reservedBytes += bytes;
     }

@@ -9,6 +9,7 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Ordinal;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
@@ -17,6 +18,8 @@ import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
 import io.leasefs.master.state.namespace.FileEntry.Place;
+import io.leasefs.master.state.namespace.RetainedTable.Charge;
+import io.leasefs.master.state.namespace.RetainedTable.Kind;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -59,11 +62,12 @@ public final class Namespace {
   private final Quotas quotas;
   private final Inode.Directory root;
   private long lastIndex;
+  private boolean currentRules;
 
   /** An empty namespace. */
   public Namespace(ChunkTable chunks) {
     tree = new InodeTree(inodes, chunks);
-    quotas = new Quotas(tree, this::pathOf);
+    quotas = new Quotas(this, chunks);
     references = new ChunkReferences(this, chunks);
     root =
         new Inode.Directory(
@@ -71,10 +75,10 @@ public final class Namespace {
     inodes.add(root);
   }
 
-  /** Reads what {@link #capture} wrote. */
+  /** Reads what {@link #capture} wrote. Call {@link #readOrigins} once the chunks are read. */
   public Namespace(ChunkTable chunks, StateSource source) {
     tree = new InodeTree(inodes, chunks);
-    quotas = new Quotas(tree, this::pathOf);
+    quotas = new Quotas(this, chunks);
     references = new ChunkReferences(this, chunks);
     lastIndex = source.number();
     new InodeCodec().readAll(source, inodes, tree);
@@ -90,6 +94,35 @@ public final class Namespace {
       references.read(source);
     }
     formerAncestors.read(source, inodes);
+  }
+
+  // ---------------------------------------------------------------- rules
+
+  /**
+   * Whether operations follow the rules of this release. Entries that older releases have logged
+   * keep their meaning, so a state has the older rules until a logged call upgrades them.
+   */
+  public boolean hasCurrentRules() {
+    return currentRules;
+  }
+
+  /** Older rules record no origins, so the trash is charged to what is left of its paths. */
+  public void upgradeRules() {
+    if (currentRules) {
+      return;
+    }
+    currentRules = true;
+    for (Trash.Entry entry : trash.before(Long.MAX_VALUE, Optional.empty())) {
+      Inode.Directory origin = root;
+      for (String name : entry.path().parent().names()) {
+        if (!(origin.children.get(bytes(name)) instanceof Inode.Directory next)
+            || next.holdsSnapshots) {
+          break;
+        }
+        origin = next;
+      }
+      charge(known(entry.inode()), origin);
+    }
   }
 
   // ---------------------------------------------------------------- looking up
@@ -311,6 +344,11 @@ public final class Namespace {
     }
   }
 
+  public void setQuota(Inode.Directory directory, Quota quota) {
+    edit(directory).quota = quota;
+    tree.retained.checkLimit(directory);
+  }
+
   public void setReplication(Inode.File file, int replication) {
     edit(file).attributes = inodes.share(file.attributes.withReplication(replication));
   }
@@ -446,7 +484,7 @@ public final class Namespace {
     if (existing != null && ifExists != IfExists.FAIL) {
       writers.checkReplace(path, existing.id, id);
       quotas.checkAdd(existing.parent, lengthBytes, 1, existing);
-      removeReplaced(existing, path, ifExists, user, ordinal, wallMillis);
+      remove(existing, path, ifExists, user, ordinal, wallMillis);
     }
     Slot slot = slotFor(path, parents);
     if (existing == null) {
@@ -481,17 +519,27 @@ public final class Namespace {
     return rename(from, to, replace ? IfExists.TRASH : IfExists.FAIL, user, ordinal, wallMillis);
   }
 
-  private void removeReplaced(
+  private void remove(
       Inode existing,
       FilePath path,
       IfExists ifExists,
       String user,
       long ordinal,
       long wallMillis) {
+    checkRetention(existing, ifExists);
     if (ifExists == IfExists.DELETE) {
       deletePermanently(existing, wallMillis);
     } else {
-      moveToTrash(existing, path, user, ordinal, wallMillis);
+      boolean expendable = ifExists == IfExists.TRASH_EXPENDABLE;
+      moveToTrash(
+          existing, new Trash.Entry(ordinal, existing.id, path, wallMillis, user, expendable));
+    }
+  }
+
+  /** Checks that an inode fits the limits on retained bytes, if removing it leaves it stored. */
+  private void checkRetention(Inode inode, IfExists removal) {
+    if (removal == IfExists.TRASH || !holders(inode).isEmpty()) {
+      quotas.checkRetain(inode);
     }
   }
 
@@ -530,7 +578,7 @@ public final class Namespace {
     quotas.checkMove(moved, 0, target, existing);
     if (existing != null) {
       writers.checkReplace(to, existing.id, moved.id);
-      removeReplaced(existing, to, ifExists, user, ordinal, wallMillis);
+      remove(existing, to, ifExists, user, ordinal, wallMillis);
     }
     detach(moved, wallMillis);
     edit(moved).name = bytes(to.name());
@@ -555,11 +603,17 @@ public final class Namespace {
         : to;
   }
 
-  /** What happens to the existing target of a rename or put. */
+  /** What happens to a deleted entry, or to the existing target of a rename or put. */
   public enum IfExists {
     FAIL,
     TRASH,
-    DELETE
+    /** Like TRASH, but the entry may be evicted. */
+    TRASH_EXPENDABLE,
+    DELETE;
+
+    public static IfExists removal(boolean skipTrash, boolean expendable) {
+      return skipTrash ? DELETE : expendable ? TRASH_EXPENDABLE : TRASH;
+    }
   }
 
   private static void checkReplaceable(
@@ -583,7 +637,7 @@ public final class Namespace {
   public void delete(
       FilePath requested,
       boolean recursive,
-      boolean skipTrash,
+      IfExists removal,
       String user,
       long ordinal,
       long wallMillis) {
@@ -596,11 +650,7 @@ public final class Namespace {
     if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {
       throw new LeaseFsException(ErrorCode.NOT_EMPTY, path + ": directory is not empty");
     }
-    if (skipTrash) {
-      deletePermanently(inode, wallMillis);
-    } else {
-      moveToTrash(inode, path, user, ordinal, wallMillis);
-    }
+    remove(inode, path, removal, user, ordinal, wallMillis);
   }
 
   /** Permanently deletes the file at this path, if any. Creating a file there cannot fail then. */
@@ -610,20 +660,64 @@ public final class Namespace {
       checkNotReserved(path.name());
       Inode.File existing = requireFile(path);
       writers.checkReplaceWithToken(path, existing.id, 0);
+      checkRetention(existing, IfExists.DELETE);
       deletePermanently(existing, wallMillis);
     }
   }
 
-  void moveToTrash(Inode inode, FilePath path, String user, long ordinal, long wallMillis) {
+  void moveToTrash(Inode inode, Trash.Entry entry) {
     formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
-    detach(inode, wallMillis);
-    trash.add(new Trash.Entry(ordinal, inode.id, path, wallMillis, user));
+    Inode.Directory origin = detach(inode, entry.deletedMillis());
+    trash.add(entry);
+    charge(inode, origin);
   }
 
   void deletePermanently(Inode inode, long wallMillis) {
     formerAncestors.add(inode, Objects.requireNonNull(inode.parent));
-    detach(inode, wallMillis);
+    Inode.Directory origin = detach(inode, wallMillis);
+    tree.retained.remove(inode); // A snapshot has a charge already.
     deleteUnlessHeld(inode);
+    charge(inode, origin);
+  }
+
+  /** Charges a snapshot, or an inode without a parent, to a directory. */
+  void charge(Inode top, Inode.@Nullable Directory origin) {
+    Kind kind = kindOf(top);
+    if (origin != null && (currentRules || kind == Kind.SNAPSHOT)) {
+      Trash.Entry entry = trash.ofInode(top.id);
+      tree.retained.put(
+          new Charge(
+              top, origin, kind, entry == null ? 0 : entry.ordinal(), chargedBytes(top, kind)));
+    }
+  }
+
+  /** Called when the reason for which an inode is kept may have changed. */
+  private void recharge(Inode inode) {
+    Charge old = tree.retained.of(inode);
+    if (old != null) {
+      charge(inode, old.origin());
+    }
+  }
+
+  private Kind kindOf(Inode top) {
+    if (top.parent != null) {
+      return Kind.SNAPSHOT;
+    }
+    Trash.Entry entry = trash.ofInode(top.id);
+    if (entry != null) {
+      return entry.expendable() && holders(top).isEmpty() ? Kind.EXPENDABLE : Kind.TRASH;
+    }
+    return pendingDeletion.contains(top) && references.retention(new FileId(top.id)).isEmpty()
+        ? Kind.PURGING
+        : Kind.OPEN;
+  }
+
+  private long chargedBytes(Inode top, Kind kind) {
+    return kind == Kind.SNAPSHOT ? tree.ownedBytes(top) : tree.quotaBytes(top);
+  }
+
+  private boolean isEvictable(Inode inode) {
+    return inode.parent == null && kindOf(inode) == Kind.EXPENDABLE;
   }
 
   /** Marks an inode without a parent for purging. */
@@ -635,10 +729,15 @@ public final class Namespace {
     if (!holds.keeps(inode.id)) {
       pendingDeletion.add(inode);
     }
+    recharge(inode);
   }
 
   public void hold(Inode.File file, SessionId session) {
+    if (isEvictable(file)) {
+      quotas.checkRetain(file);
+    }
     holds.hold(file.id, session);
+    recharge(file);
   }
 
   /** Ends a hold, and returns whether it existed. */
@@ -646,6 +745,9 @@ public final class Namespace {
     boolean held = holds.holders(file).contains(session);
     if (holds.release(file, session)) {
       pendingDeletion.add(known(file));
+    }
+    if (held) {
+      recharge(known(file));
     }
     return held;
   }
@@ -665,6 +767,7 @@ public final class Namespace {
     quotas.checkMove(inode, 0, slot.existing(), null);
     trash.remove(entry);
     formerAncestors.remove(inode);
+    tree.retained.remove(inode);
     attach(slot.existing(), inode, wallMillis);
     return inode;
   }
@@ -676,8 +779,23 @@ public final class Namespace {
     return expired.size();
   }
 
+  /** Permanently deletes those of the trash entries that may be evicted; returns how many. */
+  public long evict(List<Long> ordinals) {
+    long evicted = 0;
+    for (long ordinal : ordinals) {
+      Trash.Entry entry = trash.withOrdinal(ordinal);
+      if (entry != null && isEvictable(known(entry.inode()))) {
+        trash.remove(entry);
+        deleteUnlessHeld(known(entry.inode()));
+        evicted++;
+      }
+    }
+    return evicted;
+  }
+
   /** Removes a file or an empty directory that is pending deletion. */
   public void purge(Inode inode) {
+    tree.retained.purge(inode);
     if (inode.parent != null) {
       tree.unlink(inode);
     } else {
@@ -736,8 +854,11 @@ public final class Namespace {
     edit(parent).setModified(wallMillis);
   }
 
-  private void detach(Inode child, long wallMillis) {
-    edit(tree.unlink(child)).setModified(wallMillis);
+  /** Returns the former parent. */
+  private Inode.Directory detach(Inode child, long wallMillis) {
+    Inode.Directory parent = tree.unlink(child);
+    edit(parent).setModified(wallMillis);
+    return parent;
   }
 
   /** Only an unfinished put may have such a name, because it is deleted with its session. */
@@ -776,6 +897,29 @@ public final class Namespace {
     formerAncestors.capture(snapshot);
   }
 
+  /** Follows the chunks in a checkpoint, because charges are computed from their lengths. */
+  public void captureOrigins(StateSnapshot snapshot) {
+    snapshot.add(sink -> sink.flag(currentRules));
+    tree.retained.capture(snapshot);
+  }
+
+  public void readOrigins(StateSource source) {
+    if (source.format() >= 7) {
+      currentRules = source.flag();
+      for (long left = source.number(); left > 0; left--) {
+        readOrigin(known(source.number()), InodeCodec.directory(inodes, source.number()));
+      }
+    }
+    snapshots.holders().forEach(holder -> holder.children.forEach(one -> charge(one, holder)));
+  }
+
+  private void readOrigin(Inode top, Inode.Directory origin) {
+    if (top.parent != null || top == root || tree.retained.isWithin(origin, top)) {
+      throw new IllegalStateException("inode " + top.id + " cannot have origin " + origin.id);
+    }
+    charge(top, origin);
+  }
+
   /** Walks everything and throws if a table disagrees with the tree. */
   public void invariant(Consumer<Inode.File> eachFile) {
     long found = check(root, Place.VISIBLE, eachFile);
@@ -797,6 +941,8 @@ public final class Namespace {
     }
     writers.invariant(inodes);
     holds.invariant(inodes);
+    tree.retained.invariant(
+        inodes, (top, kind) -> kind == kindOf(top) ? chargedBytes(top, kind) : -1);
   }
 
   private long check(Inode top, Place place, Consumer<Inode.File> eachFile) {

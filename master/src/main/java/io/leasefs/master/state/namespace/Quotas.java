@@ -1,44 +1,116 @@
 package io.leasefs.master.state.namespace;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
-import java.util.function.Function;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.RetainedTable.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks changes against directory quotas, using the totals of {@link InodeTree}. A check visits
- * only ancestors. It fails with QUOTA_EXCEEDED if the change adds to a total and leaves it above
- * its limit.
+ * Checks changes against directory quotas, using the totals of {@link InodeTree} and {@link
+ * RetainedTable}. A check that passes visits only ancestors. It fails with QUOTA_EXCEEDED if the
+ * change adds to a total and leaves it above its limit.
+ *
+ * <p>An open chunk counts at its capacity, because its writers do not ask the master. If a change
+ * might fit without such reservations, the check fails with BUSY instead and notes the chunks. The
+ * leader seals them, and the client's next attempt is checked against their real lengths.
  */
 public final class Quotas {
-  private final InodeTree tree;
-  private final Function<Inode, FilePath> paths;
+  private static final int MAX_SEALS = 1_000;
+  private static final String RETAINED = "retained bytes";
+  private static final String TO_FREE_RETAINED =
+      "; bypass or empty the trash, delete snapshots, or close deleted files";
 
-  Quotas(InodeTree tree, Function<Inode, FilePath> paths) {
-    this.tree = tree;
-    this.paths = paths;
+  private final Namespace namespace;
+  private final InodeTree tree;
+  private final RetainedTable retained;
+  private final ChunkTable chunks;
+
+  /** Null unless an entry is being applied, so that checks by readers change nothing. */
+  private @Nullable List<ChunkHandle> toSeal;
+
+  Quotas(Namespace namespace, ChunkTable chunks) {
+    this.namespace = namespace;
+    this.tree = namespace.tree;
+    this.retained = tree.retained;
+    this.chunks = chunks;
+  }
+
+  public void beginEntry() {
+    toSeal = List.of();
+  }
+
+  /** Returns the open chunks that have made a check fail since {@link #beginEntry}. */
+  public List<ChunkHandle> endEntry() {
+    List<ChunkHandle> noted = toSeal == null ? List.of() : toSeal;
+    toSeal = null;
+    return noted;
   }
 
   public QuotaUsage usage(Inode.Directory directory) {
-    return new QuotaUsage(directory.quota, bytes(directory), inodes(directory) - 1);
+    return new QuotaUsage(
+        directory.quota,
+        bytes(directory),
+        inodes(directory) - 1,
+        Optional.of(RetainedTable.totals(directory)));
   }
+
+  /**
+   * How many bytes a file or directory may gain; {@code Long.MAX_VALUE} if there is no limit, and
+   * negative if one is exceeded.
+   */
+  public long room(Inode inode) {
+    long room = Long.MAX_VALUE;
+    Inode.Directory first = inode instanceof Inode.Directory directory ? directory : inode.parent;
+    for (Inode.Directory at = limited(first); at != null; at = limited(at.parent)) {
+      room = Math.min(room, room(at.quota.maxBytes(), bytes(at)));
+    }
+    for (Inode.Directory at = originOf(inode); at != null; at = retained.above(at)) {
+      room = Math.min(room, room(at.quota.maxRetainedBytes(), RetainedTable.keptBytes(at)));
+    }
+    return room;
+  }
+
+  private static long room(long limit, long used) {
+    return limit == Quota.UNLIMITED ? Long.MAX_VALUE : limit - used;
+  }
+
+  // ---------------------------------------------------------------- files and bytes
 
   /** Checks adding bytes and inodes below a directory, less the entry that they replace. */
   public void checkAdd(
       Inode.@Nullable Directory directory, long bytes, long inodes, @Nullable Inode replaced) {
     for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
-      check(at, bytes - bytes(replaced), inodes - inodes(replaced), "");
+      check(at, bytes - bytes(replaced), inodes - inodes(replaced), null, 0);
     }
   }
 
-  /** Checks the bytes that a chunk reserves when it is created or reopened. */
+  /**
+   * Checks that a file, which may be deleted, can gain these bytes. They include what the file's
+   * own reservation returns.
+   */
+  public void checkGrowth(Inode.File file, long bytes) {
+    for (Inode.Directory at = limited(file.parent); at != null; at = limited(at.parent)) {
+      check(at, bytes, 0, null, tree.reservedBytes(file));
+    }
+    for (Inode.Directory at = originOf(file); at != null; at = retained.above(at)) {
+      checkRetained(at, bytes);
+    }
+  }
+
+  /** Checks the bytes that a chunk of a fixed capacity reserves when it is created or reopened. */
   public void checkOpenChunk(Inode.@Nullable Directory directory, long bytes) {
     for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
-      check(at, bytes, 0, ErrorReason.OPEN_CHUNK_QUOTA.text());
+      checkLimit(
+          at, "bytes", at.quota.maxBytes(), bytes(at), bytes, ErrorReason.OPEN_CHUNK_QUOTA.text());
     }
   }
 
@@ -47,7 +119,15 @@ public final class Quotas {
       Inode moved, long extraBytes, Inode.Directory directory, @Nullable Inode replaced) {
     for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
       Inode added = contains(at, moved) ? null : moved;
-      check(at, bytes(added) + extraBytes - bytes(replaced), inodes(added) - inodes(replaced), "");
+      check(
+          at,
+          bytes(added) + extraBytes - bytes(replaced),
+          inodes(added) - inodes(replaced),
+          added,
+          0);
+      if (!retained.isWithin(moved, at)) {
+        checkRetained(at, RetainedTable.keptBytes(moved));
+      }
     }
   }
 
@@ -58,23 +138,135 @@ public final class Quotas {
       for (Inode.File source : sources) {
         added += contains(at, source) ? 0 : bytes(source);
       }
-      check(at, added, 0, "");
+      check(at, added, 0, null, 0);
     }
   }
 
-  private void check(Inode.Directory directory, long bytes, long inodes, String note) {
-    QuotaUsage usage = usage(directory);
-    checkLimit(directory, "files", usage.quota().maxFiles(), usage.usedFiles(), inodes, note);
-    checkLimit(directory, "bytes", usage.quota().maxBytes(), usage.usedBytes(), bytes, note);
+  /**
+   * Checks the totals of one directory.
+   *
+   * @param incoming the inode that enters the directory, if its reservations are part of the bytes
+   * @param settledBytes the reservations in the directory that the bytes already allow for
+   */
+  private void check(
+      Inode.Directory directory,
+      long bytes,
+      long inodes,
+      @Nullable Inode incoming,
+      long settledBytes) {
+    Quota quota = directory.quota;
+    checkLimit(directory, "files", quota.maxFiles(), inodes(directory) - 1, inodes, "");
+    long reserved =
+        directory.reservedBytes
+            - settledBytes
+            + (incoming == null ? 0 : tree.reservedBytes(incoming));
+    if (namespace.hasCurrentRules()
+        && exceeds(quota.maxBytes(), bytes(directory), bytes)
+        && (bytes(directory) + bytes - reserved <= quota.maxBytes())) {
+      throw awaitSeals(
+          directory, incoming == null ? List.of(directory) : List.of(directory, incoming));
+    }
+    checkLimit(directory, "bytes", quota.maxBytes(), bytes(directory), bytes, "");
   }
+
+  // ---------------------------------------------------------------- retained bytes
+
+  /** Checks keeping an inode after its deletion. */
+  void checkRetain(Inode inode) {
+    checkRetain(retained.above(inode), inode);
+  }
+
+  /** Checks moving all entries of a directory to the trash. */
+  void checkRetainEntries(Inode.Directory directory) {
+    checkRetain(directory, directory);
+  }
+
+  private void checkRetain(Inode.@Nullable Directory origin, Inode content) {
+    for (Inode.Directory at = origin; at != null; at = retained.above(at)) {
+      long limit = at.quota.maxRetainedBytes();
+      if (limit == Quota.UNLIMITED) {
+        continue;
+      }
+      long kept = RetainedTable.keptBytes(at);
+      if (exceeds(limit, kept, bytes(content))
+          && !exceeds(limit, kept, tree.usage(content).lengthBytes())) {
+        throw awaitSeals(at, List.of(content));
+      }
+      checkRetained(at, bytes(content));
+    }
+  }
+
+  /**
+   * A snapshot needs room for all that it contains, because the later deletions and overwrites that
+   * leave those bytes to it are not refused.
+   */
+  void checkSnapshot(Inode.Directory directory) {
+    long length = directory.usage.lengthBytes();
+    for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
+      checkRetained(at, length);
+      long atMost = RetainedTable.keptBytes(at) + RetainedTable.bytes(at, Kind.PURGING);
+      if (exceeds(at.quota.maxRetainedBytes(), atMost, length)) {
+        throw new LeaseFsException(
+            ErrorCode.BUSY,
+            namespace.pathOf(at) + ": its retained bytes are known once deleted files are purged");
+      }
+    }
+  }
+
+  private void checkRetained(Inode.Directory directory, long bytes) {
+    checkLimit(
+        directory,
+        RETAINED,
+        directory.quota.maxRetainedBytes(),
+        RetainedTable.keptBytes(directory),
+        bytes,
+        TO_FREE_RETAINED);
+  }
+
+  /** The directory that is charged for the inode, if it has been deleted. */
+  private Inode.@Nullable Directory originOf(Inode inode) {
+    Inode top = inode;
+    while (top.parent != null) {
+      top = top.parent;
+    }
+    return retained.above(top);
+  }
+
+  // ---------------------------------------------------------------- common
 
   private void checkLimit(
       Inode directory, String unit, long limit, long used, long added, String note) {
-    if (limit != Quota.UNLIMITED && added > 0 && used + added > limit) {
+    if (exceeds(limit, used, added)) {
       String use = used + " of " + limit + " " + unit + " used, " + added + " more needed";
       throw new LeaseFsException(
-          ErrorCode.QUOTA_EXCEEDED, paths.apply(directory) + ": quota exceeded: " + use + note);
+          ErrorCode.QUOTA_EXCEEDED,
+          namespace.pathOf(directory) + ": quota exceeded: " + use + note);
     }
+  }
+
+  private static boolean exceeds(long limit, long used, long added) {
+    return limit != Quota.UNLIMITED && added > 0 && used + added > limit;
+  }
+
+  /** Notes the chunks that can grow in these subtrees, and returns the failure to throw. */
+  private LeaseFsException awaitSeals(Inode.Directory directory, List<Inode> subtrees) {
+    if (toSeal != null && toSeal.isEmpty()) {
+      List<ChunkHandle> found = new ArrayList<>();
+      for (ChunkHandle chunk : Iterables.concat(chunks.unsealed(), chunks.changing())) {
+        Inode file = namespace.requireFile(chunks.get(chunk).spec().file());
+        if (chunks.reservedBytes(chunk) > 0 && subtrees.stream().anyMatch(file::isWithin)) {
+          found.add(chunk);
+        }
+        if (found.size() == MAX_SEALS) {
+          break;
+        }
+      }
+      toSeal = found;
+    }
+    return new LeaseFsException(
+        ErrorCode.BUSY,
+        namespace.pathOf(directory)
+            + ": the room in its quota is known once open chunks are sealed");
   }
 
   /** The nearest directory with a quota, starting at this one. */
@@ -87,15 +279,11 @@ public final class Quotas {
   }
 
   private static boolean contains(Inode.Directory directory, Inode inode) {
-    Inode.Directory at = inode.parent;
-    while (at != null && at != directory) {
-      at = at.parent;
-    }
-    return at != null;
+    return inode != directory && inode.isWithin(directory);
   }
 
   private long bytes(@Nullable Inode inode) {
-    return inode == null ? 0 : tree.usage(inode).lengthBytes() + tree.reservedBytes(inode);
+    return inode == null ? 0 : tree.quotaBytes(inode);
   }
 
   private static long inodes(@Nullable Inode inode) {

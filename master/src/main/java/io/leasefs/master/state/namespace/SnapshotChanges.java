@@ -195,7 +195,8 @@ public final class SnapshotChanges {
       namespace.inodes.add(holder);
       namespace.tree.link(directory, holder);
     }
-    return attach(holder, root, operation.target(), operation.wallMillis());
+    namespace.charge(attach(holder, root, operation.target(), operation.wallMillis()), holder);
+    return root;
   }
 
   private Inode restore(CopyTree operation, Inode root, long ordinal) {
@@ -218,8 +219,14 @@ public final class SnapshotChanges {
           .trash()
           .add(
               new Trash.Entry(
-                  ordinal, former.id, path, operation.wallMillis(), operation.call().user()));
+                  ordinal,
+                  former.id,
+                  path,
+                  operation.wallMillis(),
+                  operation.call().user(),
+                  false));
     }
+    namespace.charge(former, directory);
     return directory;
   }
 
@@ -229,7 +236,9 @@ public final class SnapshotChanges {
     FilePath path = existing == null ? operation.target() : namespace.pathOf(existing);
     if (existing != null) {
       namespace.moveToTrash(
-          existing, path, operation.call().user(), ordinal, operation.wallMillis());
+          existing,
+          new Trash.Entry(
+              ordinal, existing.id, path, operation.wallMillis(), operation.call().user(), false));
     }
     return attach(parent, root, path, operation.wallMillis());
   }

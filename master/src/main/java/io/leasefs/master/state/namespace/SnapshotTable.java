@@ -88,6 +88,10 @@ public final class SnapshotTable {
         ErrorCode.NOT_EMPTY, path + ": delete the snapshots of " + holder.parent() + " first");
   }
 
+  Stream<Inode.Directory> holders() {
+    return holders.values().stream();
+  }
+
   long count() {
     return holders.values().stream().mapToLong(holder -> holder.children.size()).sum();
   }

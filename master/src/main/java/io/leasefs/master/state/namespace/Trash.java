@@ -14,10 +14,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Deleted files and directories that can be restored, indexed by order, path, time and inode. */
 public final class Trash {
-  /** One deletion, identified by its ordinal. {@code user} made it, and is empty without TLS. */
-  record Entry(long ordinal, long inode, FilePath path, long deletedMillis, String user) {
+  /**
+   * One deletion, identified by its ordinal. {@code user} made it, and is empty without TLS. An
+   * {@code expendable} entry may be evicted before it expires.
+   */
+  record Entry(
+      long ordinal,
+      long inode,
+      FilePath path,
+      long deletedMillis,
+      String user,
+      boolean expendable) {
     private Entry(long ordinal, long inode, FilePath path, long deletedMillis) {
-      this(ordinal, inode, path, deletedMillis, "");
+      this(ordinal, inode, path, deletedMillis, "", false);
     }
   }
 
@@ -60,6 +69,11 @@ public final class Trash {
     return entry != null && entry.inode == inode ? entry : null;
   }
 
+  @Nullable Entry withOrdinal(long ordinal) {
+    Entry entry = byOrdinal.floor(new Entry(ordinal, 0, FilePath.ROOT, 0));
+    return entry != null && entry.ordinal == ordinal ? entry : null;
+  }
+
   /** Here and below, {@code user} selects one user's entries, or all if it is empty. */
   @Nullable Entry newestAt(FilePath path, Optional<String> user) {
     for (Entry entry :
@@ -96,8 +110,8 @@ public final class Trash {
   /** A view of the entries below this ordinal, newest first. */
   NavigableSet<Entry> before(long ordinal, Optional<String> user) {
     if (user.isPresent()) {
-      Entry first = new Entry(Long.MIN_VALUE, 0, FilePath.ROOT, 0, user.get());
-      Entry end = new Entry(ordinal, 0, FilePath.ROOT, 0, user.get());
+      Entry first = new Entry(Long.MIN_VALUE, 0, FilePath.ROOT, 0, user.get(), false);
+      Entry end = new Entry(ordinal, 0, FilePath.ROOT, 0, user.get(), false);
       return byUser.subSet(first, true, end, false).descendingSet();
     }
     return byOrdinal.headSet(new Entry(ordinal, 0, FilePath.ROOT, 0), false).descendingSet();
@@ -112,6 +126,7 @@ public final class Trash {
           sink.text(entry.path.text());
           sink.number(entry.deletedMillis);
           sink.text(entry.user);
+          sink.flag(entry.expendable);
         });
   }
 
@@ -123,7 +138,8 @@ public final class Trash {
               source.number(),
               new FilePath(source.text()),
               source.number(),
-              source.format() >= 5 ? source.text() : ""));
+              source.format() >= 5 ? source.text() : "",
+              source.format() >= 7 && source.flag()));
     }
   }
 }

@@ -1,0 +1,109 @@
+package io.leasefs.master.gc;
+
+import io.leasefs.master.cluster.ServerRegistry.Server;
+import io.leasefs.master.log.Operation.EvictVersions;
+import io.leasefs.master.log.OperationResult.Applied;
+import io.leasefs.master.log.OperationResult.Counted;
+import io.leasefs.master.state.namespace.Evictions;
+import io.leasefs.master.term.LeaderContext;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Removes expendable versions from the trash when they exceed a quota, or when the cluster is low
+ * on space. Control loop only.
+ */
+final class VersionEvictor {
+  private static final Logger logger = LoggerFactory.getLogger(VersionEvictor.class);
+  private static final int BATCH = 1_000;
+
+  /** A server is low on space with less than this fraction of its capacity free. */
+  private static final int FREE_FRACTION = 20;
+
+  /** It is also low on space without room for this many chunks. */
+  private static final int FREE_CHUNKS = 2;
+
+  /** The time for purging a batch, deleting its replicas and reporting the free space. */
+  private static final long SETTLE_NANOS = 5_000_000_000L;
+
+  private final LeaderContext context;
+  private final Runnable purge;
+  private boolean inFlight;
+
+  /** What is left to evict of the shortage that was last measured. */
+  private long shortageBytes;
+
+  private long nextMeasureNanos;
+
+  /** Runs {@code purge} after each eviction. */
+  VersionEvictor(LeaderContext context, Runnable purge) {
+    this.context = context;
+    this.purge = purge;
+    this.nextMeasureNanos = context.clock.nanos();
+  }
+
+  /** Called once a second. */
+  void tick() {
+    if (!inFlight && context.clock.nanos() - nextMeasureNanos >= 0) {
+      shortageBytes = shortageBytes();
+    }
+    evictBatch();
+  }
+
+  private void evictBatch() {
+    if (inFlight) {
+      return;
+    }
+    List<Long> overQuota = context.read(view -> view.evictions().overQuota(BATCH));
+    if (!overQuota.isEmpty()) {
+      evict(overQuota, "quota");
+    } else if (shortageBytes > 0) {
+      Evictions.Batch oldest = context.read(view -> view.evictions().oldest(shortageBytes, BATCH));
+      shortageBytes -= oldest.bytes();
+      if (!oldest.deletions().isEmpty()) {
+        nextMeasureNanos = context.clock.nanos() + SETTLE_NANOS;
+        evict(oldest.deletions(), "space");
+      }
+    }
+  }
+
+  private void evict(List<Long> deletions, String reason) {
+    inFlight = true;
+    context.propose(
+        new EvictVersions(deletions),
+        (committed, _) -> {
+          inFlight = false;
+          if (committed != null
+              && committed.result() instanceof Applied(Counted(long count))
+              && count > 0) {
+            logger.info("versions evicted from the trash count={} reason={}", count, reason);
+            context.background(purge);
+            context.background(this::evictBatch);
+          }
+        });
+  }
+
+  /**
+   * A new chunk goes to the roomiest servers, so the cluster is low on space if the fullest of them
+   * is. Returns what that server lacks.
+   */
+  private long shortageBytes() {
+    List<Long> shortages =
+        context.servers.all().stream()
+            .filter(
+                server ->
+                    server.totalBytes() > 0 && !server.draining() && !context.suspect(server.id()))
+            .map(this::shortageBytes)
+            .sorted()
+            .limit(context.settings.replication())
+            .toList();
+    return shortages.isEmpty() ? 0 : shortages.getLast();
+  }
+
+  private long shortageBytes(Server server) {
+    long wanted =
+        Math.max(server.totalBytes() / FREE_FRACTION, FREE_CHUNKS * context.settings.chunkBytes());
+    return Math.max(0, wanted - server.freeBytes());
+  }
+}

@@ -1,0 +1,270 @@
+package io.leasefs.master.state.namespace;
+
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.RetainedBytes;
+import io.leasefs.master.state.format.StateSnapshot;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.ToLongBiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Charges deleted files and snapshots to the directories that they came from.
+ *
+ * <p>The root of each deleted subtree and of each snapshot has an <em>origin</em>, the directory
+ * that it is charged to. A directory has totals of the charges at or below it, and they follow it
+ * when it is moved or deleted. When an origin is purged, the directory above it takes over.
+ */
+@SuppressWarnings("EnumOrdinal") // The totals by kind exist only in memory.
+final class RetainedTable {
+  /** Why the bytes are still stored. */
+  enum Kind {
+    /** In the trash until it expires. */
+    TRASH,
+    /** In the trash, from which it may be evicted. */
+    EXPENDABLE,
+    /** Deleted permanently, but a client may still use it. */
+    OPEN,
+    /** A snapshot, which is charged only for the chunks that it owns. */
+    SNAPSHOT,
+    /** About to be purged, which may pass its chunks on to snapshots. */
+    PURGING
+  }
+
+  /**
+   * What is charged for one subtree.
+   *
+   * @param ordinal that of its trash entry, or 0
+   */
+  record Charge(Inode root, Inode.Directory origin, Kind kind, long ordinal, long bytes) {
+    /** Whether this is a file that cannot be evicted. */
+    boolean isKeptFile() {
+      return kind != Kind.EXPENDABLE && root instanceof Inode.File;
+    }
+  }
+
+  static final Comparator<Charge> OLDEST_FIRST =
+      Comparator.comparingLong(Charge::ordinal).thenComparingLong(charge -> charge.root.id);
+
+  private static final Comparator<Charge> BY_ORIGIN =
+      Comparator.comparing(Charge::isKeptFile)
+          .thenComparing(charge -> charge.root instanceof Inode.File)
+          .thenComparing(OLDEST_FIRST);
+  private static final int KINDS = Kind.values().length;
+
+  private final NavigableMap<Long, Charge> byRoot = new TreeMap<>();
+  private final Map<Long, NavigableSet<Charge>> byOrigin = new HashMap<>();
+  private final NavigableSet<Charge> expendable = new TreeSet<>(OLDEST_FIRST);
+
+  /** The directories with an {@link #excessBytes}. */
+  private final NavigableSet<Inode.Directory> overLimit =
+      new TreeSet<>(Comparator.comparingLong(directory -> directory.id));
+
+  // ---------------------------------------------------------------- reads
+
+  static long bytes(Inode inode, Kind kind) {
+    return inode instanceof Inode.Directory directory && directory.retainedBytes != null
+        ? directory.retainedBytes[kind.ordinal()]
+        : 0;
+  }
+
+  /** The bytes that count against a limit, because the master may not free them. */
+  static long keptBytes(Inode inode) {
+    return bytes(inode, Kind.TRASH) + bytes(inode, Kind.OPEN) + bytes(inode, Kind.SNAPSHOT);
+  }
+
+  static RetainedBytes totals(Inode.Directory directory) {
+    return new RetainedBytes(
+        bytes(directory, Kind.TRASH) + bytes(directory, Kind.EXPENDABLE),
+        bytes(directory, Kind.SNAPSHOT),
+        bytes(directory, Kind.OPEN));
+  }
+
+  /** By how much the expendable versions exceed what the directory's quota leaves them. */
+  static long excessBytes(Inode.Directory directory) {
+    Quota quota = directory.quota;
+    long allowed = quota.maxBytes() == Quota.UNLIMITED ? Long.MAX_VALUE : quota.maxBytes();
+    if (quota.maxRetainedBytes() != Quota.UNLIMITED) {
+      allowed = Math.min(allowed, Math.max(0, quota.maxRetainedBytes() - keptBytes(directory)));
+    }
+    return Math.max(0, bytes(directory, Kind.EXPENDABLE) - allowed);
+  }
+
+  @Nullable Charge of(Inode root) {
+    return byRoot.get(root.id);
+  }
+
+  /** The inode's parent, or else its origin. */
+  Inode.@Nullable Directory above(Inode inode) {
+    if (inode.parent != null) {
+      return inode.parent;
+    }
+    Charge charge = of(inode);
+    return charge == null ? null : charge.origin;
+  }
+
+  /** Whether the inode is the other one, or is below it through parents and origins. */
+  boolean isWithin(Inode inode, Inode top) {
+    Inode at = inode;
+    while (at != null && at != top) {
+      at = above(at);
+    }
+    return at != null;
+  }
+
+  /** Directories come first, then expendable files from the oldest, then other files. */
+  Collection<Charge> withOrigin(Inode directory) {
+    return byOrigin.getOrDefault(directory.id, Collections.emptyNavigableSet());
+  }
+
+  /** Oldest first. */
+  Collection<Charge> expendable() {
+    return expendable;
+  }
+
+  Collection<Inode.Directory> overLimit() {
+    return overLimit;
+  }
+
+  // ---------------------------------------------------------------- changes
+
+  /** Replaces any other charge for the same root. */
+  void put(Charge charge) {
+    remove(charge.root);
+    byRoot.put(charge.root.id, charge);
+    byOrigin.computeIfAbsent(charge.origin.id, _ -> new TreeSet<>(BY_ORIGIN)).add(charge);
+    if (charge.kind == Kind.EXPENDABLE) {
+      expendable.add(charge);
+    }
+    add(charge.origin, totalsOf(charge), 1);
+  }
+
+  void remove(Inode root) {
+    Charge charge = byRoot.remove(root.id);
+    if (charge == null) {
+      return;
+    }
+    NavigableSet<Charge> others = Objects.requireNonNull(byOrigin.get(charge.origin.id));
+    others.remove(charge);
+    if (others.isEmpty()) {
+      byOrigin.remove(charge.origin.id);
+    }
+    expendable.remove(charge);
+    add(charge.origin, totalsOf(charge), -1);
+  }
+
+  /** Called before an inode is removed from the state. */
+  void purge(Inode inode) {
+    Inode.Directory heir = above(inode);
+    for (Charge charge : List.copyOf(withOrigin(inode))) {
+      if (heir == null) {
+        remove(charge.root);
+      } else {
+        put(new Charge(charge.root, heir, charge.kind, charge.ordinal, charge.bytes));
+      }
+    }
+    remove(inode);
+  }
+
+  /** An inode has entered (1) or is about to leave (-1) its parent. */
+  void moved(Inode child, int sign) {
+    if (child instanceof Inode.Directory directory && directory.retainedBytes != null) {
+      add(child.parent, directory.retainedBytes, sign);
+    }
+  }
+
+  /** The bytes of an inode have changed, and so have those of the chunks that it owns. */
+  void resized(Inode inode, long bytes, long ownedBytes) {
+    if (byRoot.isEmpty() || bytes == 0 || inode.holdsSnapshots()) {
+      return;
+    }
+    Inode top = inode;
+    while (top.parent != null && !top.parent.holdsSnapshots) {
+      top = top.parent;
+    }
+    Charge old = of(top);
+    long change = old == null ? 0 : old.kind == Kind.SNAPSHOT ? ownedBytes : bytes;
+    if (old != null && change != 0) {
+      put(new Charge(top, old.origin, old.kind, old.ordinal, old.bytes + change));
+    }
+  }
+
+  /** Called after a directory's quota or totals have changed. */
+  void checkLimit(Inode.Directory directory) {
+    if (excessBytes(directory) > 0) {
+      overLimit.add(directory);
+    } else {
+      overLimit.remove(directory);
+    }
+  }
+
+  private static long[] totalsOf(Charge charge) {
+    long[] totals =
+        charge.root instanceof Inode.Directory directory && directory.retainedBytes != null
+            ? directory.retainedBytes.clone()
+            : new long[KINDS];
+    totals[charge.kind.ordinal()] += charge.bytes;
+    return totals;
+  }
+
+  private void add(Inode.@Nullable Directory first, long[] change, int sign) {
+    for (Inode.Directory at = first; at != null; at = above(at)) {
+      long[] totals = at.retainedBytes == null ? new long[KINDS] : at.retainedBytes;
+      boolean any = false;
+      for (int kind = 0; kind < KINDS; kind++) {
+        totals[kind] += sign * change[kind];
+        any |= totals[kind] != 0;
+      }
+      at.retainedBytes = any ? totals : null;
+      checkLimit(at);
+    }
+  }
+
+  // ---------------------------------------------------------------- checkpoint and check
+
+  /** Stores the origins of deleted subtrees. The rest follows from the other tables. */
+  void capture(StateSnapshot snapshot) {
+    List<Charge> deleted = new ArrayList<>(byRoot.values());
+    deleted.removeIf(charge -> charge.kind == Kind.SNAPSHOT);
+    snapshot.addList(
+        deleted,
+        (sink, charge) -> {
+          sink.number(charge.root.id);
+          sink.number(charge.origin.id);
+        });
+  }
+
+  /** Recounts every charge, and the totals of every directory above one. */
+  void invariant(InodeTable inodes, ToLongBiFunction<Inode, Kind> recount) {
+    Map<Inode.Directory, long[]> expected = new HashMap<>();
+    for (Charge charge : byRoot.values()) {
+      if (inodes.get(charge.root.id) != charge.root
+          || inodes.get(charge.origin.id) != charge.origin
+          || charge.bytes != recount.applyAsLong(charge.root, charge.kind)) {
+        throw new IllegalStateException("inode " + charge.root.id + ": wrong " + charge);
+      }
+      for (Inode.Directory at = charge.origin; at != null; at = above(at)) {
+        expected.computeIfAbsent(at, _ -> new long[KINDS])[charge.kind.ordinal()] += charge.bytes;
+      }
+    }
+    expected.forEach(
+        (directory, totals) -> {
+          long[] stored = Objects.requireNonNullElse(directory.retainedBytes, new long[KINDS]);
+          if (!Arrays.equals(totals, stored)
+              || overLimit.contains(directory) != (excessBytes(directory) > 0)) {
+            throw new IllegalStateException("inode " + directory.id + ": wrong retained bytes");
+          }
+        });
+  }
+}

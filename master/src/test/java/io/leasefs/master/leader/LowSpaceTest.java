@@ -1,0 +1,40 @@
+package io.leasefs.master.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.common.model.FilePath;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class LowSpaceTest {
+  private static final long SECOND = 1_000_000_000L;
+
+  /** A twentieth of a fake server's capacity. */
+  private static final long ENOUGH_BYTES = (1L << 41) / 20;
+
+  private final World world = World.with("cs1", "cs2", "cs3", "cs4");
+
+  @Test
+  void onlyExpendableVersionsGiveWayOldestFirstWhenTooFewServersHaveRoom() {
+    world.writeSmallFiles(List.of("/kept", "/old", "/new"));
+    world.get(world.client.delete(world.request(), FilePath.parse("/kept"), false, false));
+    world.get(world.client.deleteExpendable(world.request(), FilePath.parse("/old")));
+    world.get(world.client.deleteExpendable(world.request(), FilePath.parse("/new")));
+
+    world.server("cs1").freeBytes = 0;
+    world.pass(10 * SECOND);
+    assertThat(trash()).containsExactly("/new", "/old", "/kept");
+
+    world.server("cs2").freeBytes = ENOUGH_BYTES - 1;
+    world.pass(4 * SECOND);
+    assertThat(trash()).containsExactly("/new", "/kept");
+
+    world.pass(20 * SECOND);
+    assertThat(trash()).containsExactly("/kept");
+  }
+
+  private List<String> trash() {
+    return world.state.trash(Optional.empty()).stream().map(one -> one.path().text()).toList();
+  }
+}
