@@ -195,7 +195,8 @@ public final class MasterMain {
     process.onStop("timers", timers);
     process.onStop("control", control);
     HeapLimit heap =
-        HeapLimit.ofThisJvm(() -> state.read(view -> view.inodeCount() + view.chunkCount()));
+        HeapLimit.ofThisJvm(
+            () -> state.read(view -> view.inodeCount() + view.chunkCount() + view.trashCount()));
     return new Master(
         settings,
         clock,

@@ -34,6 +34,21 @@ public final class Xattrs {
     this.sizeBytes = sizeBytes;
   }
 
+  /**
+   * Returns these attributes, with copies of their values.
+   *
+   * @throws LeaseFsException INVALID_ARGUMENT if a name is not valid or the result is too large
+   */
+  public static Xattrs copyOf(Map<String, byte[]> attributes) {
+    Map<String, ByteBuffer> copies = new TreeMap<>();
+    attributes.forEach(
+        (name, value) -> {
+          checkName(name);
+          copies.put(name, ByteBuffer.wrap(value.clone()));
+        });
+    return of(copies);
+  }
+
   /** Returns the names in ascending order. */
   public SortedSet<String> names() {
     return values.keySet();

@@ -38,7 +38,7 @@ public final class HeapLimit {
   /**
    * A limit for the heap of this JVM.
    *
-   * @param objects the number of files, directories and chunks in memory
+   * @param objects the number of files, directories, chunks and trash entries in memory
    */
   public static HeapLimit ofThisJvm(LongSupplier objects) {
     // Of the heap's pools, those for short-lived objects support no usage threshold.

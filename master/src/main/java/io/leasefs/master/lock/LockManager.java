@@ -398,7 +398,8 @@ public final class LockManager {
     requests.forEach(request -> request.reply().completeExceptionally(failure));
   }
 
-  private static void requireRoom(int count, int limit, String what) {
+  private void requireRoom(int count, int limit, String what) {
+    context.requireHeapRoomFor(count, what);
     if (count >= limit) {
       throw new LeaseFsException(
           ErrorCode.NO_SPACE,

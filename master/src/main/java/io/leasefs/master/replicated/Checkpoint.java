@@ -25,6 +25,7 @@ public final class Checkpoint {
 
   private static final byte[] MAGIC = "LEASEFSC".getBytes(StandardCharsets.US_ASCII);
   private static final int BLOCK = 1 << 16;
+  private static final int RECENT_TEXTS = 4096;
 
   private Checkpoint() {}
 
@@ -102,6 +103,7 @@ public final class Checkpoint {
     private final DataInputStream file;
     private final int format;
     private final byte[] block = new byte[BLOCK];
+    private final String[] recentTexts = new String[RECENT_TEXTS];
     private int at;
     private int length;
     private long total;
@@ -144,6 +146,17 @@ public final class Checkpoint {
         done += part;
       }
       return value;
+    }
+
+    /** The names of servers, disks and users recur, and a running master shares them too. */
+    @Override
+    public String text() {
+      String text = StateSource.super.text();
+      int slot = Math.floorMod(text.hashCode(), recentTexts.length);
+      if (!text.equals(recentTexts[slot])) {
+        recentTexts[slot] = text;
+      }
+      return recentTexts[slot];
     }
 
     private byte get() {

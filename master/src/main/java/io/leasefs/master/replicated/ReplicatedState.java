@@ -143,12 +143,18 @@ public class ReplicatedState {
     }
   }
 
-  /** For log implementations: replaces the state with a checkpoint, unless that is corrupt. */
+  /**
+   * For log implementations: replaces the state with a checkpoint. The heap need not have room for
+   * two states, so the old one is dropped first and readers wait. If this fails, the state is empty
+   * and the master must stop.
+   */
   public void readCheckpoint(InputStream in) throws IOException {
-    MetadataState read = Checkpoint.read(in);
+    // At start-up there is nothing to drop, and status requests are answered meanwhile.
+    MetadataState first = lastApplied() == 0 ? Checkpoint.read(in) : null;
     lock.writeLock().lock();
     try {
-      state = read;
+      state = new MetadataState();
+      state = first != null ? first : Checkpoint.read(in);
     } finally {
       lock.writeLock().unlock();
     }

@@ -37,6 +37,8 @@ final class DeleteService {
             (leader, call) -> {
               if (skipTrash) {
                 open.addAll(leader.context().read(view -> openChunks(view, path)));
+              } else {
+                requireRoomInTrash(leader);
               }
               return new Operation.Delete(
                   call, path, recursive, skipTrash, leader.context().clock.wallMillis());
@@ -48,11 +50,20 @@ final class DeleteService {
   CompletableFuture<Void> deleteExpendable(RequestId id, FilePath path) {
     return loop.mutate(
             id,
-            (leader, call) ->
-                new Operation.Delete(
-                    call, path, false, false, leader.context().clock.wallMillis(), true),
+            (leader, call) -> {
+              requireRoomInTrash(leader);
+              return new Operation.Delete(
+                  call, path, false, false, leader.context().clock.wallMillis(), true);
+            },
             (_, value) -> value)
         .thenAccept(_ -> {});
+  }
+
+  /** A trash entry takes more memory than the file that it holds. */
+  private static void requireRoomInTrash(LeaderState leader) {
+    leader
+        .context()
+        .requireHeapRoomFor(leader.context().read(StateView::trashCount), "trash entries");
   }
 
   /** Throws NOT_FOUND if the file has been deleted permanently, even if it is not yet purged. */

@@ -38,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * new term gets a new context; callbacks registered with a closed one never run. Control loop only.
  */
 public final class LeaderContext implements Reconfiguration.Servers {
+  private static final int ENTRIES_IN_FULL_HEAP = 1_000;
+
   public final ControlSettings settings;
   public final Clock clock;
   public final Leadership leadership;
@@ -179,6 +181,19 @@ public final class LeaderContext implements Reconfiguration.Servers {
           ErrorCode.NO_SPACE,
           "the master's heap is nearly full, so it accepts no new files or directories",
           "delete files and empty the trash, or restart the master with a larger heap (-Xmx)");
+    }
+  }
+
+  /**
+   * Throws NO_SPACE if the heap is nearly full and a table has this many entries. Small tables may
+   * still grow, so that a full master remains usable.
+   */
+  public void requireHeapRoomFor(int count, String what) {
+    if (count >= ENTRIES_IN_FULL_HEAP && isHeapNearlyFull()) {
+      throw new LeaseFsException(
+          ErrorCode.NO_SPACE,
+          "the master's heap is nearly full, so it accepts no more " + what,
+          "delete files with --skip-trash and empty the trash, or restart the master with a larger heap (-Xmx)");
     }
   }
 

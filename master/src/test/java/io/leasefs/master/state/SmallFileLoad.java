@@ -60,6 +60,10 @@ final class SmallFileLoad {
     return new FilePath("/d" + file / FILES_PER_DIRECTORY + "/file" + (10_000_000 + file) + ".dat");
   }
 
+  List<Placement> places() {
+    return places;
+  }
+
   void fill(int count) {
     for (int end = files + count; files < end; ) {
       var reserved =

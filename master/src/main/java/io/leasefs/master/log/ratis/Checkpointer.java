@@ -57,6 +57,18 @@ final class Checkpointer {
     position = null;
   }
 
+  /** Like {@link #beginChange}, and waits until no checkpoint refers to the present state. */
+  void beginReplacement() {
+    Thread running;
+    synchronized (this) {
+      beginChange();
+      running = writer;
+    }
+    if (running != null) {
+      Uninterruptibles.joinUninterruptibly(running);
+    }
+  }
+
   synchronized void loaded(TermIndex checkpoint) {
     position = checkpoint;
     startInterval();

@@ -100,7 +100,7 @@ final class LogStateMachine extends BaseStateMachine {
   }
 
   private void load() throws IOException {
-    checkpointer.beginChange();
+    checkpointer.beginReplacement();
     TermIndex position = storage.load(state);
     if (position != null) {
       lastIndex = position.getIndex();

@@ -7,9 +7,9 @@ import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.stream.LongStream;
 
 /**
  * Writes or reads the inodes of one checkpoint. Ids, times and attributes are stored relative to
@@ -77,14 +77,17 @@ final class InodeCodec {
       readFormat2(source, inodes, tree);
       return;
     }
+    SharedValues values = new SharedValues();
     // An inode that was moved into a newer directory comes before its parent.
-    Map<Long, List<Inode>> early = new TreeMap<>();
+    List<Inode> early = new ArrayList<>();
+    LongStream.Builder earlyParents = LongStream.builder();
     Inode.Directory parent = null;
     for (long left = source.number(); left > 0; left--) {
-      Inode inode = read(source, inodes);
+      Inode inode = read(source, values);
       inodes.add(inode);
       if (parentId > id) {
-        early.computeIfAbsent(parentId, key -> new ArrayList<>()).add(inode);
+        early.add(inode);
+        earlyParents.add(parentId);
       } else if (parentId != NO_PARENT) {
         if (parent == null || parent.id != parentId) {
           parent = directory(inodes, parentId);
@@ -92,8 +95,8 @@ final class InodeCodec {
         adopt(parent, inode);
       }
     }
-    early.forEach(
-        (key, children) -> children.forEach(child -> adopt(directory(inodes, key), child)));
+    Iterator<Inode> children = early.iterator();
+    earlyParents.build().forEachOrdered(key -> adopt(directory(inodes, key), children.next()));
   }
 
   /** Links without updating totals, which the checkpoint stores. */
@@ -102,19 +105,19 @@ final class InodeCodec {
     child.parent = parent;
   }
 
-  private Inode read(StateSource source, InodeTable inodes) {
+  private Inode read(StateSource source, SharedValues values) {
     id += source.number();
     parentId += source.number();
-    byte[] name = source.bytes();
+    byte[] name = values.names.share(source.bytes());
     createdMillis += source.number();
     long modified = createdMillis + source.number();
     if (source.flag()) {
       attributes =
-          inodes.share(
+          values.attributes.share(
               new InodeAttributes(
                   (int) source.number(),
-                  source.text(),
-                  source.text(),
+                  values.texts.share(source.text()),
+                  values.texts.share(source.text()),
                   (int) source.number(),
                   readDurability(source),
                   source.number()));
@@ -131,12 +134,14 @@ final class InodeCodec {
       }
       inode = directory;
     } else {
-      inode = readChunks(source, new Inode.File(id, name, attributes, createdMillis));
+      Inode.File file = readChunks(source, new Inode.File(id, name, attributes, createdMillis));
+      file.chunks = values.chunks.share(file.chunks);
+      inode = file;
     }
     inode.setModified(modified);
     if (source.format() >= 6) {
       inode.changedMillis = createdMillis + source.number();
-      inode.extras = source.flag() ? InodeExtras.read(source) : null;
+      inode.extras = source.flag() ? values.share(InodeExtras.read(source)) : null;
     }
     return inode;
   }

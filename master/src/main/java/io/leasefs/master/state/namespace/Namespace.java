@@ -334,7 +334,7 @@ public final class Namespace {
 
   public void setXattrs(Inode inode, Xattrs xattrs) {
     InodeExtras old = Objects.requireNonNullElse(inode.extras, InodeExtras.EMPTY);
-    edit(inode).extras = new InodeExtras(old.contentVersion(), old.linkTarget(), xattrs);
+    edit(inode).extras = old.withXattrs(xattrs);
   }
 
   /** The file's content may be about to change. */
