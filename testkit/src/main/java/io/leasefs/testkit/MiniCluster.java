@@ -172,6 +172,19 @@ public final class MiniCluster implements AutoCloseable {
 
   private static ServerChild child(
       MiniConfig config, String name, String mainClass, List<String> flags) {
+    List<String> command = new ArrayList<>(javaCommand(config));
+    command.add(mainClass);
+    command.add("--end-with-input"); // The child exits when this JVM does, even on kill -9.
+    command.addAll(flags);
+    return new ServerChild(name, command, config.folder().resolve("log").resolve(name + ".log"));
+  }
+
+  /** The command that starts a JVM like those of the servers, up to the main class. */
+  public List<String> javaCommand() {
+    return javaCommand(config);
+  }
+
+  private static List<String> javaCommand(MiniConfig config) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(
@@ -197,10 +210,7 @@ public final class MiniCluster implements AutoCloseable {
     command.addAll(config.jvmFlags());
     command.add("-cp");
     command.add(System.getProperty("java.class.path"));
-    command.add(mainClass);
-    command.add("--end-with-input"); // The child exits when this JVM does, even on kill -9.
-    command.addAll(flags);
-    return new ServerChild(name, command, config.folder().resolve("log").resolve(name + ".log"));
+    return List.copyOf(command);
   }
 
   /** Counts the registered chunkservers, including draining and drained ones. */
@@ -330,6 +340,22 @@ public final class MiniCluster implements AutoCloseable {
       master.awaitReady(START_LIMIT_NANOS);
       masterAddresses.put(master, master.address());
     }
+  }
+
+  /**
+   * Kills all masters, moves their directories away, and starts the first one alone from a backup.
+   * It is read-only until its generation is raised.
+   */
+  public void restoreMaster(Path backup) throws IOException {
+    Path lost = Files.createTempDirectory(config.folder(), "before-restore-");
+    for (ServerChild master : masters) {
+      master.kill();
+      Files.move(config.folder().resolve(master.name()), lost.resolve(master.name()));
+    }
+    ServerChild first = master();
+    first.removeOption("--peers");
+    first.start(List.of("--listen", masterAddress().toString(), "--restore", backup.toString()));
+    first.awaitReady(START_LIMIT_NANOS);
   }
 
   private long runningMasters() {

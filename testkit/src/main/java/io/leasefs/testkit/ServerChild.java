@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -37,7 +38,7 @@ public final class ServerChild {
 
   ServerChild(String name, List<String> command, Path log) {
     this.name = name;
-    this.command = command;
+    this.command = new CopyOnWriteArrayList<>(command);
     this.log = log;
   }
 
@@ -48,6 +49,14 @@ public final class ServerChild {
   /** Returns its log file. */
   public Path log() {
     return log;
+  }
+
+  /** Leaves an option and its value out of later starts. */
+  void removeOption(String option) {
+    int index = command.indexOf(option);
+    if (index >= 0) {
+      command.subList(index, index + 2).clear();
+    }
   }
 
   /** Starts the process; {@link #awaitReady} waits for it to serve. */

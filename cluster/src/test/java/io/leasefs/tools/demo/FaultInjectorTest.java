@@ -29,7 +29,14 @@ class FaultInjectorTest {
       Files.writeString(folder.resolve("master/VERSION"), "rubbish");
       LeaseTerms terms = LeaseTerms.ofTtl(3 * SECOND);
       new FaultInjector(
-              cluster, links, terms, Set.of(FaultInjector.Kind.MASTER_KILL), 1, story::add)
+              cluster,
+              links,
+              List.of(),
+              List.of(),
+              terms,
+              Set.of(FaultInjector.Kind.MASTER_KILL),
+              1,
+              story::add)
           .run(System.nanoTime() + 3_600 * SECOND);
     }
     assertThat(story.getLast()).startsWith("master did not come up again: ");

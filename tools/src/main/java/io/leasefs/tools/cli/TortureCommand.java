@@ -27,17 +27,20 @@ import picocli.CommandLine.Parameters;
     footer =
         """
 
-        Starts its own master and five chunkservers. Faults: kill, freeze, cut, delay,
-        slow-disk, full-disk, master-kill, master-freeze and wrong-clocks (drift up to the
-        bound that leases allow, and wall clocks off by up to a day). The seed selects the
-        faults, but the processes are real, so runs differ. Runs longer than ten minutes are
-        throttled to about 1,200,000 records.
+        Starts its own master, five chunkservers, two mounts and an S3 gateway. Faults: kill,
+        freeze, cut, delay, slow-disk, full-disk, master-kill, master-freeze, mount-kill,
+        mount-freeze, s3-kill, s3-freeze and wrong-clocks (drift up to the bound that leases
+        allow, and wall clocks off by up to a day). The seed selects the faults, but the
+        processes are real, so runs differ. Runs longer than ten minutes are throttled to about
+        1,200,000 records.
 
         Beside record appends it runs streams, small files, overwrites, truncates, concats,
         renames, the trash, quotas, snapshots, locks, range locks, extended attributes, symbolic
         links, paths by id, held files, growing files, conditional puts, cached stat, replication
-        changes, drains and rebalancing, and with --secure permission checks. A short run is
-        extended until every fault and operation has run.
+        changes, drains and rebalancing, and with --secure permission checks. The mounts, NIO,
+        S3 and the client change and read the same files. A short run is extended until every
+        fault and operation has run. At the end the master is restored from a backup, and the
+        files are checked again.
 
         Exit 0: no record was lost, duplicated or reordered, reads were consistent, no two
         primaries overlapped, replicas match, all replies, files and totals match a model, every
@@ -88,6 +91,9 @@ public final class TortureCommand extends BaseCommand {
   @Option(names = "--grpc", description = "Disable the direct port, so that all data uses gRPC.")
   private boolean grpc;
 
+  @Option(names = "--no-mounts", description = "Run without mounts, for a machine without FUSE.")
+  private boolean noMounts;
+
   @Override
   protected int run() throws Exception {
     List<String> chosen =
@@ -110,6 +116,12 @@ public final class TortureCommand extends BaseCommand {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, "master-cut needs several masters", "add --masters 3");
     }
+    if (noMounts && (chosen.contains("mount-kill") || chosen.contains("mount-freeze"))) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "mount-kill and mount-freeze need mounts",
+          "leave out --no-mounts");
+    }
     long durationNanos = Quantities.parseDuration(duration);
     if (durationNanos < MIN_NANOS) {
       throw new LeaseFsException(
@@ -123,6 +135,7 @@ public final class TortureCommand extends BaseCommand {
             LeaseTimes.parse("--ttl", ttl),
             seed,
             masters,
+            !noMounts,
             chosen,
             (seconds, line) -> {
               if (!out().isJson()) {
@@ -142,6 +155,7 @@ public final class TortureCommand extends BaseCommand {
         "passed", v.passed(),
         "void", v.isVoid(),
         "seed", seed,
+        "mounts", !noMounts,
         "acknowledged", v.acknowledged(),
         "lost", v.lost(),
         "doubled", v.doubled(),
@@ -236,6 +250,9 @@ public final class TortureCommand extends BaseCommand {
             v.lateRefusals(),
             v.differing().isEmpty() ? "equal" : "DIFFER " + v.differing()));
     text.append(text(v.mix()));
+    if (noMounts) {
+      text.append(String.format("mounts were not tested%n"));
+    }
     text.append("faults:");
     v.faults().forEach((kind, count) -> text.append(' ').append(kind).append('=').append(count));
     text.append("   seed ").append(seed).append("   ");

@@ -7,6 +7,7 @@ import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.RaftLinks;
 import io.leasefs.testkit.ServerChild;
+import io.leasefs.tools.torture.Frontend;
 import io.leasefs.tools.torture.Rounds;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -25,8 +26,8 @@ import java.util.function.Consumer;
 
 /**
  * Injects faults into a mini-cluster's servers. A seed determines their kinds, targets, times and
- * durations. At most {@link #AT_ONCE} chunkservers and one master are faulty at a time. The kinds
- * are injected in shuffled rounds. Not thread-safe.
+ * durations. At most {@link #AT_ONCE} chunkservers, one master, one mount and the S3 gateway are
+ * faulty at a time. The kinds are injected in shuffled rounds. Not thread-safe.
  */
 final class FaultInjector {
   /** A kind of fault. */
@@ -49,11 +50,27 @@ final class FaultInjector {
     MASTER_FREEZE,
     /** A master is cut off from the other masters. */
     MASTER_CUT,
+    /** SIGKILL of a mount, which is mounted again later. */
+    MOUNT_KILL,
+    /** SIGSTOP of a mount, SIGCONT later. */
+    MOUNT_FREEZE,
+    /** SIGKILL of the S3 gateway, with a restart later. */
+    S3_KILL,
+    /** SIGSTOP of the S3 gateway, SIGCONT later. */
+    S3_FREEZE,
     /** Clock drift throughout the run; see {@link WrongClocks}. */
     WRONG_CLOCKS;
 
     boolean isOfMaster() {
       return this == MASTER_KILL || this == MASTER_FREEZE || this == MASTER_CUT;
+    }
+
+    boolean isOfMount() {
+      return this == MOUNT_KILL || this == MOUNT_FREEZE;
+    }
+
+    boolean isOfFrontend() {
+      return isOfMount() || this == S3_KILL || this == S3_FREEZE;
     }
 
     /** Returns the name used on the command line. */
@@ -77,6 +94,8 @@ final class FaultInjector {
 
   private final MiniCluster cluster;
   private final RaftLinks links;
+  private final List<Frontend> mounts;
+  private final List<Frontend> gateways;
   private final LeaseTerms terms;
   private final List<Kind> kinds;
   private final Random random;
@@ -92,12 +111,16 @@ final class FaultInjector {
   FaultInjector(
       MiniCluster cluster,
       RaftLinks links,
+      List<Frontend> mounts,
+      List<Frontend> gateways,
       LeaseTerms terms,
       Set<Kind> kinds,
       long seed,
       Consumer<String> story) {
     this.cluster = cluster;
     this.links = links;
+    this.mounts = mounts;
+    this.gateways = gateways;
     this.terms = terms;
     this.kinds = kinds.stream().filter(kind -> kind != Kind.WRONG_CLOCKS).sorted().toList();
     this.random = new Random(seed);
@@ -146,12 +169,20 @@ final class FaultInjector {
         cluster.masters().stream().map(ServerChild::name).anyMatch(faulty::contains);
     Optional<Kind> next =
         rounds.remaining().stream()
-            .filter(kind -> kind.isOfMaster() ? !masterFaulty : !tooMany)
+            .filter(
+                kind ->
+                    kind.isOfFrontend()
+                        ? frontendsOf(kind).stream().allMatch(Frontend::isServing)
+                        : kind.isOfMaster() ? !masterFaulty : !tooMany)
             .findFirst();
     if (next.isEmpty()) {
       return;
     }
     Kind kind = next.get();
+    if (kind.isOfFrontend()) {
+      injectIntoFrontend(kind, now);
+      return;
+    }
     boolean ofMaster = kind.isOfMaster();
     ServerChild victim = ofMaster ? chooseMaster() : healthy.get(random.nextInt(healthy.size()));
     String name = victim.name();
@@ -207,8 +238,29 @@ final class FaultInjector {
           recordFault(kind, name, "");
         }
       }
-      case WRONG_CLOCKS ->
-          throw new IllegalStateException("wrong clocks are set at start-up, not injected");
+      case MOUNT_KILL, MOUNT_FREEZE, S3_KILL, S3_FREEZE, WRONG_CLOCKS ->
+          throw new IllegalStateException(kind + " is not injected into a running server");
+    }
+  }
+
+  private List<Frontend> frontendsOf(Kind kind) {
+    return kind.isOfMount() ? mounts : gateways;
+  }
+
+  /** The longest freezes outlast a mount's cache leases and, with the default TTL, its locks. */
+  private void injectIntoFrontend(Kind kind, long now) {
+    List<Frontend> candidates = frontendsOf(kind);
+    Frontend victim = candidates.get(random.nextInt(candidates.size()));
+    String name = victim.name();
+    if (kind == Kind.MOUNT_KILL || kind == Kind.S3_KILL) {
+      victim.kill();
+      healings.put(now + drawn(0, terms.ttlNanos()), new Healing(name, victim::restart));
+      recordFault(kind, name, "");
+    } else {
+      long lasts = drawn(0, (kind.isOfMount() ? 4 : 2) * terms.grantorValidityNanos());
+      victim.freeze();
+      healings.put(now + lasts, new Healing(name, victim::thaw));
+      recordFault(kind, name, " for " + lasts / MILLION + " ms");
     }
   }
 

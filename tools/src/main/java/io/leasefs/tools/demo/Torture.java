@@ -7,6 +7,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.lease.LeaseTerms;
+import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.testkit.RaftLinks;
@@ -15,6 +16,7 @@ import io.leasefs.tools.demo.Evidence.Copy;
 import io.leasefs.tools.demo.Evidence.Found;
 import io.leasefs.tools.demo.Evidence.Refused;
 import io.leasefs.tools.demo.Evidence.Unanswered;
+import io.leasefs.tools.torture.Frontends;
 import io.leasefs.tools.torture.MixReport;
 import io.leasefs.tools.torture.WorkloadMix;
 import java.io.IOException;
@@ -37,7 +39,8 @@ import java.util.stream.Stream;
  * partitioned and run out of disk space. After the given duration all faults are reverted, the
  * cluster must recover in bounded time, and everything is read back. The processes are real, so a
  * seed gives the same faults in the same order, but not the same run. A {@link WorkloadMix} runs
- * all other operations at the same time.
+ * all other operations at the same time, also through mounts, NIO and S3. The run ends with a
+ * backup and restore of the master.
  */
 public final class Torture {
   private static final long SECOND = 1_000_000_000;
@@ -77,6 +80,7 @@ public final class Torture {
   private final LeaseTerms terms;
   private final long seed;
   private final int masterCount;
+  private final boolean mounts;
   private final Set<FaultInjector.Kind> kinds;
   private final WrongClocks clocks;
   private final BiConsumer<Double, String> lines;
@@ -85,6 +89,7 @@ public final class Torture {
   /**
    * Configures a run.
    *
+   * @param mounts whether two mounts take part
    * @param faults the names of the faults to inject (see {@link #faults}), or empty for all
    * @param lines receives each progress line with the seconds since the start
    */
@@ -93,12 +98,14 @@ public final class Torture {
       long ttlNanos,
       long seed,
       int masters,
+      boolean mounts,
       List<String> faults,
       BiConsumer<Double, String> lines) {
     this.durationNanos = durationNanos;
     this.terms = LeaseTerms.ofTtl(ttlNanos);
     this.seed = seed;
     this.masterCount = masters;
+    this.mounts = mounts;
     this.kinds = EnumSet.noneOf(FaultInjector.Kind.class);
     for (FaultInjector.Kind kind : FaultInjector.Kind.values()) {
       if (faults.isEmpty() || faults.contains(kind.text())) {
@@ -107,6 +114,9 @@ public final class Torture {
     }
     if (masters == 1) {
       kinds.remove(FaultInjector.Kind.MASTER_CUT);
+    }
+    if (!mounts) {
+      kinds.removeIf(FaultInjector.Kind::isOfMount);
     }
     this.clocks =
         kinds.contains(FaultInjector.Kind.WRONG_CLOCKS)
@@ -129,6 +139,11 @@ public final class Torture {
    */
   public TortureVerdict run(boolean keep, boolean secure, boolean directPort)
       throws IOException, InterruptedException {
+    if (mounts) {
+      Frontends.checkMountSupport();
+    } else {
+      tell("mounts are not tested, because of --no-mounts");
+    }
     MiniConfig config =
         MiniConfig.inNewFolder(
                 "leasefs-torture-",
@@ -197,11 +212,22 @@ public final class Torture {
     try (LeaseFs client = cluster.connect();
         WorkloadMix mix = new WorkloadMix(cluster, DIRECTORY, this::tell)) {
       var _ = client.mkdir(DIRECTORY, true, 0755);
+      tell(mounts ? "starting two mounts and an S3 gateway" : "starting an S3 gateway");
+      Frontends frontends = mix.startFrontends(mounts);
       FILES.forEach((file, writesOn) -> start(cluster, client, file, writers, readers));
       boolean _ = awaitProgress(writers, readers, System.nanoTime());
       long perSecond = warmUp(writers);
       tell("before the first fault: " + perSecond + " appends a second");
-      FaultInjector injector = new FaultInjector(cluster, links, terms, kinds, seed, this::tell);
+      FaultInjector injector =
+          new FaultInjector(
+              cluster,
+              links,
+              frontends.mounts(),
+              List.of(frontends.gateway()),
+              terms,
+              kinds,
+              seed,
+              this::tell);
       boolean fastEnough = perSecond >= TortureVerdict.LEAST_PER_SECOND;
       if (fastEnough) {
         mix.start(seed, stepPause(), directPort);
@@ -211,15 +237,23 @@ public final class Torture {
         tell("too few appends to prove anything: no faults are injected");
       }
       boolean converged = awaitProgress(writers, readers, System.nanoTime());
-      mix.stop();
       stop(writers, readers);
+      mix.stop();
       tell("reading everything back");
       List<String> broken = new ArrayList<>(injector.unhealed());
       FILES.keySet().forEach(file -> seal(client, file, broken));
       ReadBack back = new ReadBack(client);
       HistoryCheck.Story story = story(writers, readers, back);
       List<Copy> copies = equalCopies(back);
-      MixReport report = fastEnough ? finish(mix) : MixReport.NONE;
+      if (fastEnough) {
+        checkResources(mix);
+      }
+      // The restore moves the masters' events away.
+      List<ClusterEvent> events = clocks.trueTimes(MiniDemoCluster.readAll(cluster.folder()));
+      if (fastEnough) {
+        tell("backing up and restoring the master");
+        mix.checkRestore(FILES.keySet());
+      }
       return TortureVerdict.of(
           new TortureVerdict.Evidence(
               perSecond,
@@ -227,11 +261,11 @@ public final class Torture {
               broken,
               story,
               copies,
-              clocks.trueTimes(MiniDemoCluster.readAll(cluster.folder())),
+              events,
               injector.deaths(),
               fastEnough ? counts(injector) : Map.of(),
               writers.stream().mapToLong(each -> each.failures().size()).sum(),
-              report));
+              fastEnough ? mix.report() : MixReport.NONE));
     } finally {
       stop(writers, readers);
     }
@@ -241,9 +275,9 @@ public final class Torture {
     return Duration.ofNanos(Math.max(MIN_STEP_PAUSE.toNanos(), durationNanos / MAX_STEPS));
   }
 
-  private MixReport finish(WorkloadMix mix) throws InterruptedException {
+  private void checkResources(WorkloadMix mix) throws InterruptedException {
     tell("checking memory and descriptors");
-    return mix.finish(
+    mix.checkResources(
         kinds.contains(FaultInjector.Kind.FREEZE)
             ? Optional.of(Duration.ofNanos(terms.grantorValidityNanos()))
             : Optional.empty());

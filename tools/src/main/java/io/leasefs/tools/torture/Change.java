@@ -39,6 +39,15 @@ sealed interface Change {
     }
   }
 
+  /** An atomic append at whatever length the file has. */
+  record Append(String name, Content data) implements Change {
+    @Override
+    public Tree apply(Tree tree) {
+      Content content = require(tree.files(), name);
+      return tree.with(name, content.write(content.length(), data));
+    }
+  }
+
   record Truncate(String name, int length) implements Change {
     @Override
     public Tree apply(Tree tree) {

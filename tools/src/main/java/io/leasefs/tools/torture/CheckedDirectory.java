@@ -13,6 +13,8 @@ import io.leasefs.tools.torture.Change.IfExists;
 import io.leasefs.tools.torture.Reply.Outcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -36,14 +38,16 @@ final class CheckedDirectory {
   }
 
   private final LeaseFs client;
+  private final List<FileView> views;
   private final String root;
   private final RandomGenerator random;
   private final Model model = new Model();
   private final Set<String> knownNames = new TreeSet<>();
   private int lastNumber;
 
-  CheckedDirectory(LeaseFs client, String root, RandomGenerator random) {
+  CheckedDirectory(LeaseFs client, List<FileView> views, String root, RandomGenerator random) {
     this.client = client;
+    this.views = views;
     this.root = root;
     this.random = random;
   }
@@ -221,7 +225,36 @@ final class CheckedDirectory {
 
   /** Checks names, bytes, attributes, lengths, totals, snapshots and the trash. */
   void verify() throws InterruptedException {
+    verifyThroughViews();
     verifyWith(client);
+  }
+
+  /** Checks the files through every other interface that is not down or frozen. */
+  void verifyThroughViews() throws InterruptedException {
+    List<FileView> shuffled = new ArrayList<>(views);
+    Collections.shuffle(shuffled, random);
+    for (FileView view : shuffled) {
+      if (view.isServing()) {
+        verifyThrough(view);
+      }
+    }
+  }
+
+  /** Checks names, bytes and lengths. A read may fail in a fault, but must never be wrong. */
+  void verifyThrough(FileView view) throws InterruptedException {
+    knownNames.addAll(model.possibleNames());
+    try {
+      Observation observed = Waiting.retry(() -> Observer.observeThrough(view, root, knownNames));
+      model.checkFiles(observed.contents());
+      observed.checkLengths();
+    } catch (Violation violation) {
+      throw new Violation("through " + view.name() + ", " + violation.getMessage());
+    }
+  }
+
+  /** Checks what a read of one whole file has returned. */
+  void checkRead(String name, Content actual) {
+    model.checkFiles(expected().with(name, actual).files());
   }
 
   void verifyWith(LeaseFs reader) throws InterruptedException {
@@ -255,7 +288,7 @@ final class CheckedDirectory {
   private Observation checkFiles(LeaseFs reader) throws InterruptedException {
     Observation observed = Waiting.retry(() -> observer(reader).observe(knownNames));
     observed.checkLengths();
-    model.check(observed);
+    model.check(views.isEmpty() ? observed : observed.withoutTrash());
     knownNames.clear();
     knownNames.addAll(observed.contents().keySet());
     return observed;
@@ -275,6 +308,13 @@ final class CheckedDirectory {
         () ->
             failsWith(
                 ErrorCode.NOT_EMPTY, () -> deleteIfExists(() -> client.delete(root, true, true)))));
+  }
+
+  /** Permanently deletes a directory without snapshots, if it exists. */
+  static void deleteTree(LeaseFs client, String directory) throws InterruptedException {
+    var _ =
+        Waiting.retry(
+            () -> failsWith(ErrorCode.NOT_FOUND, () -> client.delete(directory, true, true)));
   }
 
   static void deleteSnapshots(LeaseFs client, String directory) throws InterruptedException {

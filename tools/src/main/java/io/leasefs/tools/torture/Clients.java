@@ -35,7 +35,11 @@ final class Clients implements AutoCloseable {
   }
 
   LeaseFs user(String name, UnaryOperator<LeaseFsConfig> settings) {
-    return open(settings.apply(users.computeIfAbsent(name, this::configOf)));
+    return open(settings.apply(config(name)));
+  }
+
+  LeaseFsConfig config(String user) {
+    return users.computeIfAbsent(user, this::configOf);
   }
 
   private LeaseFsConfig configOf(String user) {

@@ -47,6 +47,10 @@ final class Content {
     return new Content(bytes, all, linkTarget);
   }
 
+  byte[] bytes() {
+    return bytes.clone();
+  }
+
   ByteBuffer buffer() {
     return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
   }

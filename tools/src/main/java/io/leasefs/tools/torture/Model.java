@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,13 @@ final class Model {
   Tree tree() {
     checkState(candidates.size() == 1 && partialWrite == null, "uncertain after %s", lastReplies);
     return candidates.iterator().next();
+  }
+
+  /** The files that exist in any possible state. */
+  Set<String> possibleNames() {
+    Set<String> names = new TreeSet<>();
+    candidates.forEach(tree -> names.addAll(tree.files().keySet()));
+    return names;
   }
 
   /**
@@ -101,11 +109,22 @@ final class Model {
    * @throws Violation with the differences from the closest possible state
    */
   void check(Observation observed) {
+    checkClosest(tree -> differences(withPartialWrite(tree, observed), observed));
+  }
+
+  /**
+   * Checks the files that another interface shows. No write may have failed.
+   *
+   * @throws Violation with the differences from the closest possible state
+   */
+  void checkFiles(Map<String, Content> contents) {
+    checkState(partialWrite == null, "uncertain after %s", lastReplies);
+    checkClosest(tree -> differences(tree.files(), contents));
+  }
+
+  private void checkClosest(Function<Tree, List<String>> differences) {
     List<String> closest =
-        candidates.stream()
-            .map(tree -> differences(withPartialWrite(tree, observed), observed))
-            .min(Comparator.comparingInt(List::size))
-            .orElseThrow();
+        candidates.stream().map(differences).min(Comparator.comparingInt(List::size)).orElseThrow();
     if (!closest.isEmpty()) {
       throw new Violation(String.join("; ", closest) + ", after " + lastReplies);
     }

@@ -1,5 +1,6 @@
 package io.leasefs.tools.torture;
 
+import com.google.common.collect.Sets;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi.Trashed;
@@ -9,6 +10,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.tools.torture.Observation.Totals;
 import java.io.ByteArrayOutputStream;
@@ -18,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /** Reads a workload's directory in every way that a client can. */
 final class Observer {
@@ -25,6 +28,9 @@ final class Observer {
 
   /** What restoring a snapshot moves to the trash, which another workload empties at any time. */
   private static final String BEFORE_RESTORE = ".before-restore";
+
+  /** Where the gateway keeps an object's ETag and headers, which the model leaves out. */
+  private static final String S3_ATTRIBUTE = "s3.object";
 
   private final LeaseFs client;
   private final String root;
@@ -65,6 +71,28 @@ final class Observer {
     return new Observation(contents, stats, listed, trash(), sub.quota(), totals, snapshots());
   }
 
+  /** Reads a directory through another interface, which shows only the files at its top level. */
+  static Observation observeThrough(FileView view, String root, Set<String> knownNames) {
+    Map<String, Content> contents = new TreeMap<>();
+    Map<String, Long> stats = new TreeMap<>();
+    // The known files come first, because a listing could refresh stale caches.
+    Consumer<String> read =
+        name -> {
+          try {
+            contents.put(name, view.read(root + "/" + name));
+            stats.put(name, view.length(root + "/" + name));
+          } catch (LeaseFsException e) {
+            if (e.code() != ErrorCode.NOT_FOUND) {
+              throw e;
+            }
+          }
+        };
+    knownNames.forEach(read);
+    Map<String, Long> listed = view.list(root);
+    Sets.difference(listed.keySet(), knownNames).forEach(read);
+    return new Observation(contents, stats, listed, Map.of(), Quota.NONE, List.of(), Map.of());
+  }
+
   private Map<String, FileStatus> list() {
     Map<String, FileStatus> files = new TreeMap<>();
     for (String directory : List.of(root, path(Tree.SUBDIRECTORY))) {
@@ -99,7 +127,7 @@ final class Observer {
         .linkTarget()
         .map(Content::link)
         .orElseGet(() -> readBytes(client, file.path().text()))
-        .withXattrs(details.xattrs());
+        .withXattrs(details.xattrs().without(S3_ATTRIBUTE));
   }
 
   static Content readBytes(LeaseFs client, String path) {

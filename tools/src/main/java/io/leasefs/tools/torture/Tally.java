@@ -41,12 +41,16 @@ final class Tally {
     return !operations.containsValue(0L);
   }
 
+  /** The declared operations that have not run. */
+  synchronized List<String> missing() {
+    return operations.keySet().stream()
+        .filter(name -> operations.getOrDefault(name, 0L) == 0)
+        .toList();
+  }
+
   synchronized MixReport report(Map<String, ResourceLevels> resources) {
     List<String> all = new ArrayList<>(failures);
-    List<String> missing =
-        operations.keySet().stream()
-            .filter(name -> operations.getOrDefault(name, 0L) == 0)
-            .toList();
+    List<String> missing = missing();
     if (!missing.isEmpty()) {
       all.add("operations that never ran: " + String.join(", ", missing));
     }

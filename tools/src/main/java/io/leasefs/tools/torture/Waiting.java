@@ -1,8 +1,12 @@
 package io.leasefs.tools.torture;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.tools.torture.Reply.Outcome;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -11,7 +15,25 @@ final class Waiting {
   private static final Duration POLL = Duration.ofMillis(200);
   private static final Duration RETRY_LIMIT = Duration.ofSeconds(90);
 
+  /** Longer than a mount waits for an exclusive writer that has died. */
+  private static final Duration CALL_LIMIT = Duration.ofSeconds(150);
+
   private Waiting() {}
+
+  /**
+   * Waits for another process, and throws the future's unchecked failure.
+   *
+   * @throws Violation if that takes too long
+   */
+  static <T> T result(CompletableFuture<T> future, String what) {
+    try {
+      return Uninterruptibles.getUninterruptibly(future, CALL_LIMIT);
+    } catch (TimeoutException e) {
+      throw new Violation(what + " did not end within " + CALL_LIMIT.toSeconds() + " s");
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+    }
+  }
 
   /** Returns whether the condition became true within the limit. */
   static boolean until(Duration limit, BooleanSupplier condition) throws InterruptedException {

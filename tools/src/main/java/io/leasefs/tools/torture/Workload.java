@@ -5,8 +5,21 @@ import java.util.List;
 
 /** A group of related operations, which one thread runs in shuffled rounds. */
 interface Workload {
-  /** Also the name of its user and of its directory. */
+  /** Also the name of its directory. */
   String name();
+
+  /** The owner of its directory. */
+  default String user() {
+    return name();
+  }
+
+  /**
+   * The other interfaces through which its directory is verified. With any, the trash is not
+   * compared, because they move files there while another workload empties it.
+   */
+  default List<FileView> views() {
+    return List.of();
+  }
 
   /** The steps of a round. They share a directory and may run in any order. */
   List<Step> steps();

@@ -8,8 +8,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -27,16 +29,21 @@ final class WorkloadLoop implements Runnable {
 
   private final String root;
   private final LeaseFs client;
+  private final List<FileView> views;
   private final RandomGenerator random;
   private final Duration pause;
   private final CountDownLatch stopping;
+  private final BooleanSupplier catchingUp;
   private final Tally tally;
   private final Rounds<Step> rounds;
   private final Deque<CheckedDirectory> kept = new ArrayDeque<>();
+  private volatile List<CheckedDirectory> verified = List.of();
+  private volatile boolean hasRunEveryStep;
   private int lastNumber;
   private long extraPauseNanos;
   private String activity = "start";
 
+  /** While {@code catchingUp} is true, the loop runs only to complete its first round. */
   WorkloadLoop(
       Workload workload,
       String root,
@@ -44,12 +51,15 @@ final class WorkloadLoop implements Runnable {
       RandomGenerator random,
       Duration pause,
       CountDownLatch stopping,
+      BooleanSupplier catchingUp,
       Tally tally) {
     this.root = root;
     this.client = client;
+    this.views = workload.views();
     this.random = random;
     this.pause = pause;
     this.stopping = stopping;
+    this.catchingUp = catchingUp;
     this.tally = tally;
     this.rounds = new Rounds<>(workload.steps(), random);
     workload.steps().forEach(step -> tally.add(step.operation(), 0));
@@ -60,7 +70,7 @@ final class WorkloadLoop implements Runnable {
     try {
       while (stopping.getCount() > 0) {
         CheckedDirectory directory =
-            new CheckedDirectory(client, root + "/" + ++lastNumber, random);
+            new CheckedDirectory(client, views, root + "/" + ++lastNumber, random);
         activity = "mkdir " + directory;
         directory.create();
         if (runRound(directory)) {
@@ -72,6 +82,7 @@ final class WorkloadLoop implements Runnable {
       for (CheckedDirectory directory : kept) {
         verifyAgain(directory);
       }
+      verified = List.copyOf(kept);
     } catch (Violation violation) {
       tally.fail(activity + ": " + violation.getMessage());
     } catch (InterruptedException e) {
@@ -81,9 +92,21 @@ final class WorkloadLoop implements Runnable {
     }
   }
 
+  boolean hasRunEveryStep() {
+    return hasRunEveryStep;
+  }
+
+  /** The directories that passed the last verification; empty until the loop has ended. */
+  List<CheckedDirectory> verified() {
+    return verified;
+  }
+
   /** Returns false if a step was interrupted. */
   private boolean runRound(CheckedDirectory directory) throws InterruptedException {
     while (!stopping.await(pause.toNanos() + extraPauseNanos, TimeUnit.NANOSECONDS)) {
+      if (hasRunEveryStep && catchingUp.getAsBoolean()) {
+        continue;
+      }
       long startNanos = System.nanoTime();
       Step step = rounds.remaining().getFirst();
       activity = step.operation() + " in " + directory;
@@ -98,9 +121,13 @@ final class WorkloadLoop implements Runnable {
         return false;
       }
       directory.verify();
-      extraPauseNanos = Math.min(System.nanoTime() - startNanos, MAX_EXTRA_PAUSE.toNanos());
+      extraPauseNanos =
+          catchingUp.getAsBoolean()
+              ? 0
+              : Math.min(System.nanoTime() - startNanos, MAX_EXTRA_PAUSE.toNanos());
       tally.add(step.operation(), 1);
       if (rounds.done(step)) {
+        hasRunEveryStep = true;
         break;
       }
     }

@@ -3,12 +3,15 @@ package io.leasefs.tools.torture;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.testkit.MiniCluster;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -18,8 +21,9 @@ public final class WorkloadMix implements AutoCloseable {
   /** Keeps a leader whose wall clock is days ahead from expiring the trash. */
   public static final List<String> MASTER_FLAGS = List.of("--trash-expiry", "365d");
 
+  private static final String RESTORE = "backup-restore";
   private static final Duration POLL = Duration.ofSeconds(3);
-  private static final Duration FIRST_ROUND_LIMIT = Duration.ofMinutes(2);
+  private static final Duration PROGRESS_LIMIT = Duration.ofMinutes(2);
   private static final Duration STOP_LIMIT = Duration.ofMinutes(3);
   private static final Duration HEALTH_LIMIT = Duration.ofSeconds(90);
 
@@ -27,10 +31,14 @@ public final class WorkloadMix implements AutoCloseable {
   private final String root;
   private final Tally tally;
   private final Clients clients;
+  private final Frontends frontends;
   private final MetricsClient metrics;
+  private final List<WorkloadLoop> loops = new ArrayList<>();
   private final CountDownLatch stopping = new CountDownLatch(1);
   private final List<Thread> threads = new ArrayList<>();
   private Optional<ResourceProbe> probe = Optional.empty();
+  private volatile boolean finishing;
+  private Map<String, ResourceLevels> resources = Map.of();
 
   /**
    * Creates a mix that has not started.
@@ -43,7 +51,14 @@ public final class WorkloadMix implements AutoCloseable {
     this.root = root;
     this.tally = new Tally(log);
     this.clients = new Clients(cluster);
+    this.frontends = new Frontends(cluster, clients.config(Frontends.USER));
     this.metrics = new MetricsClient(cluster.clientConfig().credentials());
+  }
+
+  /** Starts the S3 gateway and the mounts. It must precede {@link #start}. */
+  public Frontends startFrontends(boolean withMounts) throws IOException {
+    frontends.start(withMounts);
+    return frontends;
   }
 
   private List<Workload> workloads() {
@@ -67,6 +82,7 @@ public final class WorkloadMix implements AutoCloseable {
                 new CacheWorkload(clients),
                 new ReplicationWorkload(cluster.chunkServers().size()),
                 new MaintenanceWorkload(clients)));
+    workloads.addAll(InterfaceWorkload.all(frontends));
     if (clients.isSecure()) {
       workloads.add(new PermissionWorkload(clients));
     }
@@ -85,15 +101,25 @@ public final class WorkloadMix implements AutoCloseable {
     }
     SplittableRandom random = new SplittableRandom(seed);
     LeaseFs admin = clients.admin();
+    // The root is the bucket, in which the gateway stages its uploads.
+    var _ = admin.setOwner(root, Frontends.USER, Frontends.USER);
     for (Workload workload : workloads()) {
-      String user = workload.name();
-      String home = root + "/" + user;
+      String user = workload.user();
+      String home = root + "/" + workload.name();
       var _ = admin.mkdirs(home);
       var _ = admin.setOwner(home, user, user);
       WorkloadLoop loop =
           new WorkloadLoop(
-              workload, home, clients.user(user), random.split(), pause, stopping, tally);
-      threads.add(Thread.ofPlatform().name("workload " + user).daemon().unstarted(loop));
+              workload,
+              home,
+              clients.user(user),
+              random.split(),
+              pause,
+              stopping,
+              this::isCatchingUp,
+              tally);
+      loops.add(loop);
+      threads.add(Thread.ofPlatform().name("workload " + workload.name()).daemon().unstarted(loop));
     }
     ServerCounters counters =
         new ServerCounters(cluster.chunkServers(), directPort, metrics, tally);
@@ -116,7 +142,8 @@ public final class WorkloadMix implements AutoCloseable {
 
   /** Waits until every operation has run, then stops the workloads after a last verification. */
   public void stop() throws InterruptedException {
-    var _ = Waiting.until(FIRST_ROUND_LIMIT, () -> tally.hasEverythingRun() || tally.hasFailed());
+    finishing = true;
+    awaitFirstRound();
     stopping.countDown();
     long deadline = System.nanoTime() + STOP_LIMIT.toNanos();
     for (Thread thread : threads) {
@@ -124,7 +151,29 @@ public final class WorkloadMix implements AutoCloseable {
         tally.fail(thread.getName() + " did not end within " + STOP_LIMIT.toSeconds() + " s");
       }
     }
+    try {
+      frontends.checkAlive();
+    } catch (Violation violation) {
+      tally.fail(String.valueOf(violation.getMessage()));
+    }
+    frontends.close();
     clients.close();
+  }
+
+  /** Whether the run is being extended for a workload, to which the others then leave the CPU. */
+  private boolean isCatchingUp() {
+    return finishing && !loops.stream().allMatch(WorkloadLoop::hasRunEveryStep);
+  }
+
+  /** Gives up when no missing operation has run for a while. */
+  private void awaitFirstRound() throws InterruptedException {
+    while (!tally.hasEverythingRun() && !tally.hasFailed()) {
+      int missing = tally.missing().size();
+      if (!Waiting.until(
+          PROGRESS_LIMIT, () -> tally.missing().size() < missing || tally.hasFailed())) {
+        return;
+      }
+    }
   }
 
   /**
@@ -133,8 +182,7 @@ public final class WorkloadMix implements AutoCloseable {
    *
    * @param freeze how long to freeze a chunkserver under load first; empty for not at all
    */
-  public MixReport finish(Optional<Duration> freeze) throws InterruptedException {
-    Map<String, ResourceLevels> resources = Map.of();
+  public void checkResources(Optional<Duration> freeze) throws InterruptedException {
     try {
       cluster.awaitHealthy(HEALTH_LIMIT);
       if (probe.isPresent()) {
@@ -147,6 +195,45 @@ public final class WorkloadMix implements AutoCloseable {
       tally.fail("after the faults: " + e.getMessage());
     }
     resources.forEach((server, levels) -> levels.failures(server).forEach(tally::fail));
+  }
+
+  /**
+   * Backs up the master, restores it, and verifies the workloads' latest directories again.
+   *
+   * @param otherFiles files outside the model that must keep their content
+   */
+  public void checkRestore(Set<String> otherFiles) throws IOException, InterruptedException {
+    tally.add(RESTORE, 0);
+    String activity = "backup and restore";
+    try {
+      Map<String, Content> before = read(otherFiles);
+      BackupRestore.run(cluster, root + "/after-backup");
+      Violation.unless(read(otherFiles).equals(before), "one of these has changed: " + otherFiles);
+      try (LeaseFs client = cluster.connect()) {
+        for (WorkloadLoop loop : loops) {
+          for (CheckedDirectory directory : loop.verified()) {
+            activity = "check of " + directory + " after the restore";
+            directory.verifyWith(client);
+          }
+        }
+      }
+      tally.add(RESTORE, 1);
+    } catch (LeaseFsException | Violation e) {
+      tally.fail(activity + ": " + e.getMessage());
+    }
+  }
+
+  private Map<String, Content> read(Set<String> paths) throws InterruptedException {
+    Map<String, Content> contents = new TreeMap<>();
+    try (LeaseFs client = cluster.connect()) {
+      for (String path : paths) {
+        contents.put(path, Waiting.retry(() -> Observer.readBytes(client, path)));
+      }
+    }
+    return contents;
+  }
+
+  public MixReport report() {
     return tally.report(resources);
   }
 
@@ -155,6 +242,7 @@ public final class WorkloadMix implements AutoCloseable {
   public void close() {
     stopping.countDown();
     threads.forEach(Thread::interrupt);
+    frontends.close();
     metrics.close();
     clients.close();
   }

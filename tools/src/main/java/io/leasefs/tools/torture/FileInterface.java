@@ -1,0 +1,226 @@
+package io.leasefs.tools.torture;
+
+import com.google.common.base.Throwables;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.torture.Reply.Outcome;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystem;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+
+/** A mount or the NIO provider, as the workloads use it. Thread-safe. */
+final class FileInterface implements FileView {
+  private interface Call<T> {
+    T run() throws IOException;
+  }
+
+  private interface Action {
+    void run() throws IOException;
+  }
+
+  private final String name;
+  private final FileCalls calls;
+  private final Optional<Frontend> mount;
+
+  private FileInterface(String name, FileCalls calls, Optional<Frontend> mount) {
+    this.name = name;
+    this.calls = calls;
+    this.mount = mount;
+  }
+
+  static FileInterface ofMount(Frontend mount, FileCalls calls) {
+    return new FileInterface(mount.name(), calls, Optional.of(mount));
+  }
+
+  static FileInterface ofNio(FileSystem files) {
+    return new FileInterface("nio", new PathCalls(files), Optional.empty());
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public boolean isServing() {
+    return mount.map(Frontend::isServing).orElse(true);
+  }
+
+  @Override
+  public Map<String, Long> list(String directory) {
+    Map<String, Long> lengths = new TreeMap<>();
+    try (Handle listing = openDirectory(directory)) {
+      for (String entry : listing.readDirectory(Integer.MAX_VALUE)) {
+        if (!entry.equals(Tree.SUBDIRECTORY)) {
+          Violation.unless(
+              lengths.put(entry, length(directory + "/" + entry)) == null,
+              entry + " is listed twice");
+        }
+      }
+    }
+    return lengths;
+  }
+
+  @Override
+  public long length(String path) {
+    Route route = route();
+    return route.call(() -> calls.length(route.path(path)));
+  }
+
+  @Override
+  public Content read(String path) {
+    Route route = route();
+    return new Content(route.call(() -> calls.readFile(route.path(path))));
+  }
+
+  void rename(String from, String to) {
+    Route route = route();
+    route.run(() -> calls.rename(route.path(from), route.path(to)));
+  }
+
+  void delete(String path) {
+    Route route = route();
+    route.run(() -> calls.delete(route.path(path)));
+  }
+
+  Handle open(String path, StandardOpenOption... options) {
+    Route route = route();
+    return new Handle(route, route.call(() -> calls.open(route.path(path), Set.of(options))));
+  }
+
+  Handle openDirectory(String path) {
+    Route route = route();
+    return new Handle(route, route.call(() -> calls.openDirectory(route.path(path))));
+  }
+
+  private Route route() {
+    return new Route(name, mount.map(Frontend::awaitProcess));
+  }
+
+  /**
+   * Returns the client's error for a failure. Java exposes only a few error numbers of a mount, so
+   * the others promise nothing.
+   */
+  static LeaseFsException errorOf(String name, IOException failure) {
+    ErrorCode code =
+        switch (failure) {
+          case NoSuchFileException _ -> ErrorCode.NOT_FOUND;
+          case FileAlreadyExistsException _ -> ErrorCode.ALREADY_EXISTS;
+          case AccessDeniedException _ -> ErrorCode.PERMISSION;
+          default -> ErrorCode.OUTCOME_UNKNOWN;
+        };
+    for (Throwable cause : Throwables.getCausalChain(failure)) {
+      if (cause instanceof LeaseFsException known) {
+        return busyIfInUse(known.saying(name + ": " + known.getMessage()));
+      }
+    }
+    return new LeaseFsException(code, name + ": " + failure);
+  }
+
+  /** A mount that is killed or frozen after a close can still be the file's exclusive writer. */
+  static LeaseFsException busyIfInUse(LeaseFsException error) {
+    return error.code() == ErrorCode.FILE_IN_USE
+        ? new LeaseFsException(ErrorCode.BUSY, String.valueOf(error.getMessage()))
+        : error;
+  }
+
+  /** The process that serves a call, if it goes to a mount. */
+  private record Route(String name, Optional<GuardedProcess> process) {
+    String path(String clusterPath) {
+      return process.map(GuardedProcess::address).orElse("") + clusterPath;
+    }
+
+    <T> T call(Call<T> call) {
+      Supplier<T> translated =
+          () -> {
+            try {
+              return call.run();
+            } catch (IOException e) {
+              throw errorOf(name, e);
+            }
+          };
+      return process.isPresent() ? process.get().serve(translated) : translated.get();
+    }
+
+    void run(Action action) {
+      var _ =
+          call(
+              () -> {
+                action.run();
+                return true;
+              });
+    }
+  }
+
+  /** An open file or directory. Not thread-safe. */
+  final class Handle implements AutoCloseable {
+    private final Route route;
+    private final long id;
+    private boolean closed;
+
+    private Handle(Route route, long id) {
+      this.route = route;
+      this.id = id;
+    }
+
+    void seek(long position) {
+      route.run(() -> calls.seek(id, position));
+    }
+
+    void write(Content data) {
+      route.run(() -> calls.write(id, data.bytes()));
+    }
+
+    Content read() {
+      return new Content(route.call(() -> calls.read(id)));
+    }
+
+    void sync() {
+      route.run(() -> calls.sync(id));
+    }
+
+    void truncate(long length) {
+      route.run(() -> calls.truncate(id, length));
+    }
+
+    boolean tryLock() {
+      return route.call(() -> calls.tryLock(id));
+    }
+
+    void unlock() {
+      route.run(() -> calls.unlock(id));
+    }
+
+    List<String> readDirectory(int max) {
+      return route.call(() -> calls.readDirectory(id, max));
+    }
+
+    /** Closes the file and reports lost writes. The earlier ones may have been applied. */
+    void finish() {
+      closed = true;
+      try {
+        route.run(() -> calls.close(id));
+      } catch (LeaseFsException e) {
+        throw Outcome.of(e.code()) == Outcome.REJECTED
+            ? new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, String.valueOf(e.getMessage()))
+            : e;
+      }
+    }
+
+    @Override
+    public void close() {
+      if (!closed) {
+        finish();
+      }
+    }
+  }
+}

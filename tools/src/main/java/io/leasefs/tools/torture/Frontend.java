@@ -1,0 +1,98 @@
+package io.leasefs.tools.torture;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+
+/**
+ * A mount or S3 gateway that can be killed, frozen and restarted. One thread injects the faults,
+ * and any thread may use it.
+ */
+public final class Frontend {
+  private static final Duration START_LIMIT = Duration.ofSeconds(60);
+
+  /** Starts a process. */
+  interface Launcher {
+    GuardedProcess launch() throws IOException;
+  }
+
+  private final String name;
+  private final Launcher launcher;
+  private volatile GuardedProcess process;
+  private volatile boolean frozen;
+
+  /** Starts the first process without waiting for it. */
+  Frontend(String name, Launcher launcher) throws IOException {
+    this.name = name;
+    this.launcher = launcher;
+    this.process = launcher.launch();
+  }
+
+  public String name() {
+    return name;
+  }
+
+  /** Whether it is ready and not frozen. */
+  public boolean isServing() {
+    return latest().isReady() && !frozen;
+  }
+
+  /** Sends SIGKILL, and removes the mount if it is one. */
+  public synchronized void kill() {
+    process.kill();
+  }
+
+  /** Starts a new process without waiting for it. */
+  public synchronized void restart() {
+    try {
+      process = launcher.launch();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Sends SIGSTOP. */
+  public void freeze() {
+    frozen = true;
+    process.freeze();
+  }
+
+  /** Sends SIGCONT. */
+  public void thaw() {
+    process.thaw();
+    frozen = false;
+  }
+
+  /** Throws a {@link Violation} if it has ended by itself. */
+  void checkAlive() {
+    process.checkAlive();
+  }
+
+  /** Waits for a process that is ready. It may be frozen. */
+  GuardedProcess awaitProcess() {
+    try {
+      if (Waiting.until(START_LIMIT, this::isReady)) {
+        return process;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    throw new LeaseFsException(ErrorCode.BUSY, name + " has not started in time");
+  }
+
+  private boolean isReady() {
+    GuardedProcess latest = latest();
+    latest.checkAlive();
+    return latest.isReady();
+  }
+
+  /** Repeats a start that a fault of the cluster has prevented. */
+  private synchronized GuardedProcess latest() {
+    if (process.hasTimedOut()) {
+      restart();
+    }
+    return process;
+  }
+}

@@ -1,0 +1,43 @@
+package io.leasefs.tools.torture;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Changes the same few files through the mounts, NIO, S3 and the client, and reads them back
+ * through all of these after every step.
+ */
+record InterfaceWorkload(String name, List<Step> steps, List<FileView> views) implements Workload {
+  /** One workload would need minutes for a round of all steps. */
+  private static final int WORKLOADS = 5;
+
+  /** Deals the steps out in turn, so that each workload uses every interface. */
+  static List<Workload> all(Frontends frontends) {
+    List<FileInterface> mounts = frontends.mountInterfaces();
+    FileInterface nio = frontends.nioInterface();
+    S3Interface s3 = frontends.s3Interface();
+    List<Step> steps = new ArrayList<>(new S3Steps(s3).steps());
+    for (int i = 0; i < mounts.size(); i++) {
+      FileSteps ofMount = new FileSteps(mounts.get(i), mounts.get((i + 1) % mounts.size()));
+      steps.addAll(ofMount.steps());
+      steps.add(ofMount.lockStep());
+    }
+    steps.addAll(new FileSteps(nio, mounts.isEmpty() ? nio : mounts.getFirst()).steps());
+    List<FileView> views = new ArrayList<>(mounts);
+    views.addAll(List.of(nio, s3));
+    List<Workload> workloads = new ArrayList<>();
+    for (int first = 0; first < WORKLOADS; first++) {
+      List<Step> share = new ArrayList<>();
+      for (int i = first; i < steps.size(); i += WORKLOADS) {
+        share.add(steps.get(i));
+      }
+      workloads.add(new InterfaceWorkload("interfaces-" + (first + 1), share, views));
+    }
+    return workloads;
+  }
+
+  @Override
+  public String user() {
+    return Frontends.USER;
+  }
+}

@@ -1,0 +1,208 @@
+package io.leasefs.tools.torture;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.s3.AccessKey;
+import io.leasefs.s3.auth.SignatureV4;
+import io.leasefs.s3.protocol.S3Error;
+import io.leasefs.s3.protocol.Timestamps;
+import io.leasefs.s3.protocol.XmlElement;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The S3 gateway, as the workloads use it. It never repeats a change. Thread-safe. */
+final class S3Interface implements FileView {
+  /** So small that most listings have several pages. */
+  private static final int PAGE_KEYS = 2;
+
+  private final Frontend gateway;
+  private final AccessKey key;
+  private final HttpClient http =
+      HttpClient.newBuilder()
+          .version(HttpClient.Version.HTTP_1_1)
+          .proxy(HttpClient.Builder.NO_PROXY)
+          .build();
+
+  S3Interface(Frontend gateway, AccessKey key) {
+    this.gateway = gateway;
+    this.key = key;
+  }
+
+  @Override
+  public String name() {
+    return gateway.name();
+  }
+
+  @Override
+  public boolean isServing() {
+    return gateway.isServing();
+  }
+
+  @Override
+  public Map<String, Long> list(String directory) {
+    int slash = directory.indexOf('/', 1);
+    String prefix = directory.substring(slash + 1) + "/";
+    Map<String, String> query =
+        new HashMap<>(Map.of("list-type", "2", "prefix", prefix, "max-keys", "" + PAGE_KEYS));
+    SortedMap<String, Long> lengths = new TreeMap<>();
+    while (true) {
+      XmlElement page =
+          XmlElement.parse(
+              send("GET", directory.substring(0, slash), query, Map.of(), Content.EMPTY).body(),
+              "ListBucketResult");
+      for (XmlElement object : page.all("Contents")) {
+        String name = object.require("Key").substring(prefix.length());
+        Violation.unless(lengths.tailMap(name).isEmpty(), name + " is listed out of order");
+        lengths.put(name, Long.parseLong(object.require("Size")));
+      }
+      Optional<String> token = page.find("NextContinuationToken");
+      if (token.isEmpty()) {
+        lengths.remove(Tree.SUBDIRECTORY + "/");
+        return lengths;
+      }
+      query.put("continuation-token", token.get());
+    }
+  }
+
+  @Override
+  public long length(String path) {
+    return send("HEAD", path, Map.of(), Map.of(), Content.EMPTY)
+        .headers()
+        .firstValueAsLong("content-length")
+        .orElseThrow();
+  }
+
+  @Override
+  public Content read(String path) {
+    return new Content(send("GET", path, Map.of(), Map.of(), Content.EMPTY).body());
+  }
+
+  /** Reads from an offset within the object to its end. */
+  Content readFrom(String path, int offset) {
+    Map<String, String> range = Map.of("range", "bytes=" + offset + "-");
+    return new Content(send("GET", path, Map.of(), range, Content.EMPTY).body());
+  }
+
+  void put(String path, Content content, boolean replace) {
+    var _ = send("PUT", path, Map.of(), replace ? Map.of() : Map.of("if-none-match", "*"), content);
+  }
+
+  void copy(String source, String target) {
+    Map<String, String> headers = Map.of("x-amz-copy-source", source, "if-none-match", "*");
+    checkResult(send("PUT", target, Map.of(), headers, Content.EMPTY), "CopyObjectResult");
+  }
+
+  void delete(String path) {
+    var _ = send("DELETE", path, Map.of(), Map.of(), Content.EMPTY);
+  }
+
+  /** Creates a multipart upload, uploads its parts and completes it. */
+  void putInParts(String path, List<Content> parts) {
+    byte[] created = send("POST", path, Map.of("uploads", ""), Map.of(), Content.EMPTY).body();
+    String id = XmlElement.parse(created, "InitiateMultipartUploadResult").require("UploadId");
+    StringBuilder list = new StringBuilder("<CompleteMultipartUpload>");
+    for (int number = 1; number <= parts.size(); number++) {
+      Map<String, String> query = Map.of("uploadId", id, "partNumber", "" + number);
+      String tag =
+          send("PUT", path, query, Map.of(), parts.get(number - 1))
+              .headers()
+              .firstValue("etag")
+              .orElseThrow();
+      list.append("<Part><PartNumber>%d</PartNumber><ETag>%s</ETag></Part>".formatted(number, tag));
+    }
+    Content body = new Content((list + "</CompleteMultipartUpload>").getBytes(UTF_8));
+    checkResult(
+        send("POST", path, Map.of("uploadId", id), Map.of(), body),
+        "CompleteMultipartUploadResult");
+  }
+
+  private static void checkResult(HttpResponse<byte[]> response, String root) {
+    var _ = XmlElement.parse(response.body(), root).require("ETag");
+  }
+
+  private HttpResponse<byte[]> send(
+      String method,
+      String path,
+      Map<String, String> query,
+      Map<String, String> headers,
+      Content body) {
+    GuardedProcess process = gateway.awaitProcess();
+    String target = path + (query.isEmpty() ? "" : "?" + SignatureV4.canonicalQuery(query));
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create("http://" + process.address() + target))
+            .method(method, BodyPublishers.ofByteArray(body.bytes()));
+    sign(process.address(), method, path, query, headers).forEach(request::header);
+    return process.serve(() -> exchange(request.build(), "s3: " + method + " " + target));
+  }
+
+  private HttpResponse<byte[]> exchange(HttpRequest request, String what) {
+    HttpResponse<byte[]> response =
+        Waiting.result(
+            http.sendAsync(request, BodyHandlers.ofByteArray())
+                .exceptionally(
+                    failure -> {
+                      throw new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, what + ": " + failure);
+                    }),
+            what);
+    int status = response.statusCode();
+    if (status / 100 == 2) {
+      return response;
+    }
+    ErrorCode code =
+        switch (status) {
+          case 403 -> ErrorCode.PERMISSION;
+          case 404 -> ErrorCode.NOT_FOUND;
+          case 409 -> isAborted(response) ? ErrorCode.BUSY : ErrorCode.INTERNAL;
+          case 412 -> ErrorCode.ALREADY_EXISTS;
+          case 503, 507 -> ErrorCode.OUTCOME_UNKNOWN;
+          default -> ErrorCode.INTERNAL;
+        };
+    String answer = new String(response.body(), UTF_8).replace('\n', ' ');
+    throw new LeaseFsException(code, what + ": status " + status + " " + answer);
+  }
+
+  /** Whether another writer was using the file. */
+  private static boolean isAborted(HttpResponse<byte[]> response) {
+    String code = XmlElement.parse(response.body(), "Error").require("Code");
+    return code.equals(S3Error.OPERATION_ABORTED.code());
+  }
+
+  /** Returns the headers with their signature, and without the host, which the client adds. */
+  private Map<String, String> sign(
+      String host,
+      String method,
+      String path,
+      Map<String, String> query,
+      Map<String, String> given) {
+    Instant now = Instant.now();
+    SortedMap<String, String> headers = new TreeMap<>(given);
+    headers.put("host", host);
+    headers.put("x-amz-content-sha256", SignatureV4.UNSIGNED_PAYLOAD);
+    headers.put("x-amz-date", Timestamps.signature(now));
+    SignatureV4 signer = new SignatureV4(key.secret(), now, "us-east-1");
+    headers.put(
+        "authorization",
+        "%s Credential=%s/%s, SignedHeaders=%s, Signature=%s"
+            .formatted(
+                SignatureV4.ALGORITHM,
+                key.id(),
+                signer.scope(),
+                String.join(";", headers.keySet()),
+                signer.signRequest(method, path, query, headers, SignatureV4.UNSIGNED_PAYLOAD)));
+    headers.remove("host");
+    return headers;
+  }
+}
