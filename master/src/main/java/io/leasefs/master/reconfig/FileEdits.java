@@ -88,8 +88,9 @@ public final class FileEdits {
       changes.requests().needPrimary(chunk.handle());
       return chunk.active().primary().isEmpty() || chunk.pending().isPresent();
     }
+    // If a quota keeps the chunk from growing, it is reopened at its length and gets a successor.
     return offset < capacity
-        && context.read(view -> view.quotaErrorOnReopen(chunk)).isEmpty()
+        && (offset < end || context.read(view -> view.quotaErrorOnReopen(chunk)).isEmpty())
         && reopen(chunk);
   }
 
