@@ -59,7 +59,7 @@ class DataDirectoryTest {
     DirectoryIdentity old = new DirectoryIdentity(1, "master", "m1", Optional.of("c1"));
     Files.write(temporary.resolve("VERSION"), old.toBytes());
     DataDirectory.open(temporary, "master", "m1", Optional.empty()).close();
-    assertThat(temporary.resolve("VERSION")).content().startsWith("format: 7\nrole: master\n");
+    assertThat(temporary.resolve("VERSION")).content().startsWith("format: 8\nrole: master\n");
     try (DataDirectory folder = DataDirectory.open(temporary, "master", "m1", Optional.empty())) {
       assertThat(folder.cluster()).contains("c1");
     }
