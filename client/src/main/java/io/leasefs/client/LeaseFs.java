@@ -13,6 +13,7 @@ import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.edge.Network;
 import io.leasefs.client.edge.RemoteNetwork;
+import io.leasefs.client.file.FileContext;
 import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.FileErrors;
@@ -61,7 +62,6 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -82,6 +82,7 @@ import org.jspecify.annotations.Nullable;
 public final class LeaseFs implements AutoCloseable {
   private static final int LIST_PAGE = 1000;
   private static final long EXTEND_STEP_BYTES = 16L << 20;
+  private static final long STREAM_AFTER_BYTES = 8L << 20;
   private static final int CACHED_FILES = 10_000;
 
   private final LeaseFsConfig config;
@@ -99,6 +100,7 @@ public final class LeaseFs implements AutoCloseable {
   private final Callbacks callbacks = new Callbacks();
   private final OpenWriters openWriters = new OpenWriters();
   private final FileLengths lengths;
+  private final FileHandles handles;
   private final AtomicBoolean disconnected = new AtomicBoolean();
   private volatile boolean greeted;
 
@@ -134,6 +136,20 @@ public final class LeaseFs implements AutoCloseable {
     // Changes are checked against these lengths, so they must not be stale.
     this.lengths =
         new FileLengths(timeout -> source(currentMode(), timeout), currentMode(), timeoutNanos);
+    FileContext files =
+        new FileContext(
+            openFiles,
+            smallFiles,
+            this::uncachedSource,
+            currentMode(),
+            edges,
+            router,
+            buffers,
+            framesInFlight(),
+            STREAM_AFTER_BYTES,
+            timeoutNanos);
+    this.handles = new FileHandles(this, files, locations::forget);
+    openWriters.add(handles, handles::flushAll);
   }
 
   /** The timeout of a single RPC, after which it is retried. */
@@ -260,6 +276,16 @@ public final class LeaseFs implements AutoCloseable {
         batchedRequest(FilePath.parse(path), options).asExclusive(overwrite), config.shortLived());
   }
 
+  AsyncAppender createExclusiveAppender(String path, CreateOptions options) {
+    return opened(
+        smallFiles.create(batchedRequest(FilePath.parse(path), options).asExclusive(false)));
+  }
+
+  /** Returns the interface for open files with the semantics of local ones. */
+  public FileHandles handles() {
+    return handles;
+  }
+
   /**
    * Opens an existing file with an exclusive writer, whose status has the exact length. Fails with
    * FILE_IN_USE if the file has a writer.
@@ -380,12 +406,16 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   private FileWriter writer(AsyncAppender appender, boolean sealsAtClose, boolean endsSession) {
-    int underWay = (int) Math.min(Integer.MAX_VALUE, config.writeWindowBytes() / Frame.MAX_PAYLOAD);
     FileSync sync = new FileSync(edges, router, config.timeoutNanos(), appender);
     FileWriter writer =
-        new FileWriter(appender, sync, openWriters, buffers, underWay, sealsAtClose, endsSession);
+        new FileWriter(
+            appender, sync, openWriters, buffers, framesInFlight(), sealsAtClose, endsSession);
     openWriters.add(writer, writer::closeWithClient);
     return writer;
+  }
+
+  private int framesInFlight() {
+    return (int) Math.min(Integer.MAX_VALUE, config.writeWindowBytes() / Frame.MAX_PAYLOAD);
   }
 
   /**
@@ -467,11 +497,7 @@ public final class LeaseFs implements AutoCloseable {
     try (LeaseFsChannel channel = channel(path, token)) {
       channel.truncateUnchecked(length);
     } catch (IOException closing) {
-      LeaseFsException failure = Futures.failureOf(Objects.requireNonNull(closing.getCause()));
-      // NOT_FOUND: the file was deleted after it had been truncated.
-      if (failure.code() != ErrorCode.NOT_FOUND) {
-        throw failure.saying(path + ": truncated, but not closed: " + closing.getMessage());
-      }
+      // The file has been truncated. The master closes it when the channel's session expires.
     }
   }
 
@@ -487,18 +513,27 @@ public final class LeaseFs implements AutoCloseable {
       Futures.ignore(opening.thenCompose(AsyncEditor::close));
       throw failure;
     }
-    AsyncReader.Source uncached =
-        new AsyncReader.Source(
-            edges, router, new LocationCache(1), chunkReads, RetryPolicy.DEFAULT, 0, timeout);
-    FileReader reader =
-        new FileReader(
-            new AsyncReader(editor.file(), editor.path(), uncached, currentMode()),
-            buffers.reads(),
-            0);
+    FileReader reader = uncachedReader(editor.file(), editor.path());
     LeaseFsChannel channel =
         new LeaseFsChannel(editor, reader, openWriters, () -> locations.forget(editor.file()));
     openWriters.add(channel, channel::closeUnchecked);
     return channel;
+  }
+
+  FileReader uncachedReader(FileId file, FilePath path) {
+    return new FileReader(
+        new AsyncReader(file, path, uncachedSource(), currentMode()), buffers.reads(), 0);
+  }
+
+  private AsyncReader.Source uncachedSource() {
+    return new AsyncReader.Source(
+        edges,
+        router,
+        new LocationCache(1),
+        chunkReads,
+        RetryPolicy.DEFAULT,
+        0,
+        config.timeoutNanos());
   }
 
   /** Opens a file for record appends. */

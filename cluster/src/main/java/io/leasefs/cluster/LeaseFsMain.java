@@ -3,6 +3,7 @@ package io.leasefs.cluster;
 import io.leasefs.cli.Cli;
 import io.leasefs.cli.CommandCatalogue;
 import io.leasefs.cli.CommandCatalogue.Group;
+import io.leasefs.cli.ProcessArguments;
 import io.leasefs.cli.command.Streams;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Arrays;
@@ -27,7 +28,7 @@ public final class LeaseFsMain {
       runService(service, Arrays.copyOfRange(arguments, 1, arguments.length));
       return;
     }
-    System.exit(cli(Streams.ofProcess()).run(arguments));
+    System.exit(cli(Streams.ofProcess()).run(ProcessArguments.markUndecoded(arguments)));
   }
 
   /** Returns the CLI with all commands, using these streams. */

@@ -30,6 +30,7 @@ import io.leasefs.simulator.workload.DeletionWorkload;
 import io.leasefs.simulator.workload.EditWorkload;
 import io.leasefs.simulator.workload.ExclusiveWorkload;
 import io.leasefs.simulator.workload.LockWorkload;
+import io.leasefs.simulator.workload.OpenFileWorkload;
 import io.leasefs.simulator.workload.QuotaRules;
 import io.leasefs.simulator.workload.QuotaWorkload;
 import io.leasefs.simulator.workload.RangeLockWorkload;
@@ -110,6 +111,7 @@ public final class Simulation {
   private static final long QUOTAS = 0x71756f7461730000L;
   private static final long SNAPSHOTS = 0x736e617073000000L;
   private static final long CLONES = 0x636c6f6e65730000L;
+  private static final long OPEN_FILES = 0x6f70656e66696c65L;
   private static final long ATTRIBUTES = 0x7861747472730000L;
   private static final long RANGE_LOCKS = 0x72616e6765730000L;
 
@@ -644,6 +646,9 @@ public final class Simulation {
     if (runs(Workload.ATTRIBUTES) && position < 2) {
       client.run(
           new AttributeWorkload(client.stack(), conditionallyReplaced, streamOf(ATTRIBUTES)));
+    }
+    if (runs(Workload.OPEN_FILES) && position < 2) {
+      client.run(new OpenFileWorkload(client.stack(), streamOf(OPEN_FILES), client::gaveUpOpening));
     }
     if (snapshots != null && position < 2) {
       client.run(new SnapshotWorkload(client.stack(), snapshots, streamOf(SNAPSHOTS)));

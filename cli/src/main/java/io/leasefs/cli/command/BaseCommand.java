@@ -14,6 +14,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -138,7 +139,7 @@ public abstract class BaseCommand implements Callable<Integer> {
           typed + ": a local path is expected here",
           "see 'leasefs " + commandName() + " --help'");
     }
-    if (typed.isEmpty() || typed.contains("\uFFFD")) {
+    if (typed.isEmpty() || !StandardCharsets.UTF_8.newEncoder().canEncode(typed)) {
       throw new LeaseFsException(
           ErrorCode.INVALID_PATH,
           "'" + typed + "' is not a valid local path",

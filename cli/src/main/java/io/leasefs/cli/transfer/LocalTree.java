@@ -3,6 +3,7 @@ package io.leasefs.cli.transfer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import com.google.common.base.Utf8;
 import com.google.common.collect.Iterators;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.transfer.TreeEntry.Kind;
@@ -123,7 +124,7 @@ final class LocalTree implements FileTree<Path> {
 
   private TreeEntry<Path> inspect(Path path, String name) {
     try {
-      checkUtf8(name, path, "name");
+      checkUtf8(Objects.requireNonNullElse(path.getFileName(), path), path, "name");
       PosixFileAttributes attributes =
           Files.readAttributes(path, PosixFileAttributes.class, NOFOLLOW_LINKS);
       if (attributes.isSymbolicLink()) {
@@ -186,9 +187,9 @@ final class LocalTree implements FileTree<Path> {
   }
 
   private static String readLink(Path link) throws IOException {
-    String target = Files.readSymbolicLink(link).toString();
+    Path target = Files.readSymbolicLink(link);
     checkUtf8(target, link, "link target");
-    return target;
+    return target.toString();
   }
 
   @Override
@@ -280,7 +281,7 @@ final class LocalTree implements FileTree<Path> {
     if (bytes.length == 0
         || bytes.length == FilePath.MAX_PATH_BYTES
         || target.contains("\0")
-        || target.contains("\uFFFD")) {
+        || !Utf8.isWellFormed(bytes)) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT,
           source.path() + ": does not hold a link target",
@@ -410,8 +411,9 @@ final class LocalTree implements FileTree<Path> {
     }
   }
 
-  private static void checkUtf8(String decoded, Path path, String what) {
-    if (decoded.contains("\uFFFD")) {
+  /** Invalid bytes decode to U+FFFD, which then encodes to other bytes. Paths compare bytes. */
+  private static void checkUtf8(Path text, Path path, String what) {
+    if (text.toString().contains("\uFFFD") && !Path.of(text.toString()).equals(text)) {
       throw refusal(path, "the " + what + " is not UTF-8", "rename it");
     }
   }

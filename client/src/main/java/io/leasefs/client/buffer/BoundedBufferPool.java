@@ -53,7 +53,7 @@ public final class BoundedBufferPool {
   public @Nullable Loan tryTake() {
     PooledLoan loan;
     synchronized (this) {
-      if (lent() >= maxBuffers) {
+      if (isExhausted()) {
         return null;
       }
       loan = new PooledLoan();
@@ -67,6 +67,10 @@ public final class BoundedBufferPool {
       loan.buffer = buffers.take();
     }
     return loan;
+  }
+
+  public boolean isExhausted() {
+    return lent() >= maxBuffers;
   }
 
   /** Returns the number of buffers in use. */

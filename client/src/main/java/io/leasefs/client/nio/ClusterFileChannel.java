@@ -1,5 +1,6 @@
 package io.leasefs.client.nio;
 
+import io.leasefs.client.FileHandle;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
@@ -19,7 +20,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Implements {@link FileChannel}'s position, access checks and transfers over {@link FileContent}.
+ * Implements {@link FileChannel}'s position, access checks and transfers over a {@link FileHandle}.
+ * A write is replicated when it returns.
  */
 final class ClusterFileChannel extends FileChannel {
   private static final int TRANSFER_BYTES = 1 << 20;
@@ -27,15 +29,15 @@ final class ClusterFileChannel extends FileChannel {
   private final ClusterPath path;
   private final String stablePath;
   private final OpenFlags flags;
-  private final FileContent content;
+  private final FileHandle handle;
   private final Object positionLock = new Object();
   private long position;
 
-  ClusterFileChannel(ClusterPath path, String stablePath, OpenFlags flags, FileContent content) {
+  ClusterFileChannel(ClusterPath path, String stablePath, OpenFlags flags, FileHandle handle) {
     this.path = path;
     this.stablePath = stablePath;
     this.flags = flags;
-    this.content = content;
+    this.handle = handle;
   }
 
   @Override
@@ -44,7 +46,7 @@ final class ClusterFileChannel extends FileChannel {
     synchronized (positionLock) {
       int start = target.position();
       try {
-        return target.hasRemaining() ? io(() -> content.readSequentially(target, position)) : 0;
+        return target.hasRemaining() ? io(() -> handle.read(position, target)) : 0;
       } finally {
         position += target.position() - start;
       }
@@ -55,7 +57,7 @@ final class ClusterFileChannel extends FileChannel {
   public int read(ByteBuffer target, long offset) throws IOException {
     checkNotNegative(offset);
     checkReadable(target);
-    return target.hasRemaining() ? io(() -> content.read(target, offset)) : 0;
+    return target.hasRemaining() ? io(() -> handle.read(offset, target)) : 0;
   }
 
   @Override
@@ -97,9 +99,10 @@ final class ClusterFileChannel extends FileChannel {
     int bytes = source.remaining();
     return io(
         () -> {
-          content.write(source, offset);
+          // Like O_APPEND on Linux, APPEND ignores the offset.
+          handle.writeThrough(flags.append() ? FileHandle.APPEND : offset, source);
           if (flags.sync()) {
-            content.force();
+            handle.sync();
           }
           return bytes;
         });
@@ -149,7 +152,7 @@ final class ClusterFileChannel extends FileChannel {
 
   @Override
   public long size() throws IOException {
-    return io(content::size);
+    return io(() -> isDirectory() ? 0 : handle.length());
   }
 
   @Override
@@ -159,7 +162,7 @@ final class ClusterFileChannel extends FileChannel {
     synchronized (positionLock) {
       return io(
           () -> {
-            content.truncate(size);
+            handle.truncate(size);
             position = Math.min(position, size);
             return this;
           });
@@ -171,7 +174,9 @@ final class ClusterFileChannel extends FileChannel {
   public void force(boolean metadata) throws IOException {
     io(
         () -> {
-          content.force();
+          if (!isDirectory()) {
+            handle.sync();
+          }
           return true;
         });
   }
@@ -229,7 +234,7 @@ final class ClusterFileChannel extends FileChannel {
     path.getFileSystem().unregister(this);
     Failures.closeAll(
         List.of(
-            () -> Failures.run(path, content::close),
+            () -> Failures.run(path, handle::close),
             () -> Failures.run(path, this::deleteIfRequested)));
   }
 
@@ -268,8 +273,15 @@ final class ClusterFileChannel extends FileChannel {
     }
   }
 
-  private void checkReadable(ByteBuffer target) throws ClosedChannelException {
+  private boolean isDirectory() {
+    return handle.status().isDirectory();
+  }
+
+  private void checkReadable(ByteBuffer target) throws IOException {
     checkReadable();
+    if (isDirectory()) {
+      throw Failures.of(path, "is a directory");
+    }
     if (target.isReadOnly()) {
       throw new IllegalArgumentException("the buffer is read-only");
     }

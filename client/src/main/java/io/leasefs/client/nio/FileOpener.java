@@ -5,15 +5,17 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.leasefs.client.CreateOptions;
+import io.leasefs.client.FileHandle;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -26,24 +28,14 @@ import java.nio.file.attribute.FileAttribute;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /** Opens streams and channels, creating or truncating the file as the options say. */
 final class FileOpener {
   private static final int OWNER_READ_WRITE = 0600;
-  private static final int OVERWRITE_BUFFER_BYTES = 64 << 10;
 
-  /**
-   * A file that is ready to be opened.
-   *
-   * @param creator the open writer, if the file has just been created
-   */
-  private record Prepared(FileStatus status, Optional<FileWriter> creator) {
-    String path() {
-      return status.path().text();
-    }
-  }
+  /** A file that is ready to be opened, and whether it is new. */
+  private record Prepared(FileHandle handle, boolean created) {}
 
   private final ClusterPath path;
   private final LeaseFs client;
@@ -108,26 +100,21 @@ final class FileOpener {
     if (flags.sync() || flags.deleteOnClose()) {
       return Channels.newOutputStream(openChannel(defaultMode()));
     }
-    Prepared file = prepare(defaultMode());
-    if (file.creator().isPresent() || flags.append() || flags.truncate()) {
-      return path.getFileSystem().register(new WriterStream(path, appender(file)));
-    }
-    // The stream overwrites the file from its start.
-    return new BufferedOutputStream(
-        Channels.newOutputStream(writableChannel(file)), OVERWRITE_BUFFER_BYTES);
+    FileHandle handle = openForWriting(prepare(defaultMode(), !flags.append()));
+    return path.getFileSystem().register(new HandleStream(path, handle, flags.append()));
   }
 
   private FileChannel openChannel(int mode) throws IOException {
     if (!flags.write()) {
-      FileReader reader = openForReading(client::open);
-      return channelOf(reader.status(), new FileContent.ReadOnly(reader));
+      return channelOf(openReadOnly());
     }
     // A channel opens a new file a second time, which a read-only mode would forbid.
-    Prepared file = prepare(mode | OWNER_READ_WRITE);
-    FileChannel channel = writableChannel(file);
-    if (file.creator().isPresent() && file.status().mode() != mode) {
+    Prepared file = prepare(mode | OWNER_READ_WRITE, false);
+    FileChannel channel = channelOf(openForWriting(file));
+    FileStatus status = file.handle().status();
+    if (file.created() && status.mode() != mode) {
       try {
-        Failures.run(path, () -> client.setMode(stablePath(file.status()), mode));
+        Failures.run(path, () -> client.setMode(stablePath(status), mode));
       } catch (IOException failure) {
         throw Failures.closeAfter(failure, channel);
       }
@@ -135,21 +122,44 @@ final class FileOpener {
     return channel;
   }
 
-  private FileChannel writableChannel(Prepared file) throws IOException {
-    String stablePath = stablePath(file.status());
-    if (flags.append()) {
-      return channelOf(
-          file.status(), new FileContent.AppendOnly(client, stablePath, appender(file)));
+  /** As on Linux, a directory can be opened, so that programs can force it after a rename. */
+  private FileHandle openReadOnly() throws IOException {
+    FileReader first;
+    try {
+      first = openForReading(client::open);
+    } catch (FileSystemException failure) {
+      if (!Failures.hasCode(failure, ErrorCode.IS_A_DIRECTORY)) {
+        throw failure;
+      }
+      FileStatus directory = Lookup.existing(path, flags.followLinks());
+      if (!directory.isDirectory()) {
+        throw failure;
+      }
+      client.checkAccess(directory.path().text(), FileMode.READ);
+      return client.handles().open(directory);
     }
-    file.creator().ifPresent(FileWriter::close);
-    return channelOf(
-        file.status(),
-        new FileContent.RandomAccess(client, stablePath, client.newByteChannel(stablePath)));
+    FileHandle handle = client.handles().open(first.status());
+    handle.readWith(first, () -> client.open(stablePath(first.status())));
+    return handle;
   }
 
-  private FileChannel channelOf(FileStatus file, FileContent content) {
+  private FileHandle openForWriting(Prepared file) throws IOException {
+    FileHandle handle = file.handle();
+    try {
+      handle.keepOpen(flags.append());
+      if (flags.truncate() && !file.created()) {
+        handle.truncate(0);
+      }
+      return handle;
+    } catch (LeaseFsException failure) {
+      throw Failures.closeAfter(
+          Failures.translate(failure, path, null), () -> Failures.run(path, handle::close));
+    }
+  }
+
+  private FileChannel channelOf(FileHandle handle) {
     return path.getFileSystem()
-        .register(new ClusterFileChannel(path, stablePath(file), flags, content));
+        .register(new ClusterFileChannel(path, stablePath(handle.status()), flags, handle));
   }
 
   /** Returns a path that follows the file when it is renamed, unless the master is too old. */
@@ -157,18 +167,17 @@ final class FileOpener {
     return (client.greeting().fileDetails() ? FilePath.ofId(file.id()) : file.path()).text();
   }
 
-  private FileWriter appender(Prepared file) {
-    return file.creator().orElseGet(() -> client.append(file.path()));
-  }
-
-  private Prepared prepare(int mode) throws IOException {
+  /**
+   * @param streams whether a new file will be written in order from its start
+   */
+  private Prepared prepare(int mode, boolean streams) throws IOException {
     if (flags.createNew()) {
-      return Lookup.withoutFollowing(path, text -> create(text, mode));
+      return Lookup.withoutFollowing(path, text -> create(text, mode, streams));
     }
     Lookup.Entry entry = Lookup.entry(path, flags.followLinks());
     if (entry.status().isEmpty() && flags.create()) {
       try {
-        return create(entry.path(), mode);
+        return create(entry.path(), mode, streams);
       } catch (LeaseFsException failure) {
         if (failure.code() != ErrorCode.ALREADY_EXISTS) {
           throw failure;
@@ -184,14 +193,16 @@ final class FileOpener {
     if (status.isSymlink()) {
       throw Failures.of(path, "is a symbolic link");
     }
-    if (flags.truncate() && (status.lengthBytes() > 0 || status.lengthIncomplete())) {
-      client.truncate(entry.path(), 0);
-    }
-    return new Prepared(status, Optional.empty());
+    return new Prepared(client.handles().open(status), false);
   }
 
-  private Prepared create(String text, int mode) {
-    FileWriter writer = client.create(text, path.getFileSystem().newFiles().withMode(mode));
-    return new Prepared(writer.status(), Optional.of(writer));
+  private Prepared create(String text, int mode, boolean streams) {
+    CreateOptions options = path.getFileSystem().newFiles().withMode(mode);
+    if (streams) {
+      return new Prepared(client.handles().create(text, options), true);
+    }
+    FileWriter creator = client.create(text, options);
+    creator.close();
+    return new Prepared(client.handles().open(creator.closedAs().orElse(creator.status())), true);
   }
 }

@@ -13,6 +13,7 @@ import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -156,15 +157,25 @@ final class Transfer {
     } else if (from.isSymlink()) {
       deleteTarget();
       target.client().createSymlink(to.path(), from.details().linkTarget().orElseThrow());
-    } else if (canClone(withAttributes)) {
-      source
-          .client()
-          .clone(from.path().text(), to.path(), replace ? CloneMode.REPLACE : CloneMode.CREATE);
-    } else {
+    } else if (!canClone(withAttributes) || !tryClone(replace)) {
       copyFile(replace);
     }
     if (withAttributes) {
       copyAttributes();
+    }
+  }
+
+  /** Returns false if the source's chunks cannot be shared by another file. */
+  private boolean tryClone(boolean replace) {
+    try {
+      CloneMode mode = replace ? CloneMode.REPLACE : CloneMode.CREATE;
+      source.client().clone(from.path().text(), to.path(), mode);
+      return true;
+    } catch (LeaseFsException refused) {
+      if (refused.reason() == ErrorReason.CLONE_LIMIT) {
+        return false;
+      }
+      throw refused;
     }
   }
 

@@ -121,9 +121,11 @@ class BadInputTest {
 
   @Test
   void nameThatCouldNotBeDecodedIsRefused() {
-    CommandLineRun undecoded = shell.run("touch", "/a\uFFFDb");
+    CommandLineRun undecoded = shell.run("touch", "/a\uDCFFb");
     undecoded.mustFail(2, "not a valid path");
     assertThat(undecoded.err()).contains("not UTF-8");
+    shell.run("touch", "/a\uFFFDb").mustBe(0);
+    shell.run("rm", "/a\uFFFDb").mustBe(0);
   }
 
   @Test

@@ -183,6 +183,13 @@ class LocalFilesTest {
   }
 
   @Test
+  void nameWithTheReplacementCharacterIsCopied() throws Exception {
+    bash("mkdir r; : >r/$'a\\xef\\xbf\\xbd'");
+    ok("sync r /replacement");
+    assertThat(ok("ls -1 /replacement").outLines()).containsExactly("/replacement/a\uFFFD");
+  }
+
+  @Test
   void downloadNeverWritesThroughALinkInsideTheTree() throws Exception {
     ok("touch -p /inside/d/file /inside/f /inside/p");
     bash(

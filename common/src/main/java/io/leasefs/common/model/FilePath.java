@@ -92,13 +92,10 @@ public record FilePath(String text) implements Comparable<FilePath> {
     if (text.indexOf("/" + HIDDEN_PREFIX, path.anchor().isPresent() ? 1 : 0) >= 0) {
       throw invalid(text, "names that begin with " + HIDDEN_PREFIX + " are reserved");
     }
-    // Invalid UTF-8 in a local name decodes to U+FFFD, so two different names could collide.
-    if (text.indexOf('\uFFFD') >= 0) {
-      throw invalid(text, "a name is not UTF-8: rename it, or set a UTF-8 locale");
-    }
     // UTF-8 encoders turn an unpaired surrogate into '?', which names a different file.
     if (!new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8).equals(text)) {
-      throw invalid(text, "a name contains an unpaired UTF-16 surrogate");
+      throw invalid(
+          text, "a name is not UTF-8, or contains an unpaired UTF-16 surrogate: rename it");
     }
     return path;
   }

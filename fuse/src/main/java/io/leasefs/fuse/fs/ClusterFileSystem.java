@@ -3,6 +3,7 @@ package io.leasefs.fuse.fs;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
@@ -16,17 +17,20 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 
 /** Serves a directory of a cluster to the kernel, by routing each request to its component. */
 public final class ClusterFileSystem implements Operations, AutoCloseable {
   /** An unlisted attribute of every file: how many lookups the mount has sent to the master. */
   public static final String LOOKUPS_XATTR = "user.leasefs.lookups";
 
+  private static final int LIST_PAGE_ENTRIES = 1000;
+  private static final int KEPT_LIST_PAGES = 16;
+
   private final LeaseFs fs;
   private final boolean secure;
   private final InodeTable inodes;
   private final Lookups lookups;
+  private final PageInvalidator pages;
   private final OpenFileTable openFiles;
   private final InodeAttributes attributes;
   private final DirectoryEntries entries;
@@ -48,11 +52,12 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
     this.secure = identity.isPresent();
     this.inodes = new InodeTable(root);
     this.lookups = new Lookups(fs, leases);
-    this.openFiles = new OpenFileTable(fs, lookups);
+    this.pages = new PageInvalidator(kernel);
+    this.openFiles = new OpenFileTable(fs, lookups, pages);
     this.attributes = new InodeAttributes(fs, lookups, leases, openFiles, owners);
     this.entries = new DirectoryEntries(fs, inodes, lookups, attributes, openFiles, owners);
     this.xattrs = new ExtendedAttributes(fs, lookups);
-    this.locks = new FileLocks(fs, kernel);
+    this.locks = new FileLocks(fs, pages);
     this.clones = new FileClones(fs, lookups);
   }
 
@@ -121,26 +126,15 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   @Override
   public Created create(Caller caller, long parent, String name, int mode, OpenFlags flags) {
-    return entries.create(caller, inodes.get(parent), name, mode, isDirect(flags));
+    return entries.create(caller, inodes.get(parent), name, mode, flags);
   }
 
   /** Pages are kept only if the content is the same as when they were read. */
   @Override
   public Opened open(long number, OpenFlags flags) {
-    checkAccess(number, (flags.read() ? FileMode.READ : 0) | (flags.write() ? FileMode.WRITE : 0));
+    checkAccess(number, DirectoryEntries.accessOf(flags));
     Inode inode = inodes.get(number);
-    ContentStamp stamp = ContentStamp.of(lookups.status(inode));
-    boolean unchanged = stamp != null && stamp.equals(inode.pages);
-    FileHandle handle = openFiles.open(inode, stamp);
-    if (!unchanged) {
-      handle.file.invalidateReaders();
-    }
-    return new Opened(handle.number, unchanged, isDirect(flags));
-  }
-
-  /** The kernel would split an append at page boundaries, and cache it at the wrong offset. */
-  private static boolean isDirect(OpenFlags flags) {
-    return flags.append() && flags.write();
+    return openFiles.open(inode, fs.handles().open(lookups.status(inode)), flags);
   }
 
   @Override
@@ -149,18 +143,13 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public void write(long handle, long offset, ByteBuffer source) {
-    openFiles.get(handle).change(writes -> writes.write(offset, source));
-  }
-
-  @Override
-  public void append(long handle, ByteBuffer source) {
-    openFiles.get(handle).change(writes -> writes.append(source));
+  public void write(long handle, long offset, ByteBuffer source, WriteCall call) {
+    openFiles.get(handle).write(offset, source, call);
   }
 
   @Override
   public void flush(long number, long lockOwner) {
-    FileHandle handle = openFiles.get(number);
+    OpenHandle handle = openFiles.get(number);
     try {
       handle.flush();
     } finally {
@@ -175,7 +164,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   @Override
   public void release(long number) {
-    FileHandle handle = openFiles.get(number);
+    OpenHandle handle = openFiles.get(number);
     try {
       locks.release(handle);
     } finally {
@@ -185,7 +174,7 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
 
   @Override
   public void allocate(long handle, long lengthBytes) {
-    openFiles.get(handle).change(writes -> writes.resize(lengthBytes, true));
+    openFiles.get(handle).data.extend(lengthBytes);
   }
 
   @Override
@@ -198,8 +187,16 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   @Override
   public long openDirectory(long inode) {
     checkAccess(inode, FileMode.READ);
+    Inode directory = inodes.get(inode);
     long number = directoryNumbers.incrementAndGet();
-    directories.put(number, new DirectoryHandle(fs, inodes, inodes.get(inode)));
+    directories.put(
+        number,
+        new DirectoryHandle(
+            (after, limit) -> entries.list(directory, after, limit),
+            inode,
+            () -> directory.parentNumber,
+            LIST_PAGE_ENTRIES,
+            KEPT_LIST_PAGES));
     return number;
   }
 
@@ -244,18 +241,20 @@ public final class ClusterFileSystem implements Operations, AutoCloseable {
   }
 
   @Override
-  public void setLock(long handle, FileLock lock) {
-    locks.set(openFiles.get(handle), lock);
+  public void setLock(long handle, FileLock lock, Waiter waiter) {
+    locks.set(openFiles.get(handle), lock, waiter);
   }
 
   @Override
-  public void awaitLock(long handle, FileLock lock, BooleanSupplier interrupted) {
-    locks.await(openFiles.get(handle), lock, interrupted);
+  public void awaitLock(long handle, FileLock lock, Waiter waiter) {
+    locks.await(openFiles.get(handle), lock, waiter);
   }
 
   /** Flushes the files that are still open. Fails if bytes were lost. */
   @Override
   public void close() {
-    openFiles.close();
+    try (pages) {
+      fs.handles().flushAll();
+    }
   }
 }

@@ -2,22 +2,29 @@ package io.leasefs.fuse.fs;
 
 import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
-import io.leasefs.client.FileWriter;
+import io.leasefs.client.FileHandle;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.fuse.kernel.Errno;
+import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Looks up, creates, moves and removes the entries of directories. */
 final class DirectoryEntries {
   private static final int SETGID = 02000;
+  private static final int MAX_ATTEMPTS = 100;
   private static final PublishOptions EXPENDABLE = PublishOptions.NONE.withExpendable(true);
 
   private final LeaseFs fs;
@@ -42,15 +49,29 @@ final class DirectoryEntries {
     this.owners = owners;
   }
 
+  /** Starts again if another client removes the file while its attributes are fetched. */
   Stat lookUp(Inode directory, String name) {
-    FileStatus status = find(directory, name).orElseThrow(Errno.ENOENT::exception);
-    Inode inode = reference(directory, status);
-    try {
-      return attributes.found(inode, status);
-    } catch (RuntimeException failure) {
-      inodes.forget(inode.number, 1);
-      throw failure;
+    for (int attempt = 1; ; attempt++) {
+      FileStatus status = find(directory, name).orElseThrow(Errno.ENOENT::exception);
+      Inode inode = reference(directory, status);
+      try {
+        return attributes.found(inode, status);
+      } catch (RuntimeException failure) {
+        inodes.forget(inode.number, 1);
+        if (attempt == MAX_ATTEMPTS || !isStale(failure)) {
+          throw failure;
+        }
+      }
     }
+  }
+
+  List<DirectoryHandle.Entry> list(Inode directory, String after, int limit) {
+    return orNoEntry(() -> fs.list(directory.address(), after, limit)).stream()
+        .map(
+            file ->
+                new DirectoryHandle.Entry(
+                    file.path().name(), inodes.numberOf(file.id()), FileTypes.of(file)))
+        .toList();
   }
 
   Stat makeDirectory(Operations.Caller caller, Inode directory, String name, int mode) {
@@ -59,7 +80,6 @@ final class DirectoryEntries {
   }
 
   Stat makeSymlink(Operations.Caller caller, Inode directory, String name, String target) {
-    Inode.requireUtf8(target);
     return add(caller, directory, name, address -> fs.createSymlink(address, target));
   }
 
@@ -78,33 +98,115 @@ final class DirectoryEntries {
         type);
   }
 
-  /** A file that another client has just created makes the kernel look up the name again. */
+  /** The kernel has found no such name, but other clients may create and remove it meanwhile. */
   Operations.Created create(
-      Operations.Caller caller, Inode directory, String name, int mode, boolean direct) {
+      Operations.Caller caller,
+      Inode directory,
+      String name,
+      int mode,
+      Operations.OpenFlags flags) {
+    for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      try {
+        return createNew(caller, directory, name, mode, flags);
+      } catch (LeaseFsException failure) {
+        if (failure.code() != ErrorCode.ALREADY_EXISTS || flags.exclusive()) {
+          throw failure;
+        }
+      }
+      Optional<FileStatus> existing = find(directory, name);
+      try {
+        if (existing.isPresent()) {
+          if (!mayOpen(caller, existing.get(), flags)) {
+            break;
+          }
+          return openExisting(directory, existing.get(), flags);
+        }
+      } catch (RuntimeException failure) {
+        if (!isStale(failure)) {
+          throw failure;
+        }
+      }
+    }
+    throw Errno.ESTALE.exception(); // The kernel looks up the name again, and decides itself.
+  }
+
+  private Operations.Created createNew(
+      Operations.Caller caller,
+      Inode directory,
+      String name,
+      int mode,
+      Operations.OpenFlags flags) {
     boolean setgid = isSetgid(directory);
-    CreateOptions options = CreateOptions.DEFAULT.withMode(mode);
-    FileWriter writer =
-        Errors.mapping(
-            ErrorCode.ALREADY_EXISTS,
-            Errno.ESTALE,
-            () -> fs.createExclusive(directory.addressOf(name), options, false));
+    FileHandle data =
+        fs.handles().create(directory.addressOf(name), CreateOptions.DEFAULT.withMode(mode));
     FileStatus status;
     try {
-      status = owners.assign(writer.status(), caller, setgid);
+      status = owners.assign(data.status(), caller, setgid);
     } catch (RuntimeException failure) {
-      writer.abort();
+      data.close();
       throw failure;
     }
     Inode inode = reference(directory, status);
-    FileHandle handle = openFiles.open(inode, null);
-    handle.file.adopt(writer);
     return new Operations.Created(
-        attributes.statOf(inode, status, 0), new Operations.Opened(handle.number, false, direct));
+        attributes.created(inode, status), openFiles.open(inode, data, flags));
+  }
+
+  /**
+   * The kernel checks no permissions for a file that it believes to be new. The caller's other
+   * groups are not known here, so the answer must hold whether or not it is in the file's group.
+   */
+  private boolean mayOpen(Operations.Caller caller, FileStatus file, Operations.OpenFlags flags) {
+    int mode = file.mode();
+    int allowed =
+        caller.uid() == owners.users.idOf(file.owner())
+            ? mode >> 6
+            : caller.gid() == owners.groups.idOf(file.group()) ? mode >> 3 : mode >> 3 & mode;
+    return FileTypes.of(file) == Stat.REGULAR
+        && (caller.uid() == 0 || (accessOf(flags) & ~allowed) == 0);
+  }
+
+  private Operations.Created openExisting(
+      Inode directory, FileStatus file, Operations.OpenFlags flags) {
+    fs.checkAccess(FilePath.ofId(file.id()).text(), accessOf(flags));
+    Inode inode = reference(directory, file);
+    try {
+      if (flags.truncate()) {
+        openFiles.withHandle(inode, file, handle -> handle.data.truncate(0));
+      }
+      Stat stat = attributes.found(inode, lookups.status(inode));
+      return new Operations.Created(stat, openFiles.open(inode, fs.handles().open(file), flags));
+    } catch (RuntimeException failure) {
+      inodes.forget(inode.number, 1);
+      throw failure;
+    }
+  }
+
+  static int accessOf(Operations.OpenFlags flags) {
+    return (flags.read() ? FileMode.READ : 0)
+        | (flags.write() || flags.truncate() ? FileMode.WRITE : 0);
+  }
+
+  private static boolean isStale(RuntimeException failure) {
+    return failure instanceof ErrnoException known
+        ? known.errno() == Errno.ESTALE
+        : failure instanceof LeaseFsException refused && refused.code() == ErrorCode.NOT_FOUND;
+  }
+
+  /** A call that names its entry has nothing to look up again if the entry is gone. */
+  private static <T> T orNoEntry(Supplier<T> call) {
+    return Errors.mapping(ErrorCode.NOT_FOUND, Errno.ENOENT, call);
   }
 
   void remove(Inode directory, String name) {
     FileStatus removed = find(directory, name).orElseThrow(Errno.ENOENT::exception);
-    unlink(removed, () -> fs.delete(directory.addressOf(name), false, true));
+    unlink(
+        removed,
+        () ->
+            orNoEntry(
+                () -> {
+                  fs.delete(directory.addressOf(name), false, true);
+                  return removed;
+                }));
   }
 
   /**
@@ -116,15 +218,16 @@ final class DirectoryEntries {
     String target = to.addressOf(newName);
     Optional<FileStatus> replaced = replace ? find(to, newName) : Optional.empty();
     if (replaced.isEmpty()) {
-      moved(to, fs.rename(source, target, replace));
+      move(to, () -> fs.rename(source, target, replace));
     } else if (replaced.get().isDirectory()) {
-      unlink(replaced.get(), () -> moved(to, fs.rename(source, target, RenameMode.OVERWRITE)));
+      unlink(replaced.get(), () -> move(to, () -> fs.rename(source, target, RenameMode.OVERWRITE)));
     } else {
-      unlink(replaced.get(), () -> moved(to, fs.rename(source, target, true, EXPENDABLE)));
+      unlink(replaced.get(), () -> move(to, () -> fs.rename(source, target, true, EXPENDABLE)));
     }
   }
 
-  private void moved(Inode directory, FileStatus status) {
+  private void move(Inode directory, Supplier<FileStatus> rename) {
+    FileStatus status = orNoEntry(rename);
     inodes.find(status.id()).ifPresent(inode -> inode.seenIn(directory, status));
   }
 
@@ -152,7 +255,7 @@ final class DirectoryEntries {
     boolean setgid = isSetgid(directory);
     FileStatus status = owners.assign(create.apply(directory.addressOf(name)), caller, setgid);
     FileStatus complete = status.withDetails(status.details().withXattrs(xattrs));
-    return attributes.statOf(reference(directory, complete), complete, 0);
+    return attributes.created(reference(directory, complete), complete);
   }
 
   private boolean isSetgid(Inode directory) {

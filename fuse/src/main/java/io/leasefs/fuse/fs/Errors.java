@@ -4,9 +4,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.ErrnoException;
-import java.io.IOException;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,8 +18,7 @@ final class Errors {
     if (failure instanceof ErrnoException known) {
       return known.errno();
     }
-    LeaseFsException cause = causeOf(failure);
-    if (cause == null) {
+    if (!(failure instanceof LeaseFsException cause)) {
       log.error("request failed", failure);
       return Errno.EIO;
     }
@@ -38,12 +35,6 @@ final class Errors {
     return errno;
   }
 
-  /** Whether the client has failed with this code, directly or through an IOException. */
-  static boolean has(Throwable failure, ErrorCode code) {
-    LeaseFsException cause = causeOf(failure);
-    return cause != null && cause.code() == code;
-  }
-
   /** Runs a call and reports one of its error codes with another number than usual. */
   static <T> T mapping(ErrorCode code, Errno errno, Supplier<T> call) {
     try {
@@ -51,11 +42,6 @@ final class Errors {
     } catch (LeaseFsException failure) {
       throw failure.code() == code ? errno.exception() : failure;
     }
-  }
-
-  private static @Nullable LeaseFsException causeOf(Throwable failure) {
-    Throwable cause = failure instanceof IOException ? failure.getCause() : failure;
-    return cause instanceof LeaseFsException known ? known : null;
   }
 
   /**
@@ -74,6 +60,7 @@ final class Errors {
       case NOT_EMPTY -> Errno.ENOTEMPTY;
       case NO_SPACE, TOO_FEW_SERVERS -> Errno.ENOSPC;
       case QUOTA_EXCEEDED -> Errno.EDQUOT;
+      case RECORD_TOO_LARGE -> Errno.EFBIG;
       case FILE_IN_USE -> Errno.EBUSY;
       case LOG_SHORT -> Errno.EROFS;
       default -> Errno.EIO;

@@ -58,6 +58,5 @@ final class ExtendedAttributes {
     if (!name.startsWith(PREFIX)) {
       throw Errno.EOPNOTSUPP.exception();
     }
-    Inode.requireUtf8(name);
   }
 }

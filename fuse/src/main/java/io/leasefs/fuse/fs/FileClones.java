@@ -9,8 +9,6 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
-import java.io.IOException;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,9 +32,9 @@ final class FileClones {
   }
 
   /** Returns the number of bytes copied, or fails with EOPNOTSUPP. */
-  long copy(FileHandle source, long offset, FileHandle target, long targetOffset, long bytes) {
-    source.file.run(FileWrites::flush);
-    FileStatus from = lookups.status(source.file.inode);
+  long copy(OpenHandle source, long offset, OpenHandle target, long targetOffset, long bytes) {
+    source.data.share();
+    FileStatus from = lookups.exactStatus(source.file.inode);
     boolean worthwhile =
         offset + bytes >= from.lengthBytes() || bytes >= MIN_PART_CHUNKS * from.chunkBytes();
     if (offset != targetOffset
@@ -45,33 +43,27 @@ final class FileClones {
         || !worthwhile) {
       throw Errno.EOPNOTSUPP.exception();
     }
-    AtomicLong copied = new AtomicLong(-1);
-    target.change(
-        writes -> {
-          writes.close();
-          FileStatus to = lookups.status(target.file.inode);
-          if (to.lengthBytes() == offset && (offset == 0 || continues(target, from, to))) {
-            copied.set(clonePrefix(writes, from, target, offset, offset + bytes));
-          }
-        });
-    if (copied.get() < 0) {
+    target.checkLocks();
+    target.data.finishWrites();
+    FileStatus to = lookups.exactStatus(target.file.inode);
+    boolean fits = to.lengthBytes() == offset && (offset == 0 || continues(target, from, to));
+    long copied = fits ? clonePrefix(from, target, offset, offset + bytes) : -1;
+    if (copied < 0) {
       throw Errno.EOPNOTSUPP.exception();
     }
-    return copied.get();
+    return copied;
   }
 
-  private static boolean continues(FileHandle target, FileStatus from, FileStatus to) {
+  private static boolean continues(OpenHandle target, FileStatus from, FileStatus to) {
     Prefix now = prefix(from, to);
     return now != null && now.equals(target.cloned);
   }
 
   /** Returns the number of bytes added, or -1 if the target is unchanged and cannot be a clone. */
-  private long clonePrefix(
-      FileWrites writes, FileStatus from, FileHandle target, long offset, long end)
-      throws IOException {
+  private long clonePrefix(FileStatus from, OpenHandle target, long offset, long end) {
     Inode inode = target.file.inode;
     if (offset > 0) {
-      writes.resize(0, false);
+      target.data.truncate(0);
     }
     long length;
     try {
@@ -83,10 +75,11 @@ final class FileClones {
       }
       return -1;
     }
+    target.data.invalidateReads();
     if (length > end) {
-      writes.resize(end, false);
+      target.data.truncate(end);
     }
-    target.cloned = prefix(from, lookups.status(inode));
+    target.cloned = prefix(from, lookups.exactStatus(inode));
     return Math.max(0, Math.min(length, end) - offset);
   }
 

@@ -7,19 +7,18 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.LockRange;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
-import io.leasefs.fuse.kernel.KernelCache;
+import io.leasefs.fuse.kernel.Operations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps {@code fcntl} and {@code flock} locks at the master. Buffered bytes are flushed before a
- * lock changes, and cached bytes are discarded after one is granted, so a holder sees all that
- * earlier holders wrote.
+ * Keeps {@code fcntl} and {@code flock} locks at the master. Mapped and buffered bytes are flushed
+ * before a lock changes, and cached bytes are discarded after one is granted, so a holder sees all
+ * that earlier holders wrote.
  */
 final class FileLocks {
   /** How often a waiter checks whether it has been interrupted. */
@@ -29,15 +28,15 @@ final class FileLocks {
   private static final Duration RELEASE_DELAY = Duration.ofMillis(100);
 
   private final LeaseFs fs;
-  private final KernelCache kernel;
+  private final PageInvalidator pages;
   private @Nullable RangeLocks session;
 
-  FileLocks(LeaseFs fs, KernelCache kernel) {
+  FileLocks(LeaseFs fs, PageInvalidator pages) {
     this.fs = fs;
-    this.kernel = kernel;
+    this.pages = pages;
   }
 
-  Optional<FileLock> test(FileHandle handle, FileLock lock) {
+  Optional<FileLock> test(OpenHandle handle, FileLock lock) {
     return conflict(handle, lock, Duration.ZERO)
         .map(
             held ->
@@ -50,7 +49,7 @@ final class FileLocks {
                     held.process()));
   }
 
-  void set(FileHandle handle, FileLock lock) {
+  void set(OpenHandle handle, FileLock lock, Operations.Waiter waiter) {
     boolean granted =
         trySet(handle, lock)
             || (lock.family() == FileLock.Family.FLOCK
@@ -59,31 +58,43 @@ final class FileLocks {
     if (!granted) {
       throw Errno.EAGAIN.exception();
     }
+    undoIfGone(handle, lock, waiter);
   }
 
-  void await(FileHandle handle, FileLock lock, BooleanSupplier interrupted) {
+  void await(OpenHandle handle, FileLock lock, Operations.Waiter waiter) {
     while (!trySet(handle, lock)) {
       if (lock.family() == FileLock.Family.FLOCK) {
         // As on Linux, a conversion gives up the old lock, so two of them cannot deadlock.
         unlock(handle, new HeldLocks.Owner(lock.family(), lock.owner()));
       }
       do {
-        if (interrupted.getAsBoolean()) {
+        if (waiter.isInterrupted()) {
           throw Errno.EINTR.exception();
         }
       } while (conflict(handle, lock, POLL).isPresent());
     }
+    undoIfGone(handle, lock, waiter);
+  }
+
+  /** A process that was killed while it waited has closed its files already. */
+  private void undoIfGone(OpenHandle handle, FileLock lock, Operations.Waiter waiter) {
+    if (waiter.isGone()) {
+      trySet(
+          handle,
+          new FileLock(
+              lock.family(), lock.owner(), FileLock.Type.UNLOCKED, lock.first(), lock.last(), 0));
+    }
   }
 
   /** Removes all locks of one owner. */
-  void unlock(FileHandle handle, HeldLocks.Owner owner) {
+  void unlock(OpenHandle handle, HeldLocks.Owner owner) {
     trySet(
         handle,
         new FileLock(owner.family(), owner.id(), FileLock.Type.UNLOCKED, 0, Long.MAX_VALUE, 0));
   }
 
   /** Removes the locks that belong to an open file. */
-  void release(FileHandle handle) {
+  void release(OpenHandle handle) {
     handle.file.locks.byOwner.forEach(
         (owner, holding) -> {
           if (holding.handle() == handle.number) {
@@ -92,14 +103,19 @@ final class FileLocks {
         });
   }
 
-  private boolean trySet(FileHandle handle, FileLock lock) {
-    OpenFile file = handle.file;
+  private boolean trySet(OpenHandle handle, FileLock lock) {
+    OpenInode file = handle.file;
     HeldLocks.Owner owner = new HeldLocks.Owner(lock.family(), lock.owner());
     boolean unlocks = lock.type() == FileLock.Type.UNLOCKED;
     if (unlocks && !file.locks.byOwner.containsKey(owner)) {
       return true;
     }
-    file.runRecordingFailure(FileWrites::share);
+    if (file.mappable
+        && lock.type() != FileLock.Type.EXCLUSIVE
+        && file.locks.byOwner.containsKey(owner)) {
+      pages.invalidate(file.inode); // Only this makes the kernel write back a mapping's changes.
+    }
+    handle.data.share();
     synchronized (file.locks) {
       HeldLocks.Holding held = file.locks.byOwner.get(owner);
       RangeLocks locks = held == null ? session() : held.session();
@@ -113,13 +129,13 @@ final class FileLocks {
           (_, _) -> ranges.isEmpty() ? null : new HeldLocks.Holding(locks, handle.number, ranges));
     }
     if (!unlocks) {
-      file.invalidateReaders();
-      kernel.invalidateContent(file.inode.number);
+      handle.data.invalidateReads();
+      pages.invalidate(file.inode);
     }
     return true;
   }
 
-  private Optional<LockRange> conflict(FileHandle handle, FileLock lock, Duration wait) {
+  private Optional<LockRange> conflict(OpenHandle handle, FileLock lock, Duration wait) {
     RangeLocks locks = session();
     return call(locks, false, () -> locks.conflict(nameOf(handle, lock), rangeOf(lock), wait));
   }
@@ -143,7 +159,7 @@ final class FileLocks {
     return session;
   }
 
-  private static String nameOf(FileHandle handle, FileLock lock) {
+  private static String nameOf(OpenHandle handle, FileLock lock) {
     return lock.family().name().toLowerCase(Locale.ROOT) + ":" + handle.file.inode.id;
   }
 

@@ -32,6 +32,9 @@ final class Inode {
   /** The content to which the kernel's cached pages belong; null if that is unknown. */
   volatile @Nullable ContentStamp pages;
 
+  /** The length that the kernel was last told. */
+  volatile long shownLength;
+
   Inode(long number, FileStatus status) {
     this.number = number;
     this.id = status.id();
@@ -59,16 +62,8 @@ final class Inode {
     return removedAs != null;
   }
 
-  /** Fails if decoding has replaced some of the kernel's bytes. */
-  static void requireUtf8(String text) {
-    if (text.indexOf('\uFFFD') >= 0) {
-      throw Errno.EILSEQ.exception();
-    }
-  }
-
   /** Returns the name if the cluster can store it. */
   private static String checked(String name) {
-    requireUtf8(name);
     if (name.getBytes(UTF_8).length > FilePath.MAX_NAME_BYTES) {
       throw Errno.ENAMETOOLONG.exception();
     }

@@ -2,10 +2,12 @@ package io.leasefs.fuse.fs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.leasefs.client.FileHandles.PendingWrites;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi;
-import io.leasefs.common.model.FileId;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
 import java.time.Duration;
@@ -38,25 +40,35 @@ final class InodeAttributes {
   Stat found(Inode inode, FileStatus status) {
     // Otherwise this mount may have flushed bytes between the lookup and now.
     boolean complete =
-        status.isDirectory() || (pendingEnd(inode.id) == 0 && lookups.isCurrent(status));
-    return complete ? statOf(inode, status, 0) : fetch(inode);
+        status.isDirectory()
+            || (pending(inode).isEmpty()
+                && !status.lengthIncomplete()
+                && lookups.isCurrent(status));
+    return complete ? statOf(inode, status, Optional.empty()) : fetch(inode);
+  }
+
+  Stat created(Inode inode, FileStatus status) {
+    return statOf(inode, status, pending(inode));
   }
 
   private Stat fetch(Inode inode) {
-    long pendingEnd = pendingEnd(inode.id);
-    return statOf(inode, lookups.status(inode), pendingEnd);
+    Optional<PendingWrites> pending = pending(inode);
+    return statOf(inode, lookups.exactStatus(inode), pending);
   }
 
-  /** Returns the end of a file's unflushed bytes. Call it before asking the cluster. */
-  private long pendingEnd(FileId file) {
-    return openFiles.find(file).map(OpenFile::pendingEnd).orElse(0L);
+  /** Call it before asking the cluster. */
+  private Optional<PendingWrites> pending(Inode inode) {
+    return fs.handles().pendingWrites(inode.id);
   }
 
   /** Combines the cluster's status with this mount's unflushed writes. */
-  Stat statOf(Inode inode, FileStatus status, long pendingEnd) {
-    OpenFile writing = openFiles.find(inode.id).filter(OpenFile::isWriting).orElse(null);
-    long writtenMillis = writing == null ? Long.MIN_VALUE : writing.writtenMillis();
+  private Stat statOf(Inode inode, FileStatus status, Optional<PendingWrites> pending) {
+    long pendingEnd = pending.map(PendingWrites::end).orElse(0L);
+    long writtenMillis = pending.map(PendingWrites::writtenMillis).orElse(Long.MIN_VALUE);
+    boolean cacheable = pending.isEmpty() && pending(inode).isEmpty();
     Optional<String> link = status.details().linkTarget();
+    long length = Math.max(status.lengthBytes(), pendingEnd);
+    inode.shownLength = length;
     return new Stat(
         inode.number,
         FileTypes.of(status) | (status.mode() & Stat.PERMISSION_MASK),
@@ -64,52 +76,67 @@ final class InodeAttributes {
         owners.users.idOf(status.owner()),
         owners.groups.idOf(status.group()),
         FileTypes.deviceOf(status),
-        link.map(target -> (long) target.getBytes(UTF_8).length)
-            .orElse(Math.max(status.lengthBytes(), pendingEnd)),
+        link.map(target -> (long) target.getBytes(UTF_8).length).orElse(length),
         Math.max(status.modifiedMillis(), writtenMillis),
         Math.max(status.details().changedMillis(), writtenMillis),
-        writing == null ? leases.grant(inode, status) : Duration.ZERO);
+        cacheable ? leases.grant(inode, status) : Duration.ZERO);
   }
 
   Stat set(Inode inode, Operations.Changes changes) {
-    boolean resized =
-        changes.lengthBytes().isPresent() && resize(inode, changes.lengthBytes().getAsLong());
+    FileStatus applied = null;
+    boolean resized = false;
+    if (changes.lengthBytes().isPresent()) {
+      long length = changes.lengthBytes().getAsLong();
+      long pendingEnd = pending(inode).map(PendingWrites::end).orElse(0L);
+      FileStatus before = lookups.exactStatus(inode);
+      resized = Math.max(pendingEnd, before.lengthBytes()) != length;
+      if (resized) {
+        openFiles.withHandle(inode, before, handle -> resize(handle, length));
+        applied = before.withLength(length);
+      }
+    }
     OptionalLong modified =
         changes.touch() && !resized
             ? OptionalLong.of(System.currentTimeMillis())
             : changes.modifiedMillis();
-    if (modified.isPresent()) {
+    if (modified.isPresent() && pending(inode).isPresent()) {
       // Closing a writer sets the time, so that must come first.
-      openFiles.find(inode.id).ifPresent(file -> file.runRecordingFailure(FileWrites::close));
+      openFiles.withHandle(inode, lookups.status(inode), handle -> handle.data.finishWrites());
     }
     if (changes.uid().isPresent() || changes.gid().isPresent()) {
-      owners.change(lookups.status(inode), changes.uid(), changes.gid());
+      applied = owners.change(lookups.status(inode), changes.uid(), changes.gid());
     }
     Optional<Integer> mode = changes.mode().stream().boxed().findFirst();
-    if (mode.isPresent() && openFiles.find(inode.id).isPresent()) {
+    if (mode.isPresent() && openFiles.isOpen(inode.id)) {
       // Programs that unpack files set the mode with which they have just created them.
       mode = mode.filter(wanted -> wanted != lookups.status(inode).mode());
     }
     if (mode.isPresent() || modified.isPresent()) {
-      fs.setAttributes(
-          inode.address(),
-          new MasterApi.Attributes(Optional.empty(), mode, modified.stream().boxed().findFirst()));
+      applied =
+          fs.setAttributes(
+              inode.address(),
+              new MasterApi.Attributes(
+                  Optional.empty(), mode, modified.stream().boxed().findFirst()));
     }
-    return get(inode);
+    return applied == null ? get(inode) : afterChange(inode, applied);
   }
 
-  /** Returns whether the length has changed, and with it the modification time. */
-  private boolean resize(Inode inode, long length) {
-    long pendingEnd = pendingEnd(inode.id);
-    if (Math.max(pendingEnd, lookups.status(inode).lengthBytes()) == length) {
-      return false;
-    }
-    FileHandle handle = openFiles.open(inode, null);
+  private static void resize(OpenHandle handle, long length) {
+    handle.checkLocks();
+    handle.data.setLength(length);
+  }
+
+  /**
+   * A change that was applied must not fail, so if the file is gone or the cluster silent by now,
+   * the answer is what the change itself returned. The kernel does not cache that.
+   */
+  private Stat afterChange(Inode inode, FileStatus applied) {
     try {
-      handle.change(writes -> writes.resize(length, false));
-    } finally {
-      openFiles.release(handle);
+      return get(inode);
+    } catch (LeaseFsException | ErrnoException failure) {
+      PendingWrites own = pending(inode).orElse(new PendingWrites(0, Long.MIN_VALUE));
+      long known = Math.max(own.end(), applied.lengthIncomplete() ? inode.shownLength : 0);
+      return statOf(inode, applied, Optional.of(new PendingWrites(known, own.writtenMillis())));
     }
-    return true;
   }
 }

@@ -34,6 +34,11 @@ final class Lookups {
     return status;
   }
 
+  /** Fails if the length is not known, because the kernel would take it for the end of the file. */
+  FileStatus exactStatus(Inode inode) {
+    return fs.withFlushedLength(status(inode));
+  }
+
   /** Returns an entry of a directory. An answer by path counts only while the path is leased. */
   Optional<FileStatus> entry(Inode directory, String name) {
     String address = directory.addressOf(name);

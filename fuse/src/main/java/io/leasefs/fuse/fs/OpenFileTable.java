@@ -1,77 +1,97 @@
 package io.leasefs.fuse.fs;
 
+import io.leasefs.cli.output.Printable;
+import io.leasefs.client.FileHandle;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
-import io.leasefs.fuse.kernel.ErrnoException;
+import io.leasefs.fuse.kernel.Operations;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The files that the kernel has open, and the timer that flushes them. Thread-safe. */
-final class OpenFileTable implements AutoCloseable {
-  private static final long MAINTENANCE_MILLIS = 250;
+/** The files that the kernel has open. Thread-safe. */
+final class OpenFileTable {
+  private static final Logger log = LoggerFactory.getLogger(OpenFileTable.class);
 
   private final LeaseFs fs;
   private final Lookups lookups;
-  private final Map<FileId, OpenFile> files = new ConcurrentHashMap<>();
-  private final Map<Long, FileHandle> handles = new ConcurrentHashMap<>();
+  private final PageInvalidator pages;
+  private final Map<FileId, OpenInode> files = new ConcurrentHashMap<>();
+  private final Map<Long, OpenHandle> handles = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
-  private final Semaphore buffers = new Semaphore(WriteBuffer.MAX_BUFFERS);
-  private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(
-          Thread.ofPlatform().daemon().name("fuse-flush").factory());
 
-  OpenFileTable(LeaseFs fs, Lookups lookups) {
+  OpenFileTable(LeaseFs fs, Lookups lookups, PageInvalidator pages) {
     this.fs = fs;
     this.lookups = lookups;
-    var _ =
-        timer.scheduleWithFixedDelay(
-            this::maintain, MAINTENANCE_MILLIS, MAINTENANCE_MILLIS, TimeUnit.MILLISECONDS);
+    this.pages = pages;
+    fs.handles().whenLost(this::lost);
   }
 
-  FileHandle open(Inode inode, @Nullable ContentStamp stamp) {
-    OpenFile file;
+  /** Returns the kernel's handle for one of the client. */
+  Operations.Opened open(Inode inode, FileHandle data, Operations.OpenFlags flags) {
+    // The kernel would split an append at page boundaries, and cache it at the wrong offset.
+    OpenHandle handle = add(inode, data, flags.append() && flags.write());
+    if (flags.read() && flags.write()) {
+      handle.file.mappable = true;
+    }
+    boolean unchanged = handle.mayKeepPages();
+    if (!unchanged) {
+      data.invalidateReads();
+    }
+    return new Operations.Opened(handle.number, unchanged, handle.direct);
+  }
+
+  /** Runs a change for which the kernel names no handle. */
+  void withHandle(Inode inode, FileStatus status, Consumer<OpenHandle> change) {
+    OpenHandle handle = add(inode, fs.handles().open(status), false);
+    try {
+      change.accept(handle);
+    } finally {
+      release(handle);
+    }
+  }
+
+  private OpenHandle add(Inode inode, FileHandle data, boolean direct) {
+    OpenInode file;
     synchronized (this) {
-      file =
-          files.computeIfAbsent(
-              inode.id, _ -> new OpenFile(inode, new FileWrites(fs, inode, buffers)));
+      file = files.computeIfAbsent(inode.id, _ -> new OpenInode(inode));
       file.handles++;
     }
-    FileHandle handle = new FileHandle(numbers.incrementAndGet(), file, lookups, stamp);
+    data.readWith(() -> lookups.reader(inode));
+    data.writeOnlyWhile(() -> !file.locks.areLost());
+    OpenHandle handle = new OpenHandle(numbers.incrementAndGet(), file, data, direct, pages);
     handles.put(handle.number, handle);
     return handle;
   }
 
-  FileHandle get(long number) {
-    FileHandle handle = handles.get(number);
+  OpenHandle get(long number) {
+    OpenHandle handle = handles.get(number);
     if (handle == null) {
       throw Errno.EBADF.exception();
     }
     return handle;
   }
 
-  Optional<OpenFile> find(FileId id) {
-    return Optional.ofNullable(files.get(id));
+  boolean isOpen(FileId id) {
+    return files.containsKey(id);
   }
 
-  void release(FileHandle handle) {
+  void release(OpenHandle handle) {
     handles.remove(handle.number);
-    handle.closeReader();
+    handle.close();
     leave(handle.file);
   }
 
   /** Runs a change that removes a file's name. If the file is open, it stays usable. */
   void unlink(FileId id, Runnable removal) {
-    OpenFile file;
+    OpenInode file;
     synchronized (this) {
       file = files.get(id);
       if (file != null) {
@@ -83,57 +103,52 @@ final class OpenFileTable implements AutoCloseable {
       return;
     }
     try {
-      file.held = true;
-      fs.hold(id);
+      hold(file);
       removal.run();
     } finally {
       leave(file);
     }
   }
 
-  /** The last user closes the file's writers. The file stays listed until they are closed. */
-  private void leave(OpenFile file) {
-    while (true) {
-      synchronized (this) {
-        if (file.handles > 1) {
-          file.handles--;
-          return;
-        }
-        if (!file.isWriting()) {
-          files.remove(file.inode.id);
-          break;
-        }
-      }
-      file.runRecordingFailure(FileWrites::close);
-    }
-    if (file.held) {
-      fs.release(file.inode.id);
-    }
-  }
-
-  private void maintain() {
-    for (OpenFile file : files.values()) {
-      if (file.needsMaintenance()) {
-        Thread.ofVirtual().start(file::maintain);
+  private void hold(OpenInode file) {
+    file.held = true;
+    try {
+      fs.hold(file.inode.id);
+    } catch (LeaseFsException failure) {
+      // If another client has just removed the file, the removal decides the result.
+      if (failure.code() != ErrorCode.NOT_FOUND) {
+        throw failure;
       }
     }
   }
 
-  /** Flushes all files. Fails if bytes were lost. */
-  @Override
-  public void close() {
-    timer.shutdown();
-    int failed = 0;
-    for (OpenFile file : files.values()) {
-      try {
-        file.run(FileWrites::close);
-      } catch (ErrnoException logged) {
-        failed++;
+  /** Never fails, because the change that it follows has been applied. */
+  private void leave(OpenInode file) {
+    synchronized (this) {
+      if (--file.handles > 0) {
+        return;
       }
+      files.remove(file.inode.id);
     }
-    if (failed > 0) {
-      throw new LeaseFsException(
-          ErrorCode.INTERNAL, "could not flush " + failed + " of the open files; see the log");
+    try {
+      if (file.held) {
+        fs.release(file.inode.id);
+      }
+    } catch (LeaseFsException failure) {
+      log.warn(
+          "removed file is kept until unmounting file={}: {}", file.inode.id, failure.getMessage());
+    }
+  }
+
+  private void lost(FileId id, LeaseFsException cause) {
+    log.warn(
+        "buffered writes failed file={} code={}: {}",
+        id,
+        cause.code(),
+        Printable.of(String.valueOf(cause.getMessage())));
+    OpenInode file = files.get(id);
+    if (file != null) {
+      pages.invalidateLater(file.inode);
     }
   }
 }

@@ -1,6 +1,8 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
@@ -53,7 +55,14 @@ final class Owners {
    */
   FileStatus assign(FileStatus created, Operations.Caller caller, boolean setgid) {
     OptionalInt gid = setgid ? OptionalInt.empty() : OptionalInt.of(caller.gid());
-    return mayAssign ? change(created, OptionalInt.of(caller.uid()), gid) : created;
+    try {
+      return mayAssign ? change(created, OptionalInt.of(caller.uid()), gid) : created;
+    } catch (LeaseFsException failure) {
+      if (failure.code() == ErrorCode.NOT_FOUND) {
+        return created; // It was created, and another client has removed it already.
+      }
+      throw failure;
+    }
   }
 
   private static @Nullable String differing(AccountMap map, String current, OptionalInt wanted) {

@@ -46,6 +46,7 @@ final class Dispatcher {
   private final Libfuse fuse;
   private final Operations fs;
   private final MemorySegment table = Arena.global().allocate(TABLE_BYTES, Long.BYTES);
+  private final KilledCallers killed = new KilledCallers();
   private final Semaphore lockWaiters = new Semaphore(MAX_LOCK_WAITERS);
 
   private Dispatcher(Libfuse fuse, Operations fs) {
@@ -154,10 +155,13 @@ final class Dispatcher {
 
   /** A handler replies last, so one that throws has not replied. */
   private void serve(Request request, Handler handler) {
+    killed.begin(request);
     try {
       handler.handle(request);
     } catch (Throwable failure) {
       request.fail(fs.errnoOf(failure));
+    } finally {
+      killed.end(request);
     }
   }
 
@@ -254,14 +258,12 @@ final class Dispatcher {
     request.replyBytes(buffer, target.position());
   }
 
-  /** The pages of a mapping arrive without flags, so they are never appended. */
   private void write(Request request) {
-    ByteBuffer source = request.bytesAt(2).asByteBuffer();
-    if (Structs.getFlags(request.longAt(5)).append()) {
-      fs.append(request.handleAt(5), source);
-    } else {
-      fs.write(request.handleAt(5), request.longAt(4), source);
-    }
+    fs.write(
+        request.handleAt(5),
+        request.longAt(4),
+        request.bytesAt(2).asByteBuffer(),
+        Structs.getWriteCall(request.longAt(5), request.thread()));
     request.replyWritten(request.longAt(3));
   }
 
@@ -291,7 +293,7 @@ final class Dispatcher {
   private void lock(Request request, FileLock lock, boolean wait) {
     long handle = request.handleAt(2);
     if (!wait || lock.type() == FileLock.Type.UNLOCKED) {
-      fs.setLock(handle, lock);
+      fs.setLock(handle, lock, request);
       request.succeed();
       return;
     }
@@ -301,7 +303,7 @@ final class Dispatcher {
     Handler waiter =
         _ -> {
           try {
-            fs.awaitLock(handle, lock, request::isInterrupted);
+            fs.awaitLock(handle, lock, request);
           } finally {
             lockWaiters.release();
           }

@@ -19,6 +19,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class FuseSession implements KernelCache {
   private static final int MAX_THREADS = 64;
   private static final int BUFFER_STRUCT_BYTES = 64;
+  private static final int BUFFER_MEMORY = 16;
+  private static final int HEADER_OPCODE = 4;
+  private static final int OPCODE_STATX = 52;
+  private static final int OPCODE_UNKNOWN = 0x7fff;
   private static final Path DEVICE = Path.of("/dev/fuse");
   private static final String INSTALL =
       "install the package fuse3, for example with 'apt-get install fuse3' or 'dnf install fuse3'";
@@ -127,6 +131,7 @@ public final class FuseSession implements KernelCache {
         if (idleThreads.decrementAndGet() == 0) {
           addThread(mounted);
         }
+        refuseStatx(NativeMemory.getLong(buffer + BUFFER_MEMORY));
         fuse.process.call(mounted, buffer);
         idleThreads.incrementAndGet();
       } else if (received != -Errno.EINTR.number) {
@@ -134,6 +139,16 @@ public final class FuseSession implements KernelCache {
       }
     }
     ended.countDown();
+  }
+
+  /**
+   * A libfuse 3.18 that was built without statx never answers that request. Every version answers
+   * an unknown one with ENOSYS, after which the kernel uses getattr.
+   */
+  private static void refuseStatx(long header) {
+    if (NativeMemory.getInt(header + HEADER_OPCODE) == OPCODE_STATX) {
+      NativeMemory.putInt(header + HEADER_OPCODE, OPCODE_UNKNOWN);
+    }
   }
 
   private static LeaseFsException unusable(String problem, String hint) {

@@ -2,8 +2,10 @@ package io.leasefs.fuse.kernel;
 
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import com.google.common.base.Utf8;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
 
 /** Reads and writes the memory that libfuse passes by address. Nothing checks the bounds. */
 @SuppressWarnings("restricted")
@@ -32,9 +34,17 @@ final class NativeMemory {
     ALL.set(JAVA_LONG, address, value);
   }
 
-  /** Bytes that are not UTF-8 become U+FFFD. */
+  /** Fails with EILSEQ if the bytes are not UTF-8. */
   static String getString(long address) {
-    return ALL.getString(address);
+    String text = ALL.getString(address);
+    // Invalid bytes decode to U+FFFD, which is also a valid character.
+    if (text.indexOf('\uFFFD') >= 0
+        && !Utf8.isWellFormed(
+            ALL.getString(address, StandardCharsets.ISO_8859_1)
+                .getBytes(StandardCharsets.ISO_8859_1))) {
+      throw Errno.EILSEQ.exception();
+    }
+    return text;
   }
 
   static MemorySegment slice(long address, long bytes) {

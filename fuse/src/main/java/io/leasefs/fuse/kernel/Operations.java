@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.function.BooleanSupplier;
 
 /**
  * The requests of the kernel, as Java calls. They arrive on many threads at once and may block. A
@@ -28,7 +27,25 @@ public interface Operations {
       boolean touch) {}
 
   /** The flags with which a file is opened. */
-  record OpenFlags(boolean read, boolean write, boolean append) {}
+  record OpenFlags(
+      boolean read, boolean write, boolean append, boolean exclusive, boolean truncate) {}
+
+  /**
+   * The system call of which a write is the whole or a part.
+   *
+   * @param append whether it writes at the end of the file, whatever the offset
+   * @param sync whether O_SYNC or O_DSYNC applies
+   */
+  record WriteCall(boolean append, boolean sync, int thread) {}
+
+  /** The process that waits for a request. */
+  interface Waiter {
+    /** Whether it has received a signal. */
+    boolean isInterrupted();
+
+    /** Whether it was killed, and the request has been answered with an error. */
+    boolean isGone();
+  }
 
   /**
    * An open file.
@@ -93,10 +110,7 @@ public interface Operations {
   /** Fills the buffer, unless the file ends first. */
   void read(long handle, long offset, ByteBuffer target);
 
-  void write(long handle, long offset, ByteBuffer source);
-
-  /** Writes at the end of the file, in one piece. */
-  void append(long handle, ByteBuffer source);
+  void write(long handle, long offset, ByteBuffer source, WriteCall call);
 
   /** Called for each {@code close} of a descriptor, whose result it decides. */
   void flush(long handle, long lockOwner);
@@ -133,8 +147,8 @@ public interface Operations {
   Optional<FileLock> testLock(long handle, FileLock lock);
 
   /** Sets or removes a lock, or fails with EAGAIN. */
-  void setLock(long handle, FileLock lock);
+  void setLock(long handle, FileLock lock, Waiter waiter);
 
   /** Waits for a lock, or fails with EINTR once the caller has been interrupted. */
-  void awaitLock(long handle, FileLock lock, BooleanSupplier interrupted);
+  void awaitLock(long handle, FileLock lock, Waiter waiter);
 }

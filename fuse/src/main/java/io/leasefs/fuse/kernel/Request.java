@@ -8,16 +8,27 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
 
-/** One call from libfuse: its arguments, by position, and the means to answer it exactly once. */
-final class Request {
+/**
+ * One call from libfuse: its arguments, by position, and the means to answer it. Only the first
+ * answer counts, because it frees the request.
+ */
+final class Request implements Operations.Waiter {
   private final Libfuse fuse;
   private final long[] arguments;
   private final long id;
+  private final Operations.Caller caller;
+  private final int thread;
+
+  // Guarded by this.
+  private boolean answered;
 
   Request(Libfuse fuse, long[] arguments) {
     this.fuse = fuse;
     this.arguments = arguments;
     this.id = arguments[0];
+    long context = fuse.context.call(id);
+    this.caller = Structs.getCaller(context);
+    this.thread = Structs.getThread(context);
   }
 
   /** The inode or parent directory, which every request names first. */
@@ -48,23 +59,33 @@ final class Request {
   }
 
   Operations.Caller caller() {
-    return Structs.getCaller(fuse.context.call(id));
+    return caller;
   }
 
-  boolean isInterrupted() {
-    return fuse.interrupted.callForInt(id) != 0;
+  int thread() {
+    return thread;
+  }
+
+  @Override
+  public synchronized boolean isInterrupted() {
+    return answered || fuse.interrupted.callForInt(id) != 0;
+  }
+
+  @Override
+  public synchronized boolean isGone() {
+    return answered;
   }
 
   void fail(Errno errno) {
-    fuse.replyError.call(id, errno.number);
+    reply(fuse.replyError, id, errno.number);
   }
 
   void succeed() {
-    fuse.replyError.call(id, 0);
+    reply(fuse.replyError, id, 0);
   }
 
   void replyNothing() {
-    fuse.replyNone.call(id);
+    reply(fuse.replyNone, id);
   }
 
   /** Returns false if the kernel has abandoned the request, and so took no reference. */
@@ -82,14 +103,16 @@ final class Request {
   /** Returns false if the kernel has abandoned the request, and so will not release the file. */
   boolean replyOpened(Operations.Opened opened, long file) {
     Structs.putOpened(file, opened);
-    return fuse.replyOpen.callForInt(id, file) == 0;
+    return claim() && fuse.replyOpen.callForInt(id, file) == 0;
   }
 
   void replyAttributes(Stat stat) {
     try (Arena arena = Arena.ofConfined()) {
       long at = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
       Structs.putStat(at, stat);
-      fuse.replyAttributes(id, at, Structs.validSeconds(stat));
+      if (claim()) {
+        fuse.replyAttributes(id, at, Structs.validSeconds(stat));
+      }
     }
   }
 
@@ -102,11 +125,11 @@ final class Request {
   }
 
   void replyWritten(long bytes) {
-    fuse.replyWrite.call(id, bytes);
+    reply(fuse.replyWrite, id, bytes);
   }
 
   void replyBytes(MemorySegment buffer, long bytes) {
-    fuse.replyBuffer.call(id, buffer.address(), bytes);
+    reply(fuse.replyBuffer, id, buffer.address(), bytes);
   }
 
   void replyBytes(byte[] bytes) {
@@ -118,7 +141,7 @@ final class Request {
   /** Answers a request for an extended attribute, or for its size if {@code room} is 0. */
   void replyXattr(byte[] value, long room) {
     if (room == 0) {
-      fuse.replyXattrSize.call(id, value.length);
+      reply(fuse.replyXattrSize, id, value.length);
     } else if (room < value.length) {
       fail(Errno.ERANGE);
     } else {
@@ -136,6 +159,7 @@ final class Request {
             Structs.putType(stat, inode, type);
             long room = buffer.byteSize() - used[0];
             long text = arena.allocateFrom(name).address();
+            // libfuse does not use the request here, so it may have been answered.
             long needed =
                 fuse.addEntry.call(id, buffer.address() + used[0], room, text, stat, nextOffset);
             if (needed <= room) {
@@ -147,11 +171,23 @@ final class Request {
     }
   }
 
-  private static boolean withStruct(LongConsumer fill, LongUnaryOperator reply) {
+  private synchronized boolean claim() {
+    boolean first = !answered;
+    answered = true;
+    return first;
+  }
+
+  private void reply(NativeFunction function, long... values) {
+    if (claim()) {
+      function.call(values);
+    }
+  }
+
+  private boolean withStruct(LongConsumer fill, LongUnaryOperator reply) {
     try (Arena arena = Arena.ofConfined()) {
       long at = arena.allocate(Structs.MAX_BYTES, Long.BYTES).address();
       fill.accept(at);
-      return (int) reply.applyAsLong(at) == 0;
+      return claim() && (int) reply.applyAsLong(at) == 0;
     }
   }
 }

@@ -50,7 +50,12 @@ final class Structs {
   private static final int O_ACCMODE = 3;
   private static final int O_RDONLY = 0;
   private static final int O_WRONLY = 1;
+  private static final int O_EXCL = 0200;
+  private static final int O_TRUNC = 01000;
   private static final int O_APPEND = 02000;
+
+  /** O_SYNC includes this bit. */
+  private static final int O_DSYNC = 010000;
 
   private static final int LOCK_START = 8;
   private static final int LOCK_LENGTH = 16;
@@ -139,7 +144,17 @@ final class Structs {
     int flags = getInt(file);
     int access = flags & O_ACCMODE;
     return new Operations.OpenFlags(
-        access != O_WRONLY, access != O_RDONLY, (flags & O_APPEND) != 0);
+        access != O_WRONLY,
+        access != O_RDONLY,
+        (flags & O_APPEND) != 0,
+        (flags & O_EXCL) != 0,
+        (flags & O_TRUNC) != 0);
+  }
+
+  /** The pages of a mapping arrive without flags, so they are never appended. */
+  static Operations.WriteCall getWriteCall(long file, int thread) {
+    int flags = getInt(file);
+    return new Operations.WriteCall((flags & O_APPEND) != 0, (flags & O_DSYNC) != 0, thread);
   }
 
   static long getHandle(long file) {
@@ -160,6 +175,11 @@ final class Structs {
   /** Reads a {@code struct fuse_ctx}. */
   static Operations.Caller getCaller(long at) {
     return new Operations.Caller(getInt(at), getInt(at + 4));
+  }
+
+  /** Reads the thread id in a {@code struct fuse_ctx}. */
+  static int getThread(long at) {
+    return getInt(at + 8);
   }
 
   /** Reads a {@code struct flock}, whose range libfuse has made absolute. */

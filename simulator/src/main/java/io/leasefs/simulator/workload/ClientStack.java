@@ -1,5 +1,8 @@
 package io.leasefs.simulator.workload;
 
+import io.leasefs.client.buffer.BoundedBufferPool;
+import io.leasefs.client.buffer.FramePermits;
+import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.data.ChunkReads;
@@ -7,13 +10,17 @@ import io.leasefs.client.data.OpenFiles;
 import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.edge.Network;
+import io.leasefs.client.file.FileContext;
+import io.leasefs.client.file.OpenFileTable;
 import io.leasefs.client.meta.ClientSession;
 import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -76,6 +83,37 @@ public final class ClientStack {
 
   SmallFileClient newSmallFileClient() {
     return new SmallFileClient(edges, router, session, openFiles, limits);
+  }
+
+  /** Has so few buffers, and streams so early, that short runs reach every path. */
+  OpenFileTable newOpenFileTable(SmallFileClient smallFiles) {
+    StreamBuffers buffers =
+        new StreamBuffers(
+            new BoundedBufferPool(Frame.MAX_PAYLOAD, Frame.MAX_PAYLOAD, false),
+            new BoundedBufferPool(SmallFiles.MAX_FILE_BYTES, SmallFiles.MAX_FILE_BYTES, false),
+            new BoundedBufferPool(1, 1, false),
+            new FramePermits(1, 0));
+    return new OpenFileTable(
+        new FileContext(
+            openFiles,
+            smallFiles,
+            () -> source,
+            safeReadMode(),
+            edges,
+            router,
+            buffers,
+            2,
+            100,
+            TIMEOUT_NANOS),
+        new OpenFileTable.Listener() {
+          @Override
+          public void changed(FileId file) {}
+
+          @Override
+          public void lost(FileId file, LeaseFsException cause) {
+            process.host().loop().note(process.host() + " loses writes to " + file + ": " + cause);
+          }
+        });
   }
 
   /** Default reads are only safe while clocks keep their bound. */

@@ -28,6 +28,7 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.FileStore;
@@ -36,6 +37,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
@@ -161,6 +163,26 @@ class FileSystemProviderTest {
   }
 
   @Test
+  void copyOfAFileThatCannotBeSharedAgainCopiesItsBytes(LeaseFs client) throws IOException {
+    Path tree = Files.createDirectory(directory.resolve("tree"));
+    Path template = Files.writeString(tree.resolve("template"), "hello");
+    // Each round multiplies the files that share the chunk by ten, up to the limit of 10,000.
+    for (int round = 0; round < 4; round++) {
+      Path clones = Files.createDirectory(directory.resolve("clones"));
+      for (int i = 0; i < 9; i++) {
+        client.clone(tree.toString(), clones + "/" + i);
+      }
+      Files.move(clones, tree.resolve("round" + round));
+    }
+    for (int i = 0; i < 3; i++) {
+      assertThat(Files.copy(template, directory.resolve("copy" + i))).hasContent("hello");
+    }
+    assertThatThrownBy(() -> client.clone(template.toString(), directory + "/clone"))
+        .hasMessageContaining("already has");
+    client.delete(tree.toString(), true, true);
+  }
+
+  @Test
   void snapshotIsReadLikeAnyDirectory(LeaseFs client) throws IOException {
     Path file = Files.writeString(directory.resolve("file"), "old");
     client.snapshots().create(directory.toString(), "s");
@@ -276,6 +298,37 @@ class FileSystemProviderTest {
       threads.invokeAll(writes);
     }
     assertThat(Files.readString(file)).isEqualTo("01234567");
+  }
+
+  @Test
+  void streamsThatReplaceAFileWriteAtTheirOwnPosition(MiniCluster mini) throws IOException {
+    Path file = directory.resolve("file");
+    try (FileSystem other = otherClient(mini)) {
+      // The first round begins with a new file, and the second with an existing one.
+      for (int round = 0; round < 2; round++) {
+        try (OutputStream first = Files.newOutputStream(file);
+            OutputStream second = Files.newOutputStream(other.getPath(file.toString()))) {
+          first.write("AAAA".getBytes(StandardCharsets.UTF_8));
+          first.flush();
+          second.write("BB".getBytes(StandardCharsets.UTF_8));
+        }
+        assertThat(file).hasContent("BBAA");
+      }
+    }
+  }
+
+  @Test
+  void directoryCanBeOpenedAndForcedButNotRead() throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+      assertThatThrownBy(() -> channel.read(ByteBuffer.allocate(1)))
+          .hasMessageContaining("is a directory");
+    }
+  }
+
+  private static FileSystem otherClient(MiniCluster mini) throws IOException {
+    return FileSystems.newFileSystem(
+        URI.create("leasefs://second/"), Map.of("masters", mini.masterAddress().toString()));
   }
 
   @Test

@@ -1,0 +1,246 @@
+package io.leasefs.client;
+
+import io.leasefs.client.buffer.StreamBuffers;
+import io.leasefs.client.file.Descriptor;
+import io.leasefs.client.file.OpenFile;
+import io.leasefs.client.file.Resize;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.FileStatus;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An open file with the semantics of a local one, as the mount and {@code java.nio.file} use it.
+ * All handles of one file in a client share a buffer, and see each other's writes.
+ *
+ * <p>Buffered bytes are sent after about a second. If they are lost, the writer's next write or
+ * flush fails, and so do its next sync and every close. A write past the end fills the gap with
+ * zeros.
+ *
+ * <p>Thread-safe. Failures are unchecked {@link LeaseFsException}s. An interrupt ends a wait, but
+ * not the work that it waited for.
+ */
+public final class FileHandle implements AutoCloseable {
+  /** As an offset, the end of the file. An append of up to 1 MiB is atomic. */
+  public static final long APPEND = Descriptor.APPEND;
+
+  private final Descriptor descriptor;
+  private final OpenFile file;
+  private final FileStatus status;
+  private final StreamBuffers buffers;
+  private final Supplier<FileReader> uncachedReaders;
+
+  // Guarded by this.
+  private @Nullable Supplier<FileReader> cachingReaders;
+  private @Nullable FileReader reader;
+  private long readerGeneration;
+  private long nextOffset;
+
+  FileHandle(
+      Descriptor descriptor,
+      FileStatus status,
+      StreamBuffers buffers,
+      Supplier<FileReader> uncachedReaders) {
+    this.buffers = buffers;
+    this.descriptor = descriptor;
+    this.file = descriptor.file();
+    this.status = status;
+    this.uncachedReaders = uncachedReaders;
+  }
+
+  /** Returns the file's status at the time it was opened. */
+  public FileStatus status() {
+    return status;
+  }
+
+  /**
+   * Reads ahead with readers from this source. Reads may then miss other clients' overwrites until
+   * {@link #invalidateReads}. By default nothing is cached.
+   */
+  public synchronized void readWith(Supplier<FileReader> readers) {
+    cachingReaders = readers;
+    dropReader();
+  }
+
+  /** Like {@link #readWith(Supplier)}, beginning with a reader that has just been opened. */
+  public synchronized void readWith(FileReader first, Supplier<FileReader> later) {
+    readWith(later);
+    if (file.pending().isEmpty()) {
+      reader = first;
+      readerGeneration = file.generation();
+    }
+  }
+
+  /** Discards what all handles of the file have read ahead. */
+  public void invalidateReads() {
+    file.invalidateReaders();
+  }
+
+  /** Discards the bytes, of all handles of the file, that are due while the condition is false. */
+  public void writeOnlyWhile(BooleanSupplier condition) {
+    file.writeOnlyWhile(condition);
+  }
+
+  /**
+   * Opens the file for writing at the master now, and keeps it open until {@link #close}. Otherwise
+   * that happens when bytes are sent, and lasts for some seconds. Call it before any write.
+   */
+  public void keepOpen(boolean appends) {
+    Waits.change(descriptor.keepOpen(appends));
+  }
+
+  /** Fills the buffer unless the file ends first. Returns -1 at the end of the file. */
+  public int read(long offset, ByteBuffer target) {
+    Waits.join(file.flush());
+    FileReader current;
+    synchronized (this) {
+      current = currentReader();
+      boolean sequential = cachingReaders != null && offset == nextOffset;
+      nextOffset = offset + target.remaining();
+      if (sequential) {
+        int start = target.position();
+        current.seek(offset);
+        while (target.hasRemaining()) {
+          if (current.read(target) < 0) {
+            return target.position() == start ? -1 : target.position() - start;
+          }
+        }
+        return target.position() - start;
+      }
+    }
+    return current.read(offset, target);
+  }
+
+  /** Returns the exact length. */
+  public long length() {
+    Waits.join(file.flush());
+    FileReader current;
+    synchronized (this) {
+      current = currentReader();
+    }
+    return current.length();
+  }
+
+  /** Buffers the remaining bytes. */
+  public void write(long offset, ByteBuffer source) {
+    writeInParts(
+        offset,
+        source,
+        (at, part) ->
+            buffers.frames().isExhausted()
+                ? buffers.unpooledFrames().send(() -> descriptor.write(at, part))
+                : descriptor.write(at, part));
+  }
+
+  /**
+   * Writes the remaining bytes, and waits until every replica has them. After a failure, the
+   * buffer's position marks the end of the parts that were acknowledged.
+   */
+  public void writeThrough(long offset, ByteBuffer source) {
+    writeInParts(offset, source, descriptor::writeThrough);
+  }
+
+  private void writeInParts(
+      long offset, ByteBuffer source, BiFunction<Long, ByteBuffer, CompletableFuture<Void>> write) {
+    for (int done = 0; source.hasRemaining(); ) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw Waits.interrupted(ErrorCode.TIMED_OUT, new InterruptedException());
+      }
+      int bytes = Math.min(source.remaining(), Frame.MAX_PAYLOAD);
+      CompletableFuture<Void> written =
+          write.apply(
+              offset == APPEND ? APPEND : offset + done, source.slice(source.position(), bytes));
+      try {
+        Waits.change(written);
+      } finally {
+        written.cancel(
+            false); // After an interrupt, this withdraws a write-through that is not sent yet.
+      }
+      source.position(source.position() + bytes);
+      done += bytes;
+    }
+  }
+
+  /** Sets the length, cutting off bytes or adding zeros. */
+  public void setLength(long length) {
+    resize(length, Resize.EXACTLY);
+  }
+
+  /** Adds zeros if the file is shorter than this. */
+  public void extend(long length) {
+    resize(length, Resize.AT_LEAST);
+  }
+
+  /** Shortens the file if it is longer than this. */
+  public void truncate(long length) {
+    resize(length, Resize.AT_MOST);
+  }
+
+  private void resize(long length, Resize direction) {
+    if (length < 0) {
+      throw new IllegalArgumentException("negative length: " + length);
+    }
+    Waits.change(descriptor.resize(length, direction));
+  }
+
+  /** Waits until readers see all earlier writes to the file. */
+  public void flush() {
+    Waits.change(descriptor.flush());
+  }
+
+  /** Waits until every replica has synced the file, whoever wrote it. */
+  public void sync() {
+    Waits.change(descriptor.sync());
+  }
+
+  /** Waits for all earlier writes to the file and lets other clients write. It reports no loss. */
+  public void share() {
+    Waits.change(file.share());
+  }
+
+  /** Like {@link #share}, and gives the master the file's final length and time. */
+  public void finishWrites() {
+    Waits.change(file.finishWrites());
+  }
+
+  /** Does what {@link #close} does but leaves the handle open, as closing a duplicate would. */
+  public void closeDuplicate() {
+    Waits.change(descriptor.close());
+  }
+
+  /**
+   * Waits for all earlier writes to the file. Fails if bytes of this handle have ever been lost.
+   * Closing again has no effect.
+   */
+  @Override
+  public void close() {
+    CompletableFuture<Void> released = descriptor.release();
+    synchronized (this) {
+      dropReader();
+    }
+    Waits.change(released);
+  }
+
+  private FileReader currentReader() {
+    long generation = file.generation();
+    if (reader == null || readerGeneration != generation) {
+      dropReader();
+      reader = (cachingReaders != null ? cachingReaders : uncachedReaders).get();
+      readerGeneration = generation;
+    }
+    return reader;
+  }
+
+  private void dropReader() {
+    if (reader != null) {
+      // Unlike close, this does not disturb positional reads that are under way.
+      reader.unbuffer();
+      reader = null;
+    }
+  }
+}

@@ -1,0 +1,100 @@
+package io.leasefs.client;
+
+import io.leasefs.client.buffer.StreamBuffers;
+import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.file.Descriptor;
+import io.leasefs.client.file.FileContext;
+import io.leasefs.client.file.OpenFile;
+import io.leasefs.client.file.OpenFileTable;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/** Opens {@link FileHandle}s. Thread-safe. */
+public final class FileHandles {
+  /**
+   * What a client's handles have written and the master does not know yet.
+   *
+   * @param end a lower bound on the file's length
+   * @param writtenMillis the time of the last write; {@code Long.MIN_VALUE} if there is none yet
+   */
+  public record PendingWrites(long end, long writtenMillis) {}
+
+  private final LeaseFs client;
+  private final StreamBuffers buffers;
+  private final OpenFileTable table;
+  private final List<BiConsumer<FileId, LeaseFsException>> lossListeners =
+      new CopyOnWriteArrayList<>();
+
+  FileHandles(LeaseFs client, FileContext context, Consumer<FileId> onChange) {
+    this.client = client;
+    this.buffers = context.buffers();
+    this.table =
+        new OpenFileTable(
+            context,
+            new OpenFileTable.Listener() {
+              @Override
+              public void changed(FileId file) {
+                onChange.accept(file);
+              }
+
+              @Override
+              public void lost(FileId file, LeaseFsException cause) {
+                lossListeners.forEach(listener -> listener.accept(file, cause));
+              }
+            });
+  }
+
+  /**
+   * Opens a regular file. The master is asked, and checks permissions, only when the handle is
+   * used. The handle follows the file when it is renamed.
+   */
+  public FileHandle open(FileStatus file) {
+    // Older masters know no paths by id.
+    FilePath address = client.greeting().fileDetails() ? FilePath.ofId(file.id()) : file.path();
+    return handle(table.open(file, address), file);
+  }
+
+  /**
+   * Creates a file and opens it. While the handle writes from the start without a pause, it is the
+   * file's exclusive writer.
+   */
+  public FileHandle create(String path, CreateOptions options) {
+    if (!client.greeting().fileDetails()) {
+      try (FileWriter creator = client.create(path, options)) {
+        return open(creator.status());
+      }
+    }
+    AsyncAppender creator = client.createExclusiveAppender(path, options);
+    return handle(table.adopt(creator), creator.status());
+  }
+
+  /** Empty if no handle is writing the file. Call it before asking the master for the length. */
+  public Optional<PendingWrites> pendingWrites(FileId file) {
+    return table
+        .find(file)
+        .flatMap(OpenFile::pending)
+        .map(pending -> new PendingWrites(pending.end(), pending.writtenMillis()));
+  }
+
+  /** Calls the listener whenever buffered bytes are lost. It must not block. */
+  public void whenLost(BiConsumer<FileId, LeaseFsException> listener) {
+    lossListeners.add(listener);
+  }
+
+  /** Sends the buffered bytes of all handles and closes their writers. Fails if bytes are lost. */
+  public void flushAll() {
+    Waits.change(table.shutDown());
+  }
+
+  private FileHandle handle(Descriptor descriptor, FileStatus file) {
+    return new FileHandle(
+        descriptor, file, buffers, () -> client.uncachedReader(file.id(), file.path()));
+  }
+}

@@ -1,0 +1,171 @@
+package io.leasefs.client.file;
+
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One opening of an {@link OpenFile}, which decides which calls report a loss. Thread-safe; never
+ * blocks. Each write is copied before its method returns.
+ *
+ * <ul>
+ *   <li>If bytes of this descriptor are lost, its next write or flush fails, and so does every
+ *       close. Several processes may close one descriptor, and any of them may be the writer.
+ *   <li>A sync fails if any bytes of the file were lost since the last sync or the opening.
+ * </ul>
+ */
+public final class Descriptor {
+  /** As an offset, the end of the file at the time of the write. */
+  public static final long APPEND = -1;
+
+  private final OpenFile file;
+  private final Supplier<CompletableFuture<Void>> leave;
+
+  // Guarded by the file.
+  private @Nullable LeaseFsException loss;
+  private boolean lossReported;
+  private long lossesAtSync;
+  private long writes;
+  private long writesAtClose;
+  private boolean keepsOpen;
+  private boolean released;
+
+  Descriptor(OpenFile file, boolean created, Supplier<CompletableFuture<Void>> leave) {
+    this.file = file;
+    this.leave = leave;
+    this.lossesAtSync = file.losses();
+    this.writes = created ? 1 : 0;
+  }
+
+  public OpenFile file() {
+    return file;
+  }
+
+  /**
+   * Has the master check the permissions now, and show the file as open until {@link #release}.
+   * Call it at most once, before any write.
+   */
+  public CompletableFuture<Void> keepOpen(boolean appends) {
+    boolean created;
+    synchronized (file) {
+      keepsOpen = true;
+      created = writes > 0;
+    }
+    return file.keepOpen(appends, created);
+  }
+
+  /** Buffers up to 1 MiB. An append is never split. Completes when the next write may follow. */
+  public CompletableFuture<Void> write(long offset, ByteBuffer source) {
+    return Steps.start(() -> file.write(this, offset, checked(offset, source)));
+  }
+
+  /**
+   * Writes up to 1 MiB, and completes when every replica has it. Cancelling the result withdraws
+   * the write unless it has been sent.
+   */
+  public CompletableFuture<Void> writeThrough(long offset, ByteBuffer source) {
+    return Steps.start(() -> file.writeThrough(this, offset, checked(offset, source)));
+  }
+
+  private static ByteBuffer checked(long offset, ByteBuffer source) {
+    int bytes = source.remaining();
+    if (offset < APPEND
+        || bytes == 0
+        || bytes > Frame.MAX_PAYLOAD
+        || offset > Long.MAX_VALUE - Frame.MAX_PAYLOAD) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "cannot write " + bytes + " bytes at offset " + offset);
+    }
+    return source;
+  }
+
+  public CompletableFuture<Void> resize(long length, Resize direction) {
+    return file.resize(length, direction);
+  }
+
+  /** Completes when readers see all earlier writes to the file. */
+  public CompletableFuture<Void> flush() {
+    return file.flush().thenRun(this::reportLossOnce);
+  }
+
+  /** Completes when every replica has synced the file. */
+  public CompletableFuture<Void> sync() {
+    CompletableFuture<Void> synced = file.sync();
+    return Steps.whenOver(synced).thenRun(this::reportAnyLoss).thenCompose(none -> synced);
+  }
+
+  /**
+   * Waits for all earlier writes to the file, like {@code close} on one of the descriptor's
+   * duplicates. If it has written, the file's length and time are then final. It stays usable.
+   */
+  public CompletableFuture<Void> close() {
+    long count;
+    boolean written;
+    synchronized (file) {
+      count = writes;
+      written = writes > writesAtClose;
+    }
+    return (written ? file.finishWrites() : file.flush()).thenRun(() -> closed(count));
+  }
+
+  /** Closes it for the last time. Releasing again has no effect. */
+  public CompletableFuture<Void> release() {
+    synchronized (file) {
+      if (released) {
+        return Steps.done();
+      }
+      released = true;
+      if (keepsOpen) {
+        file.letClose();
+        writes++;
+      }
+    }
+    return Steps.andFinally(close(), leave::get);
+  }
+
+  /** Called under the file's lock. */
+  void beforeWrite() {
+    if (released) {
+      throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "the file is closed");
+    }
+    reportLossOnce();
+    writes++;
+  }
+
+  /** Called under the file's lock. */
+  void lost(LeaseFsException failure) {
+    loss = failure;
+    lossReported = false;
+  }
+
+  private void reportLossOnce() {
+    synchronized (file) {
+      if (loss != null && !lossReported) {
+        lossReported = true;
+        throw loss;
+      }
+    }
+  }
+
+  private void reportAnyLoss() {
+    synchronized (file) {
+      long before = lossesAtSync;
+      lossesAtSync = file.losses();
+      lossReported = true;
+      file.throwLossAfter(before);
+    }
+  }
+
+  private void closed(long count) {
+    synchronized (file) {
+      writesAtClose = Math.max(writesAtClose, count);
+      if (loss != null) {
+        throw loss;
+      }
+    }
+  }
+}

@@ -1,0 +1,407 @@
+package io.leasefs.client.file;
+
+import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.data.AsyncEditor;
+import io.leasefs.client.data.AsyncReader;
+import io.leasefs.client.data.FileSync;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses how the extents of one file reach the cluster. One call at a time, except {@link #adopt}.
+ *
+ * <ul>
+ *   <li>A new file, or a long run of writes at the end, uses a pipelined <b>stream</b>. A stream
+ *       appends, so it must be the exclusive writer; it ends regularly to let others in.
+ *   <li>Other writes at an offset use an <b>editor</b>.
+ *   <li>Appends use a shared <b>appender</b>, and each extent is one record.
+ * </ul>
+ */
+final class FileWriters {
+  private static final long MAX_STREAM_NANOS = 10_000_000_000L;
+
+  /** Holes are stored as zeros, so one call must not be able to fill the cluster. */
+  private static final long MAX_GAP_BYTES = 16L << 30;
+
+  private static final int ZERO_FRAMES_PER_ROUND = 8;
+
+  /** What the writers need to know of the file's descriptors. */
+  interface Users {
+    /** Whether one of them wants the master to show the file as open all the time. */
+    boolean keepsOpen();
+
+    /** Fails if no more bytes may be sent. */
+    void checkMayWrite();
+  }
+
+  private final FileContext context;
+  private final FileStatus file;
+  private final WriterOpener opener;
+  private final FilePath address;
+  private final Users users;
+  private final AtomicReference<@Nullable AppendPipeline> stream = new AtomicReference<>();
+  private @Nullable AsyncEditor editor;
+  private @Nullable AppendPipeline appender;
+  private Optional<Long> writtenMillis = Optional.empty();
+
+  /** The end of the last extent, and the length of the run of adjacent extents that it ended. */
+  private long runEnd;
+
+  private long runBytes;
+
+  /** Whether the file may have unsynced bytes that the editor has not written. */
+  private boolean othersUnsynced = true;
+
+  FileWriters(FileContext context, FileStatus file, FilePath address, Users users) {
+    this.context = context;
+    this.file = file;
+    this.address = address;
+    this.users = users;
+    this.opener = new WriterOpener(context, address, () -> endStream(null));
+  }
+
+  /** Continues with the exclusive opening that has created the file. */
+  void adopt(AsyncAppender creator) {
+    stream.set(new AppendPipeline(context, creator, 0));
+  }
+
+  boolean isOpen() {
+    return isStreaming() || editor != null || appender != null;
+  }
+
+  boolean isStreaming() {
+    return stream.get() != null;
+  }
+
+  /** Opens a writer now, so that the master checks the permissions. */
+  CompletableFuture<Void> open(boolean appends) {
+    return CompletableFuture.allOf(appends ? appender(false) : editor(false));
+  }
+
+  /** Completes when the next extent may follow. A failure is reported only by the extent. */
+  CompletableFuture<Void> send(Extent extent) {
+    if (extent.acknowledged.isDone()) {
+      return Steps.done();
+    }
+    return Steps.start(() -> extent.isAppend() ? append(extent) : write(extent))
+        .exceptionally(
+            failure -> {
+              extent.drop(failure);
+              return null;
+            });
+  }
+
+  private CompletableFuture<Void> append(Extent extent) {
+    return appender(true).thenCompose(pipeline -> sendThrough(pipeline, extent));
+  }
+
+  private CompletableFuture<Void> write(Extent extent) {
+    AppendPipeline current = stream.get();
+    if (current != null
+        && current.continuesWith(extent)
+        && (users.keepsOpen() || current.ageNanos() < MAX_STREAM_NANOS)) {
+      return sendThrough(current, extent);
+    }
+    long run = extent.offset == runEnd ? runBytes : 0;
+    boolean streams = current == null && run >= context.streamAfterBytes();
+    runEnd = extent.end();
+    runBytes = streams ? 0 : run + extent.length();
+    return settle()
+        .thenCompose(settled -> streams ? tryStream(extent.offset) : Steps.done())
+        .thenCompose(
+            tried -> {
+              AppendPipeline started = streams ? stream.get() : null;
+              return started != null && started.continuesWith(extent)
+                  ? sendThrough(started, extent)
+                  : editor(true).thenCompose(open -> overwrite(open, extent));
+            });
+  }
+
+  private CompletableFuture<Void> sendThrough(AppendPipeline pipeline, Extent extent) {
+    return claim(extent) ? pipeline.send(extent) : Steps.done();
+  }
+
+  private boolean claim(Extent extent) {
+    users.checkMayWrite();
+    boolean claimed = extent.claim();
+    if (claimed) {
+      writtenMillis = Optional.of(extent.writtenMillis);
+    }
+    return claimed;
+  }
+
+  private CompletableFuture<Void> overwrite(AsyncEditor open, Extent extent) {
+    if (!claim(extent)) {
+      return Steps.done();
+    }
+    // The editor's frames can outlive the write, so they must not use a shared buffer.
+    ByteBuffer copy = ByteBuffer.allocate(extent.length()).put(extent.bytes()).flip();
+    return overwrite(open, extent.offset, copy)
+        .handle(
+            (written, failure) -> {
+              if (failure == null) {
+                extent.finish(true);
+              } else {
+                extent.fail(failure, true);
+              }
+              return null;
+            });
+  }
+
+  private CompletableFuture<Void> overwrite(AsyncEditor open, long offset, ByteBuffer bytes) {
+    return open.write(offset, bytes)
+        .exceptionallyCompose(
+            failure ->
+                Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT) // The offset is past the end.
+                    ? grow(offset).thenCompose(grown -> open.write(offset, bytes))
+                    : CompletableFuture.failedFuture(failure))
+        .thenCompose(
+            part ->
+                part.bytes() == bytes.remaining()
+                    ? Steps.done()
+                    : overwrite(
+                        open,
+                        offset + part.bytes(),
+                        bytes.slice(part.bytes(), bytes.remaining() - part.bytes())));
+  }
+
+  /** Starts a stream if the offset is the end of the file and nobody else is writing. */
+  private CompletableFuture<Void> tryStream(long offset) {
+    int own = (editor == null ? 0 : 1) + (appender == null ? 0 : 1);
+    return Steps.whenOver(
+        opener
+            .status()
+            .thenCombine(
+                length(), (status, length) -> status.openWriters() <= own && length == offset)
+            .thenCompose(
+                alone -> alone ? close(null).thenCompose(closed -> openStream()) : Steps.done()));
+  }
+
+  /** Another client may have written since the check, so the length is measured again. */
+  private CompletableFuture<Void> openStream() {
+    return context
+        .openings()
+        .openExclusive(address)
+        .thenCompose(
+            exclusive ->
+                length()
+                    .handle(
+                        (length, failure) -> {
+                          stream.set(
+                              new AppendPipeline(
+                                  context, exclusive, failure == null ? length : Long.MAX_VALUE));
+                          return null;
+                        }));
+  }
+
+  /** Changes the length as far as the direction allows. */
+  CompletableFuture<Void> resize(long wanted, Resize direction, long nowMillis) {
+    return endStream(null)
+        .thenCompose(ended -> settle())
+        .thenCompose(settled -> length())
+        .thenCompose(
+            length -> {
+              if (!direction.changes(length, wanted)) {
+                return Steps.done();
+              }
+              users.checkMayWrite();
+              writtenMillis = Optional.of(nowMillis);
+              return wanted > length ? grow(wanted) : shrink(wanted, direction);
+            });
+  }
+
+  private CompletableFuture<Void> shrink(long wanted, Resize direction) {
+    othersUnsynced = true;
+    return editor(true)
+        .thenCompose(open -> open.truncate(wanted))
+        .exceptionallyCompose(
+            failure -> {
+              if (!Steps.failedWith(failure, ErrorCode.INVALID_ARGUMENT)) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              // Another client has just made the file shorter still.
+              return direction == Resize.EXACTLY ? grow(wanted) : Steps.done();
+            });
+  }
+
+  /** Appends zeros until the file has at least this length. */
+  private CompletableFuture<Void> grow(long wanted) {
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    growInRounds(wanted, result);
+    return result;
+  }
+
+  private void growInRounds(long wanted, CompletableFuture<Void> result) {
+    Futures.onDone(
+        length().thenCompose(length -> appendZeros(wanted - length)),
+        reached -> {
+          if (reached) {
+            result.complete(null);
+          } else {
+            growInRounds(wanted, result);
+          }
+        },
+        result::completeExceptionally);
+  }
+
+  /** Appends some of the missing zeros, and returns whether they were all. */
+  private CompletableFuture<Boolean> appendZeros(long missing) {
+    if (missing <= 0) {
+      return CompletableFuture.completedFuture(true);
+    }
+    if (missing > MAX_GAP_BYTES) {
+      throw new LeaseFsException(
+          ErrorCode.RECORD_TOO_LARGE,
+          file.path() + ": a gap of " + missing + " bytes; at most " + MAX_GAP_BYTES,
+          "gaps are stored as zeros; extend the file in smaller steps");
+    }
+    long round = Math.min(missing, (long) ZERO_FRAMES_PER_ROUND * Frame.MAX_PAYLOAD);
+    return appender(true)
+        .thenCompose(
+            pipeline -> {
+              List<CompletableFuture<Void>> frames = new ArrayList<>();
+              for (long left = round; left > 0; left -= Frame.MAX_PAYLOAD) {
+                frames.add(pipeline.appendZeros((int) Math.min(left, Frame.MAX_PAYLOAD)));
+              }
+              return pipeline
+                  .settle()
+                  .thenCompose(
+                      settled ->
+                          CompletableFuture.allOf(frames.toArray(CompletableFuture<?>[]::new)));
+            })
+        .thenApply(appended -> round == missing);
+  }
+
+  /** The exact length, or a failure. */
+  private CompletableFuture<Long> length() {
+    return new AsyncReader(file.id(), file.path(), context.reads().get(), context.readMode())
+        .length();
+  }
+
+  /** Completes when every extent that was sent has been acknowledged or has failed. */
+  CompletableFuture<Void> settle() {
+    AppendPipeline pipeline = pipeline();
+    return pipeline == null ? Steps.done() : pipeline.settle();
+  }
+
+  private @Nullable AppendPipeline pipeline() {
+    AppendPipeline exclusive = stream.get();
+    return exclusive != null ? exclusive : appender;
+  }
+
+  /** Makes all acknowledged bytes of the file durable on every replica. */
+  CompletableFuture<Void> sync() {
+    if (file.durability() == Durability.SYNCED) {
+      return settle();
+    }
+    AsyncEditor open = editor;
+    return settle()
+        .thenCompose(settled -> open == null ? Steps.done() : open.sync())
+        .thenCompose(synced -> syncOthers());
+  }
+
+  private CompletableFuture<Void> syncOthers() {
+    AppendPipeline pipeline = pipeline();
+    if (pipeline != null && !pipeline.hasFailed()) {
+      return pipeline.sync();
+    }
+    if (editor != null && pipeline == null && !othersUnsynced) {
+      return Steps.done();
+    }
+    return new FileSync(context.edges(), context.router(), context.timeoutNanos(), file)
+        .sync(Optional.empty())
+        .thenRun(() -> othersUnsynced = false);
+  }
+
+  /** Sends the extent, if any, and lets other clients write. Never fails. */
+  CompletableFuture<Void> share(@Nullable Extent last) {
+    boolean streamed = isStreaming();
+    return endStream(last)
+        .thenCompose(ended -> settle())
+        .thenCompose(
+            settled ->
+                streamed && !isOpen() && users.keepsOpen()
+                    ? Steps.whenOver(appender(true))
+                    : Steps.done());
+  }
+
+  /** Sends the extent, if any, and closes all writers. Never fails. */
+  CompletableFuture<Void> close(@Nullable Extent last) {
+    return endStream(last)
+        .thenCompose(ended -> closeAppender())
+        .thenCompose(
+            closed -> {
+              AsyncEditor closing = editor;
+              Optional<Long> time = writtenMillis;
+              editor = null;
+              writtenMillis = Optional.empty();
+              othersUnsynced = true;
+              runBytes = 0;
+              // If this fails, the editor's session expires and closes the file.
+              return closing == null ? Steps.done() : Steps.whenOver(closing.close(time));
+            });
+  }
+
+  /** An extent that continues the stream travels with its close. */
+  private CompletableFuture<Void> endStream(@Nullable Extent last) {
+    AppendPipeline closing = stream.get();
+    if (last != null && (closing == null || !closing.continuesWith(last))) {
+      return send(last).thenCompose(sent -> endStream(null));
+    }
+    if (closing == null) {
+      return Steps.done();
+    }
+    stream.set(null);
+    othersUnsynced = true;
+    runBytes = 0;
+    Extent claimed = last != null && tryClaim(last) ? last : null;
+    return closing.close(claimed, writtenMillis);
+  }
+
+  private boolean tryClaim(Extent extent) {
+    try {
+      return claim(extent);
+    } catch (LeaseFsException refused) {
+      extent.drop(refused);
+      return false;
+    }
+  }
+
+  private CompletableFuture<Void> closeAppender() {
+    AppendPipeline closing = appender;
+    if (closing == null) {
+      return Steps.done();
+    }
+    appender = null;
+    othersUnsynced = true;
+    return closing.close(null, writtenMillis);
+  }
+
+  private CompletableFuture<AsyncEditor> editor(boolean checked) {
+    if (editor != null) {
+      return CompletableFuture.completedFuture(editor);
+    }
+    return opener.editor(checked).thenApply(opened -> editor = opened);
+  }
+
+  private CompletableFuture<AppendPipeline> appender(boolean checked) {
+    if (appender != null && !appender.hasFailed()) {
+      return CompletableFuture.completedFuture(appender);
+    }
+    return closeAppender()
+        .thenCompose(closed -> opener.appender(checked))
+        .thenApply(opened -> appender = new AppendPipeline(context, opened, 0));
+  }
+}

@@ -1,0 +1,400 @@
+package io.leasefs.client.file;
+
+import io.leasefs.client.buffer.StreamBuffers;
+import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.Frame;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state that all of a client's {@link Descriptor}s of one file share. It buffers their writes,
+ * and sends them in order. Thread-safe; never blocks.
+ *
+ * <p>All work on the {@link FileWriters} is a step in one queue, so a flush, sync or close follows
+ * every earlier write of any descriptor. A step continues if its caller stops waiting. The lock
+ * guards the buffer and the descriptors' state, and is never held while a step runs.
+ *
+ * <p>Only the failure of an extent is a loss. The buffered extents behind it are dropped, so that
+ * the file holds a prefix of a sequential writer's bytes.
+ */
+public final class OpenFile {
+  private static final long TICK_NANOS = 250_000_000L;
+  private static final long FLUSH_NANOS = 1_000_000_000L;
+  private static final long CLOSE_NANOS = 10_000_000_000L;
+
+  /** A modification time that is further ahead was set by a user, not by a faster clock. */
+  private static final long MAX_SKEW_MILLIS = 5_000;
+
+  /**
+   * What the master does not know yet.
+   *
+   * @param end a lower bound on the file's length
+   * @param writtenMillis the time of the last write
+   */
+  public record Pending(long end, long writtenMillis) {}
+
+  private final FileId id;
+  private final FilePath path;
+  private final FileContext context;
+  private final OpenFileTable.Listener listener;
+  private final FileWriters writers;
+  private final StepQueue steps = new StepQueue(this::stepEnded);
+  private final AtomicLong generation = new AtomicLong();
+  private volatile BooleanSupplier mayWrite = () -> true;
+  private volatile int keepers;
+
+  // Guarded by this.
+  private final List<Extent> unacknowledged = new ArrayList<>();
+  private @Nullable Extent buffer;
+  private @Nullable LeaseFsException lastLoss;
+  private long losses;
+  private boolean writing;
+  private boolean streaming;
+  private boolean ticking;
+  private long bufferedNanos;
+  private long usedNanos;
+  private long writtenMillis = Long.MIN_VALUE;
+  private long modifiedMillis = Long.MIN_VALUE;
+
+  OpenFile(
+      FileContext context, FileStatus file, FilePath address, OpenFileTable.Listener listener) {
+    this.id = file.id();
+    this.path = file.path();
+    this.context = context;
+    this.listener = listener;
+    this.writers =
+        new FileWriters(
+            context,
+            file,
+            address,
+            new FileWriters.Users() {
+              @Override
+              public boolean keepsOpen() {
+                return keepers > 0;
+              }
+
+              @Override
+              public void checkMayWrite() {
+                if (!mayWrite.getAsBoolean()) {
+                  throw new LeaseFsException(ErrorCode.FENCED, path + ": its lock has been lost");
+                }
+              }
+            });
+  }
+
+  public FileId id() {
+    return id;
+  }
+
+  /** Empty if the master has the file's length and time. Call it before asking the master. */
+  public synchronized Optional<Pending> pending() {
+    long end = unacknowledged.stream().mapToLong(Extent::end).max().orElse(0);
+    return writing ? Optional.of(new Pending(end, writtenMillis)) : Optional.empty();
+  }
+
+  /** Changes whenever readers that were opened earlier may return old bytes. */
+  public long generation() {
+    return generation.get();
+  }
+
+  public void invalidateReaders() {
+    generation.incrementAndGet();
+  }
+
+  /** Bytes that are due to be sent while the condition is false are lost. */
+  public void writeOnlyWhile(BooleanSupplier condition) {
+    mayWrite = condition;
+  }
+
+  /** Completes when all earlier writes are visible to readers, or lost. */
+  public CompletableFuture<Void> flush() {
+    synchronized (this) {
+      if (unacknowledged.isEmpty()) {
+        return Steps.done();
+      }
+    }
+    return after(writers::settle);
+  }
+
+  /** Like {@link #flush}, and lets other clients write. */
+  public CompletableFuture<Void> share() {
+    return withBuffer(writers::share);
+  }
+
+  /**
+   * Like {@link #share}, and gives the master the final length and time unless a descriptor keeps
+   * the file open.
+   */
+  public CompletableFuture<Void> finishWrites() {
+    return withBuffer(last -> keepers > 0 ? writers.share(last) : writers.close(last));
+  }
+
+  /** Closes the writers whoever uses them, and fails if that loses bytes. */
+  CompletableFuture<Void> shutDown() {
+    long before = losses();
+    return withBuffer(writers::close).thenRun(() -> throwLossAfter(before));
+  }
+
+  /** Notes the modification time that a descriptor has found. A write must give a later one. */
+  synchronized void opened(FileStatus status) {
+    modifiedMillis = status.modifiedMillis();
+  }
+
+  /** This is not a step, because a step of another descriptor may be waiting for the creator. */
+  void adopt(AsyncAppender creator) {
+    synchronized (this) {
+      writers.adopt(creator);
+      streaming = true;
+      used();
+    }
+  }
+
+  /**
+   * Copies a write into the buffer.
+   *
+   * @return completes when the descriptor may write again
+   */
+  CompletableFuture<Void> write(Descriptor writer, long offset, ByteBuffer source) {
+    CompletableFuture<Void> room = Steps.done();
+    synchronized (this) {
+      writer.beforeWrite();
+      int start = source.position();
+      boolean filled = false;
+      while (source.hasRemaining()) {
+        int before = source.position();
+        long at = offset == Descriptor.APPEND ? offset : offset + before - start;
+        Extent extent = buffer != null ? buffer : newBuffer(at, source.remaining(), filled);
+        extent.add(at, source);
+        if (source.position() > before) {
+          extent.writers.add(writer);
+          extent.writtenMillis = stampWrite();
+        }
+        if (source.hasRemaining()
+            || (extent.lacksBuffer() && extent.length() >= StreamBuffers.MAX_UNPOOLED_BYTES)) {
+          filled = extent.length() == Frame.MAX_PAYLOAD;
+          CompletableFuture<Void> started = sendBuffer();
+          room = extent.lacksBuffer() ? Steps.whenOver(extent.acknowledged) : started;
+        }
+      }
+    }
+    steps.run();
+    return room;
+  }
+
+  /**
+   * Sends a write by itself. Its failure is no loss, because the caller gets it.
+   *
+   * @return completes when every replica has it; cancelling withdraws it unless it has been sent
+   */
+  CompletableFuture<Void> writeThrough(Descriptor writer, long offset, ByteBuffer source) {
+    Extent extent;
+    synchronized (this) {
+      writer.beforeWrite();
+      Futures.ignore(sendBuffer());
+      extent = newBuffer(offset, source.remaining(), false);
+      extent.add(offset, source);
+      extent.writtenMillis = stampWrite();
+      Futures.ignore(sendBuffer());
+    }
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    Futures.pass(extent.acknowledged, result);
+    Futures.onDone(result, done -> {}, extent::drop);
+    steps.run();
+    return result;
+  }
+
+  CompletableFuture<Void> resize(long length, Resize direction) {
+    return after(
+        () -> {
+          long nowMillis;
+          synchronized (this) {
+            nowMillis = nextWriteMillis();
+            used();
+          }
+          CompletableFuture<Void> resized =
+              writers
+                  .resize(length, direction, nowMillis)
+                  .whenComplete((done, failure) -> changed());
+          return Steps.andFinally(
+              resized, () -> keepers > 0 ? writers.share(null) : writers.close(null));
+        });
+  }
+
+  CompletableFuture<Void> sync() {
+    return after(writers::sync);
+  }
+
+  /** Keeps a writer open until {@link #letClose}. */
+  CompletableFuture<Void> keepOpen(boolean appends, boolean created) {
+    synchronized (this) {
+      keepers++;
+      used();
+    }
+    return created ? Steps.done() : after(() -> writers.open(appends));
+  }
+
+  synchronized void letClose() {
+    keepers--;
+  }
+
+  synchronized long losses() {
+    return losses;
+  }
+
+  /** Fails if there have been more than this many losses. */
+  synchronized void throwLossAfter(long count) {
+    if (lastLoss != null && losses > count) {
+      throw lastLoss;
+    }
+  }
+
+  /** Runs a step after the buffer has been sent. */
+  private CompletableFuture<Void> after(Supplier<CompletableFuture<Void>> step) {
+    CompletableFuture<Void> result;
+    synchronized (this) {
+      Futures.ignore(sendBuffer());
+      result = steps.add(step);
+    }
+    steps.run();
+    return result;
+  }
+
+  /** Runs a step that sends the buffer itself. */
+  private CompletableFuture<Void> withBuffer(
+      Function<@Nullable Extent, CompletableFuture<Void>> step) {
+    CompletableFuture<Void> result;
+    synchronized (this) {
+      Extent last = buffer;
+      buffer = null;
+      result = steps.add(() -> step.apply(last));
+    }
+    steps.run();
+    return result;
+  }
+
+  private Extent newBuffer(long offset, int bytes, boolean expectsMore) {
+    Extent extent =
+        new Extent(
+            offset,
+            Math.min(bytes, Frame.MAX_PAYLOAD),
+            expectsMore,
+            context.buffers(),
+            this::ended);
+    buffer = extent;
+    bufferedNanos = context.now();
+    unacknowledged.add(extent);
+    return extent;
+  }
+
+  private CompletableFuture<Void> sendBuffer() {
+    Extent extent = buffer;
+    buffer = null;
+    return extent == null ? Steps.done() : steps.add(() -> writers.send(extent));
+  }
+
+  private void ended(Extent extent, @Nullable LeaseFsException failure) {
+    changed();
+    List<Extent> dropped = new ArrayList<>();
+    synchronized (this) {
+      unacknowledged.remove(extent);
+      if (failure != null && !extent.writers.isEmpty()) {
+        losses++;
+        lastLoss = failure;
+        extent.writers.forEach(writer -> writer.lost(failure));
+        for (Extent later : unacknowledged) {
+          if (!later.writers.isEmpty() && later.claim()) {
+            later.writers.forEach(writer -> writer.lost(failure));
+            later.writers.clear();
+            dropped.add(later);
+          }
+        }
+        if (dropped.contains(buffer)) {
+          buffer = null;
+        }
+      }
+    }
+    if (failure != null) {
+      dropped.forEach(later -> later.fail(failure, true));
+      if (!extent.writers.isEmpty()) {
+        listener.lost(id, failure);
+      }
+      Futures.ignore(finishWrites());
+    }
+  }
+
+  private void changed() {
+    invalidateReaders();
+    listener.changed(id);
+  }
+
+  private long stampWrite() {
+    used();
+    writtenMillis = nextWriteMillis();
+    return writtenMillis;
+  }
+
+  private long nextWriteMillis() {
+    long now = context.edges().clock().wallMillis();
+    return modifiedMillis >= now && modifiedMillis - now < MAX_SKEW_MILLIS
+        ? modifiedMillis + 1
+        : now;
+  }
+
+  private void used() {
+    usedNanos = context.now();
+    writing = true;
+    scheduleTick();
+  }
+
+  private synchronized void stepEnded() {
+    streaming = writers.isStreaming();
+    writing = writers.isOpen() || !unacknowledged.isEmpty();
+    if (!writing) {
+      writtenMillis = Long.MIN_VALUE;
+    }
+    scheduleTick();
+  }
+
+  private void scheduleTick() {
+    if (!ticking && writing && (keepers == 0 || streaming || buffer != null)) {
+      ticking = true;
+      context.edges().scheduler().after(TICK_NANOS, this::tick);
+    }
+  }
+
+  /** Sends bytes that have waited for a second, and closes idle writers. */
+  private void tick() {
+    Supplier<CompletableFuture<Void>> due = Steps::done;
+    synchronized (this) {
+      long now = context.now();
+      if (!steps.isIdle()) {
+        usedNanos = now; // The application may be waiting for a step.
+      } else if (writing && keepers == 0 && now - usedNanos > CLOSE_NANOS) {
+        due = this::finishWrites;
+      } else if (streaming
+          && now - usedNanos > FLUSH_NANOS
+          && unacknowledged.size() <= (buffer == null ? 0 : 1)) {
+        due = this::share;
+      } else if (buffer != null && now - bufferedNanos > FLUSH_NANOS) {
+        due = this::flush;
+      }
+      ticking = false;
+      scheduleTick();
+    }
+    Futures.ignore(due.get());
+  }
+}

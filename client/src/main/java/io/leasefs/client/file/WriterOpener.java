@@ -1,0 +1,122 @@
+package io.leasefs.client.file;
+
+import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.data.AsyncEditor;
+import io.leasefs.client.edge.Futures;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Opens one file at the master, waiting while another client is its exclusive writer. */
+final class WriterOpener {
+  /** Outlasts the session of an exclusive writer that has died. */
+  private static final long MAX_WAIT_NANOS = 70_000_000_000L;
+
+  private static final long MIN_PAUSE_NANOS = 20_000_000L;
+  private static final long MAX_PAUSE_NANOS = 500_000_000L;
+  private static final int OWNER_WRITE = 0200;
+
+  private final FileContext context;
+  private final FilePath address;
+  private final Supplier<CompletableFuture<Void>> endOwnStream;
+
+  /**
+   * @param endOwnStream runs before each attempt, because the exclusive writer may be this client
+   */
+  WriterOpener(
+      FileContext context, FilePath address, Supplier<CompletableFuture<Void>> endOwnStream) {
+    this.context = context;
+    this.address = address;
+    this.endOwnStream = endOwnStream;
+  }
+
+  /**
+   * @param checked whether the application has already been allowed to open the file for writing
+   */
+  CompletableFuture<AsyncEditor> editor(boolean checked) {
+    return open(
+        () ->
+            AsyncEditor.open(
+                context.edges(),
+                context.router().forSpareClient(),
+                address,
+                0,
+                context.timeoutNanos()),
+        checked);
+  }
+
+  CompletableFuture<AsyncAppender> appender(boolean checked) {
+    return open(() -> context.openings().openForWrite(address, 0), checked);
+  }
+
+  CompletableFuture<FileStatus> status() {
+    return context.router().ask("stat " + address, master -> master.stat(address));
+  }
+
+  private <T> CompletableFuture<T> open(Supplier<CompletableFuture<T>> opening, boolean checked) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    long waitNanos = checked ? MAX_WAIT_NANOS : context.timeoutNanos();
+    attempt(checked ? () -> asOwner(opening) : opening, context.now(), waitNanos, result);
+    return result;
+  }
+
+  private <T> void attempt(
+      Supplier<CompletableFuture<T>> opening,
+      long startNanos,
+      long waitNanos,
+      CompletableFuture<T> result) {
+    Futures.onDone(
+        endOwnStream.get().thenCompose(ended -> opening.get()),
+        result::complete,
+        failure -> {
+          long waited = context.now() - startNanos;
+          if (failure.code() != ErrorCode.FILE_IN_USE || waited > waitNanos) {
+            result.completeExceptionally(failure);
+            return;
+          }
+          long pause = Math.min(MAX_PAUSE_NANOS, Math.max(MIN_PAUSE_NANOS, waited / 20));
+          Futures.onDone(
+              Steps.start(() -> context.pause(pause)),
+              over -> attempt(opening, startNanos, waitNanos, result),
+              result::completeExceptionally);
+        });
+  }
+
+  /**
+   * A descriptor stays writable whatever the file's mode, which programs use to create read-only
+   * files. In secure mode the owner therefore needs write permission for a moment.
+   */
+  private <T> CompletableFuture<T> asOwner(Supplier<CompletableFuture<T>> opening) {
+    CompletableFuture<T> first = opening.get();
+    return first.exceptionallyCompose(
+        failure ->
+            !Steps.failedWith(failure, ErrorCode.PERMISSION)
+                ? first
+                : status()
+                    .thenCompose(
+                        file ->
+                            (file.mode() & OWNER_WRITE) != 0
+                                ? first
+                                : withOwnerWrite(file.mode(), opening)));
+  }
+
+  private <T> CompletableFuture<T> withOwnerWrite(
+      int mode, Supplier<CompletableFuture<T>> opening) {
+    return setMode(mode | OWNER_WRITE)
+        .thenCompose(writable -> Steps.andFinally(opening.get(), () -> setMode(mode)));
+  }
+
+  private CompletableFuture<FileStatus> setMode(int mode) {
+    var attributes =
+        new MasterApi.Attributes(Optional.empty(), Optional.of(mode), Optional.empty());
+    return context
+        .router()
+        .change(
+            "set attributes of " + address,
+            (master, id) -> master.setAttributes(id, address, attributes));
+  }
+}

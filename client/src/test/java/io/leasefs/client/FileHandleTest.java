@@ -1,0 +1,132 @@
+package io.leasefs.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.leasefs.client.buffer.BoundedBufferPool;
+import io.leasefs.client.buffer.StreamBuffers;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileStatus;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Appends through handles, with two frame buffers to share. */
+@SuppressWarnings("FutureReturnValueIgnored") // Interceptors return futures as Object.
+class FileHandleTest extends ClientFixture {
+  private final StreamBuffers buffers = StreamBuffers.forHeap(16 * MIB);
+  private final LeaseFs client = LeaseFs.connect(LeaseFsConfig.of("m1:9000"), network, buffers);
+  private final List<Integer> frames = new CopyOnWriteArrayList<>();
+  private FileStatus file;
+
+  @BeforeEach
+  void createFile() throws IOException {
+    write("/f", new byte[0]);
+    file = fs.stat("/f");
+    cluster.unanswered =
+        frame -> {
+          if (frame.payload().hasRemaining()) {
+            frames.add(frame.payload().remaining());
+          }
+          return false;
+        };
+  }
+
+  @AfterEach
+  void everyBufferIsReturned() {
+    client.close();
+    assertThat(buffers.frames().lent()).isZero();
+    assertThat(buffers.smallFiles().lent()).isZero();
+  }
+
+  @Test
+  void appendIsOneFrameWhileAllSharedBuffersAreInUse() {
+    List<BoundedBufferPool.Loan> taken = new ArrayList<>();
+    for (BoundedBufferPool pool : List.of(buffers.frames(), buffers.smallFiles())) {
+      while (!pool.isExhausted()) {
+        taken.add(pool.tryTake());
+      }
+    }
+    try (FileHandle handle = client.handles().open(file)) {
+      handle.writeThrough(FileHandle.APPEND, ByteBuffer.allocate(200_000));
+      handle.write(FileHandle.APPEND, ByteBuffer.allocate(300_000));
+      assertThat(frames).containsExactly(200_000, 300_000);
+    }
+    taken.forEach(BoundedBufferPool.Loan::release);
+  }
+
+  @Test
+  void lossIsReportedToTheWritersSyncAndToEveryClose() {
+    FileHandle writer = client.handles().open(file);
+    FileHandle reader = client.handles().open(file);
+    refuse("addChunk", ErrorCode.QUOTA_EXCEEDED);
+    writer.write(FileHandle.APPEND, ByteBuffer.allocate(10));
+
+    assertFails(ErrorCode.QUOTA_EXCEEDED, writer::closeDuplicate);
+    assertFails(ErrorCode.QUOTA_EXCEEDED, writer::sync);
+    assertFails(ErrorCode.QUOTA_EXCEEDED, writer::close);
+    assertThat(reader.read(0, ByteBuffer.allocate(10))).isEqualTo(-1);
+    reader.close();
+  }
+
+  @Test
+  void refusedWriteThroughIsReportedOnlyOnce() throws IOException {
+    try (FileHandle handle = client.handles().open(file)) {
+      refuse("addChunk", ErrorCode.QUOTA_EXCEEDED);
+      assertFails(
+          ErrorCode.QUOTA_EXCEEDED,
+          () -> handle.writeThrough(FileHandle.APPEND, ByteBuffer.allocate(10)));
+      interceptors.clear();
+      handle.writeThrough(FileHandle.APPEND, ByteBuffer.allocate(3));
+    }
+    assertThat(read("/f")).hasSize(3);
+  }
+
+  @Test
+  void failedCloseOfAWriterWithoutPendingBytesIsNoLoss() throws IOException {
+    try (FileHandle handle = client.handles().open(file)) {
+      handle.writeThrough(FileHandle.APPEND, ByteBuffer.allocate(3));
+      refuse("closeWritten", ErrorCode.INTERNAL);
+      handle.finishWrites();
+      interceptors.clear();
+      handle.writeThrough(FileHandle.APPEND, ByteBuffer.allocate(4));
+      handle.sync();
+    }
+    assertThat(read("/f")).hasSize(7);
+  }
+
+  @Test
+  void interruptedCloseLosesNothingAndTheNextOneWaitsToo() throws IOException {
+    try (FileHandle handle = client.handles().open(file);
+        FileHandle other = client.handles().open(file)) {
+      Runnable release = hold("addChunk");
+      handle.write(FileHandle.APPEND, ByteBuffer.allocate(10));
+      assertFails(ErrorCode.OUTCOME_UNKNOWN, interrupted(handle::closeDuplicate));
+      assertFails(ErrorCode.OUTCOME_UNKNOWN, interrupted(other::closeDuplicate));
+      release.run();
+    }
+    assertThat(read("/f")).hasSize(10);
+  }
+
+  @Test
+  void lookupAfterTheCloseOfAChannelCannotFailIt() throws IOException {
+    write("/g", new byte[1]);
+    LeaseFsChannel channel = client.newByteChannel("/g");
+    List<String> lookups = new ArrayList<>();
+    interceptors.put(
+        "layout",
+        (arguments, proceed) -> {
+          lookups.add("layout");
+          return CompletableFuture.failedFuture(
+              new LeaseFsException(ErrorCode.NOT_FOUND, "concatenated"));
+        });
+    channel.close();
+    assertThat(lookups).hasSize(1);
+  }
+}

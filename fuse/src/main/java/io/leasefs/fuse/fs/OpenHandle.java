@@ -1,0 +1,130 @@
+package io.leasefs.fuse.fs;
+
+import io.leasefs.client.FileHandle;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.fuse.kernel.CallingThread;
+import io.leasefs.fuse.kernel.Errno;
+import io.leasefs.fuse.kernel.Operations;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** One opening of a file by the kernel. It keeps the kernel's pages true to the client's handle. */
+final class OpenHandle {
+  final long number;
+  final OpenInode file;
+  final FileHandle data;
+
+  /** Whether reads and writes bypass the kernel's pages. */
+  final boolean direct;
+
+  /** The result of the last {@code copy_file_range} into this handle, if that was a clone. */
+  volatile FileClones.@Nullable Prefix cloned;
+
+  private final PageInvalidator pages;
+  private final SplitAppends appends;
+  private final long writesAtOpen;
+
+  /** The content at the time of opening. */
+  private final @Nullable ContentStamp stamp;
+
+  OpenHandle(long number, OpenInode file, FileHandle data, boolean direct, PageInvalidator pages) {
+    this.number = number;
+    this.file = file;
+    this.data = data;
+    this.direct = direct;
+    this.pages = pages;
+    this.appends = new SplitAppends(direct, CallingThread::writeBytes);
+    this.writesAtOpen = file.writes();
+    this.stamp = ContentStamp.of(data.status());
+  }
+
+  /** Whether the kernel's pages have the content that this handle found. */
+  boolean mayKeepPages() {
+    return stamp != null && stamp.equals(file.inode.pages);
+  }
+
+  /**
+   * The kernel drops older pages before the first read, so the pages then belong to this handle.
+   */
+  void read(long offset, ByteBuffer target) {
+    checkLocks();
+    if (!direct) {
+      file.confirmPages(stamp, writesAtOpen);
+    }
+    var _ = data.read(offset, target);
+  }
+
+  void write(long offset, ByteBuffer source, Operations.WriteCall call) {
+    checkLocks();
+    file.noteWrite();
+    if (call.append()) {
+      append(offset, source, call.thread());
+    } else {
+      endSplitAppend();
+      data.write(offset, source);
+    }
+    // The kernel follows a write with an fsync only if it went through the pages.
+    if (call.sync() && direct) {
+      data.sync();
+    }
+  }
+
+  private void append(long offset, ByteBuffer source, int thread) {
+    if (!direct) {
+      // The kernel has put the bytes where it believes the file to end.
+      pages.invalidateLater(file.inode);
+    }
+    appends.takeUnlessContinued(thread, offset, source.remaining()).ifPresent(this::appendJoined);
+    if (appends.add(thread, offset, source)) {
+      appends.takeComplete().ifPresent(this::appendJoined);
+    } else {
+      data.writeThrough(FileHandle.APPEND, source);
+    }
+  }
+
+  /** The first parts have been reported as written, so a failure must count as a loss. */
+  private void appendJoined(ByteBuffer record) {
+    data.write(FileHandle.APPEND, record);
+    data.flush();
+  }
+
+  private void endSplitAppend() {
+    appends.take().ifPresent(record -> data.write(FileHandle.APPEND, record));
+  }
+
+  /** Serves one {@code close}. */
+  void flush() {
+    hidingLostBytes(data::closeDuplicate);
+  }
+
+  void sync() {
+    hidingLostBytes(data::sync);
+  }
+
+  /** A program that is told of a loss must not read the lost bytes afterwards. */
+  private void hidingLostBytes(Runnable call) {
+    try {
+      endSplitAppend();
+      call.run();
+    } catch (LeaseFsException failure) {
+      pages.invalidate(file.inode);
+      throw failure;
+    }
+  }
+
+  /** The kernel ignores the result, and losses are logged when they happen. */
+  void close() {
+    try (data) {
+      endSplitAppend();
+    } catch (LeaseFsException logged) {
+      // Nobody is left to be told.
+    }
+  }
+
+  /** Fails while a process believes that it holds a lock that the mount has lost. */
+  void checkLocks() {
+    if (file.locks.areLost()) {
+      throw Errno.EIO.exception();
+    }
+  }
+}

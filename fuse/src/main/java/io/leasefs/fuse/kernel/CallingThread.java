@@ -1,0 +1,115 @@
+package io.leasefs.fuse.kernel;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Reads from {@code /proc} what FUSE does not say about the thread that waits for a request. A
+ * thread of another PID namespace has the id 0, and nothing is known about it.
+ */
+public final class CallingThread {
+  private static final boolean X86 = System.getProperty("os.arch").equals("amd64");
+
+  /** The numbers of write and pwrite64. */
+  private static final Set<String> WRITES = X86 ? Set.of("1", "18") : Set.of("64", "68");
+
+  /** The numbers of writev, pwritev and pwritev2. */
+  private static final Set<String> VECTOR_WRITES =
+      X86 ? Set.of("20", "296", "328") : Set.of("66", "70", "287");
+
+  private static final int IOVEC_BYTES = 16;
+  private static final int MAX_IOVECS = 1024;
+  private static final int MAX_ATTEMPTS = 2_000;
+  private static final long PAUSE_NANOS = 50_000;
+
+  /** By default, signals 17 to 23 (SIGCHLD to SIGURG) and 28 (SIGWINCH) do not end a process. */
+  private static final long HARMLESS_SIGNALS = 0x7fL << 16 | 1L << 27;
+
+  private static final long SIGKILL = 1L << 8;
+
+  private CallingThread() {}
+
+  /**
+   * Returns the number of bytes that the thread's present system call writes. Empty if the call is
+   * no write, or if this process may not trace the thread.
+   */
+  public static OptionalLong writeBytes(int thread) {
+    try {
+      String[] call = systemCall(thread).split(" ", -1);
+      if (WRITES.contains(call[0])) {
+        return OptionalLong.of(argument(call, 2));
+      }
+      if (VECTOR_WRITES.contains(call[0]) && argument(call, 2) <= MAX_IOVECS) {
+        return OptionalLong.of(vectorBytes(thread, argument(call, 1), (int) argument(call, 2)));
+      }
+      return OptionalLong.empty();
+    } catch (IOException notPermitted) {
+      return OptionalLong.empty();
+    }
+  }
+
+  /** The kernel shows the call only once the thread has gone to sleep. */
+  private static String systemCall(int thread) throws IOException {
+    String call = read(thread, "syscall");
+    for (int i = 0; i < MAX_ATTEMPTS && call.startsWith("running"); i++) {
+      LockSupport.parkNanos(PAUSE_NANOS);
+      call = read(thread, "syscall");
+    }
+    return call;
+  }
+
+  private static long argument(String[] call, int index) {
+    return Long.parseUnsignedLong(call[1 + index].substring("0x".length()), 16);
+  }
+
+  /** Reads only the lengths of the pieces. */
+  private static long vectorBytes(int thread, long address, int pieces) throws IOException {
+    ByteBuffer vector = ByteBuffer.allocate(pieces * IOVEC_BYTES).order(ByteOrder.nativeOrder());
+    try (FileChannel memory = FileChannel.open(Path.of("/proc/" + thread + "/mem"))) {
+      if (address < 0 || memory.read(vector, address) != vector.capacity()) {
+        throw new EOFException("the vector is not mapped");
+      }
+    }
+    long total = 0;
+    for (int i = 0; i < pieces; i++) {
+      total += vector.getLong(i * IOVEC_BYTES + Long.BYTES);
+    }
+    return total;
+  }
+
+  /** Whether a signal is ending the thread's process. */
+  static boolean isBeingKilled(int thread) {
+    try {
+      return hasFatalSignal(read(thread, "status"));
+    } catch (IOException unknown) {
+      return false;
+    }
+  }
+
+  /** A fatal signal stays pending for the process while it closes its files. */
+  static boolean hasFatalSignal(String status) {
+    long survived =
+        HARMLESS_SIGNALS | mask(status, "SigBlk") | mask(status, "SigIgn") | mask(status, "SigCgt");
+    return (mask(status, "SigPnd") & SIGKILL) != 0 || (mask(status, "ShdPnd") & ~survived) != 0;
+  }
+
+  private static long mask(String status, String field) {
+    Matcher line = Pattern.compile("\n" + field + ":\t([0-9a-f]{16})\n").matcher(status);
+    return line.find() ? Long.parseUnsignedLong(line.group(1), 16) : 0;
+  }
+
+  private static String read(int thread, String file) throws IOException {
+    return Files.readString(Path.of("/proc/" + thread + "/" + file), StandardCharsets.ISO_8859_1);
+  }
+}

@@ -1,0 +1,26 @@
+package io.leasefs.fuse.kernel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class CallingThreadTest {
+  private static final long KILL = 1 << 8;
+  private static final long TERM = 1 << 14;
+  private static final long CHILD = 1 << 16;
+
+  private static boolean dies(long threadPending, long processPending, long caught) {
+    return CallingThread.hasFatalSignal(
+        "Name:\tx\nSigPnd:\t%016x\nShdPnd:\t%016x\nSigBlk:\t%016x\nSigIgn:\t%016x\nSigCgt:\t%016x\n"
+            .formatted(threadPending, processPending, 0, 0, caught));
+  }
+
+  @Test
+  void onlyASignalThatEndsTheProcessIsFatal() {
+    assertThat(dies(KILL, 0, 0)).isTrue();
+    assertThat(dies(0, TERM, 0)).isTrue();
+    assertThat(dies(0, TERM, TERM)).isFalse();
+    assertThat(dies(0, CHILD, 0)).isFalse();
+    assertThat(dies(0, 0, 0)).isFalse();
+  }
+}

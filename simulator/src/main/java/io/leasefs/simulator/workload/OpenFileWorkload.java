@@ -1,0 +1,165 @@
+package io.leasefs.simulator.workload;
+
+import io.leasefs.client.edge.Futures;
+import io.leasefs.client.file.Descriptor;
+import io.leasefs.client.file.OpenFileTable;
+import io.leasefs.client.file.Resize;
+import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Uses files as programs on two mounts do, through the production {@link OpenFileTable}. In each
+ * step the mounts take turns with one new file. If a turn reports no error, the file must hold
+ * exactly what was written, whatever errors other closes of the same descriptor have received.
+ */
+public final class OpenFileWorkload extends SteppedWorkload {
+  private static final String NAME = "OPEN_FILES";
+  private static final FilePath ROOT = new FilePath("/open-files");
+  private static final int STEPS = 5;
+  private static final int TURNS = 3;
+  private static final int MAX_CALLS = 7;
+  private static final long MAX_IDLE_NANOS = 1_600_000_000L;
+
+  private final List<OpenFileTable> mounts;
+  private final SmallFileClient smallFiles;
+  private final Consumer<LeaseFsException> openingFailed;
+  private byte[] expected = new byte[0];
+
+  /**
+   * @param openingFailed receives failures that may leave a file open until the session ends
+   */
+  public OpenFileWorkload(
+      ClientStack client, Random random, Consumer<LeaseFsException> openingFailed) {
+    // A stream is fenced if its session ends.
+    super(NAME, client, random, STEPS, Set.of(ErrorCode.FENCED, ErrorCode.FILE_IN_USE));
+    this.smallFiles = client.newSmallFileClient();
+    this.mounts = List.of(client.newOpenFileTable(smallFiles), client.newOpenFileTable(smallFiles));
+    this.openingFailed = openingFailed;
+  }
+
+  @Override
+  protected CompletableFuture<?> prepare() {
+    // An open file does not report an unanswered opening if it can do without it.
+    openingFailed.accept(new LeaseFsException(ErrorCode.OUTCOME_UNKNOWN, "an opening"));
+    return client.mkdirs(ROOT);
+  }
+
+  @Override
+  protected CompletableFuture<?> step() {
+    expected = new byte[0];
+    return client
+        .mkdirs(ROOT)
+        .thenCompose(
+            _ -> smallFiles.create(client.smallFile(ROOT.child(newName())).asExclusive(false)))
+        .thenCompose(creator -> turns(creator.status(), mounts.getFirst().adopt(creator), TURNS));
+  }
+
+  private CompletableFuture<Void> turns(FileStatus file, Descriptor descriptor, int left) {
+    CompletableFuture<?> checked =
+        calls(file, descriptor, random.nextInt(MAX_CALLS + 1))
+            .thenCompose(_ -> random.nextBoolean() ? descriptor.sync() : descriptor.close())
+            .thenCompose(_ -> compare(file));
+    return ClientStack.andFinally(checked, _ -> descriptor.release())
+        .thenCompose(
+            _ ->
+                left == 1
+                    ? CompletableFuture.<Void>completedFuture(null)
+                    : turns(file, open(file), left - 1));
+  }
+
+  private Descriptor open(FileStatus file) {
+    return pick(mounts).open(file, FilePath.ofId(file.id()));
+  }
+
+  private CompletableFuture<?> calls(FileStatus file, Descriptor descriptor, int left) {
+    return left == 0
+        ? CompletableFuture.completedFuture(true)
+        : call(file, descriptor).thenCompose(_ -> calls(file, descriptor, left - 1));
+  }
+
+  private CompletableFuture<?> call(FileStatus file, Descriptor descriptor) {
+    int anywhere = random.nextInt(expected.length + 100);
+    return switch (random.nextInt(16)) {
+      case 0, 1, 2, 3, 4, 5 -> descriptor.write(expected.length, newBytesAt(expected.length));
+      case 6, 7 -> descriptor.write(anywhere, newBytesAt(anywhere));
+      case 8 -> descriptor.writeThrough(anywhere, newBytesAt(anywhere));
+      case 9 -> descriptor.write(Descriptor.APPEND, newBytesAt(expected.length));
+      case 10 -> descriptor.writeThrough(Descriptor.APPEND, newBytesAt(expected.length));
+      case 11 -> {
+        expected = Arrays.copyOf(expected, anywhere);
+        yield descriptor.resize(anywhere, Resize.EXACTLY);
+      }
+      case 12 -> descriptor.flush().thenCompose(_ -> compare(file));
+      case 13 -> closeInChild(descriptor, random.nextBoolean());
+      case 14 -> {
+        Futures.ignore(descriptor.close()); // The program does not wait for its child.
+        yield CompletableFuture.completedFuture(true);
+      }
+      default -> pause();
+    };
+  }
+
+  /**
+   * A child process closes its copy of the descriptor, and ignores the result.
+   *
+   * @param losesWrites whether pending writes are refused, as on a mount that has lost a lock
+   */
+  private CompletableFuture<?> closeInChild(Descriptor descriptor, boolean losesWrites) {
+    descriptor.file().writeOnlyWhile(() -> !losesWrites);
+    return descriptor
+        .close()
+        .handle(
+            (_, _) -> {
+              descriptor.file().writeOnlyWhile(() -> true);
+              return true;
+            });
+  }
+
+  private ByteBuffer newBytesAt(int offset) {
+    byte[] bytes = new byte[1 + random.nextInt(random.nextInt(4) == 0 ? 150_000 : 200)];
+    Arrays.fill(bytes, (byte) (1 + random.nextInt(255)));
+    expected = Arrays.copyOf(expected, Math.max(expected.length, offset + bytes.length));
+    System.arraycopy(bytes, 0, expected, offset, bytes.length);
+    return ByteBuffer.wrap(bytes);
+  }
+
+  private CompletableFuture<?> compare(FileStatus file) {
+    return client
+        .readAll(file.id(), file.path())
+        .thenAccept(
+            content -> {
+              int at = content.mismatch(ByteBuffer.wrap(expected));
+              if (at >= 0) {
+                String lengths = content.remaining() + " bytes of " + expected.length;
+                client
+                    .process
+                    .host()
+                    .loop()
+                    .violated(
+                        NAME,
+                        file.path()
+                            + " has "
+                            + lengths
+                            + ", and differs at "
+                            + at
+                            + " from what was written without an error");
+              }
+            });
+  }
+
+  private CompletableFuture<?> pause() {
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    var _ = client.process.after(random.nextLong(MAX_IDLE_NANOS), () -> over.complete(true));
+    return over;
+  }
+}
