@@ -261,6 +261,11 @@ final class CheckedDirectory {
     checkFiles(reader).checkTotals();
   }
 
+  /** Allows for the workload that empties the shared trash at any time. */
+  void trashMayBeEmptied() {
+    model.trashMayBeEmptied();
+  }
+
   /** Checks a directory that has not been changed for some time. */
   void verifyAgain() throws InterruptedException {
     model.trashMayBeEmptied();

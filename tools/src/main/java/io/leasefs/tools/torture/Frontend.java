@@ -11,7 +11,7 @@ import java.time.Duration;
  * and any thread may use it.
  */
 public final class Frontend {
-  private static final Duration START_LIMIT = Duration.ofSeconds(60);
+  private static final Duration START_LIMIT = Duration.ofMinutes(2);
 
   /** Starts a process. */
   interface Launcher {

@@ -1,14 +1,16 @@
 package io.leasefs.tools.torture;
 
 import io.leasefs.client.BulkWriter;
+import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.Quota;
 import io.leasefs.tools.torture.Change.IfExists;
 import java.util.List;
 
 /**
- * Fills a quota exactly, tries to exceed it by put, rename and concat, and frees it again. It uses
- * only small files, which count at their length.
+ * Fills a quota exactly, tries to exceed it by put, rename and concat, and frees it again. It also
+ * reaches the limit on retained bytes.
  */
 final class QuotaWorkload implements Workload {
   private static final int FILE_BYTES = 16 << 10;
@@ -27,7 +29,49 @@ final class QuotaWorkload implements Workload {
   @Override
   public List<Step> steps() {
     return List.of(
-        new Step("byte-quota", this::limitBytes), new Step("file-quota", this::limitFiles));
+        new Step("byte-quota", this::limitBytes),
+        new Step("file-quota", this::limitFiles),
+        new Step("append-quota", this::fillByAppending),
+        new Step("retained-quota", this::limitRetainedBytes));
+  }
+
+  /** An append that fits is accepted, although the room is far less than a chunk. */
+  private void fillByAppending(CheckedDirectory directory) {
+    Content data = directory.randomContent(FILE_BYTES);
+    long maxBytes = directory.expected().subdirectoryBytes() + data.length();
+    setQuota(directory, new Quota(maxBytes, Quota.UNLIMITED));
+    String name = directory.newSubdirectoryName();
+    put(directory, name, Content.EMPTY);
+    try (FileWriter writer = directory.client().append(directory.path(name))) {
+      directory.append(name, writer, data);
+    }
+    put(directory, directory.newSubdirectoryName(), Content.random(directory.random(), 1));
+  }
+
+  /** A file fits in neither the trash nor a snapshot until the limit is raised by one byte. */
+  private void limitRetainedBytes(CheckedDirectory directory) {
+    LeaseFs client = directory.client();
+    Content content = directory.randomContent(FILE_BYTES);
+    String name = directory.newSubdirectoryName();
+    setQuota(directory, Quota.NONE.withMaxRetainedBytes(content.length() - 1));
+    put(directory, name, content);
+    directory.delete(name, false);
+    directory.expectRefusal(
+        "snapshot above the limit",
+        ErrorCode.QUOTA_EXCEEDED,
+        () -> client.snapshots().create(directory.path(Tree.SUBDIRECTORY), "refused"));
+    setQuota(directory, Quota.NONE.withMaxRetainedBytes(content.length()));
+    try {
+      directory.delete(name, false);
+    } finally {
+      directory.trashMayBeEmptied();
+    }
+    directory.change(new Change.Restore(name), () -> client.restore(directory.path(name)));
+  }
+
+  private void setQuota(CheckedDirectory directory, Quota quota) {
+    directory.change(
+        new Change.SetQuota(quota), () -> admin.setQuota(directory.path(Tree.SUBDIRECTORY), quota));
   }
 
   private void limitBytes(CheckedDirectory directory) throws InterruptedException {
@@ -44,8 +88,7 @@ final class QuotaWorkload implements Workload {
 
   private void fillAndExceed(CheckedDirectory directory, Quota quota, Content last)
       throws InterruptedException {
-    directory.change(
-        new Change.SetQuota(quota), () -> admin.setQuota(directory.path(Tree.SUBDIRECTORY), quota));
+    setQuota(directory, quota);
     String inside = directory.newSubdirectoryName();
     String outside = directory.newName();
     String extra = directory.newSubdirectoryName();

@@ -3,7 +3,7 @@ package io.leasefs.tools.torture;
 import io.leasefs.tools.torture.Change.IfExists;
 import java.util.List;
 
-/** Deletes, replaces, restores and purges. No other workload may use the shared trash. */
+/** Deletes, replaces, restores and purges. No other workload may empty the shared trash. */
 final class TrashWorkload implements Workload {
   private static final int FILE_BYTES = 512 << 10;
 

@@ -99,8 +99,12 @@ record Tree(
   }
 
   long subdirectoryBytes() {
+    return subdirectoryBytes(files);
+  }
+
+  private static long subdirectoryBytes(Map<String, Content> entries) {
     long bytes = 0;
-    for (Map.Entry<String, Content> file : files.entrySet()) {
+    for (Map.Entry<String, Content> file : entries.entrySet()) {
       bytes += isInSubdirectory(file.getKey()) ? file.getValue().length() : 0;
     }
     return bytes;
@@ -109,7 +113,9 @@ record Tree(
   /** Whether a change from {@code before} adds to a total and leaves it above its limit. */
   boolean exceedsQuotaSince(Tree before) {
     return exceeds(quota.maxBytes(), before.subdirectoryBytes(), subdirectoryBytes())
-        || exceeds(quota.maxFiles(), before.subdirectoryFiles(), subdirectoryFiles());
+        || exceeds(quota.maxFiles(), before.subdirectoryFiles(), subdirectoryFiles())
+        || exceeds(
+            quota.maxRetainedBytes(), subdirectoryBytes(before.trash), subdirectoryBytes(trash));
   }
 
   private static boolean exceeds(long limit, long before, long after) {
