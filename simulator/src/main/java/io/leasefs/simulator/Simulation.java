@@ -14,6 +14,7 @@ import io.leasefs.simulator.history.FileHistory;
 import io.leasefs.simulator.history.Linearizability;
 import io.leasefs.simulator.log.SimulatedGroup;
 import io.leasefs.simulator.rules.CrashCheck;
+import io.leasefs.simulator.rules.SliceTime;
 import io.leasefs.simulator.runtime.EventLoop;
 import io.leasefs.simulator.runtime.Host;
 import io.leasefs.simulator.runtime.SimulatedProcess;
@@ -158,6 +159,7 @@ public final class Simulation {
 
   private final Set<FileId> conditionallyReplaced = new HashSet<>();
   private final @Nullable SnapshotRules snapshots;
+  private final SliceTime sliceTime;
   private final @Nullable RestoreWorkload restore;
   private int writers;
   private boolean finishing;
@@ -232,8 +234,11 @@ public final class Simulation {
       world.checks().observe(new QuotaRules(loop));
     }
     this.snapshots = runs(Workload.SNAPSHOTS) ? new SnapshotRules(loop, records, edited) : null;
+    // An entry may have to wait for the commit of the one before it.
+    this.sliceTime = new SliceTime(loop::now, 2 * swarm.slowLogNanos() + 2 * swarm.wireNanos());
     if (snapshots != null) {
       world.checks().observe(snapshots);
+      world.checks().observe(sliceTime);
       Random slicing = streamOf(SNAPSHOTS);
       world.masters().setCopySlice(slicing.nextBoolean() ? 0 : 2 + slicing.nextInt(30));
     }
@@ -456,7 +461,7 @@ public final class Simulation {
         !swarm.losesAcknowledged()
             && !swarm.faults().contains(Swarm.Fault.BIT_FLIP)
             && swarm.clocksInBound();
-    boolean all = pass(whole ? bound : 2 * bound, allHaveWritten(healed));
+    boolean all = passWithoutSlices(whole ? bound : 2 * bound, allHaveWritten(healed));
     if (!all && !loop.isOver()) {
       Set<FilePath> silent = new TreeSet<>();
       clients.values().forEach(client -> silent.addAll(client.shared()));
@@ -477,6 +482,19 @@ public final class Simulation {
     if (!loop.isOver() && !unrecoverable) {
       loop.note("WRITABLE");
     }
+  }
+
+  /** Like {@link #pass}, but does not count the {@link SliceTime}. */
+  private boolean passWithoutSlices(long nanos, BooleanSupplier condition) {
+    sliceTime.reset();
+    boolean holds = pass(nanos, condition);
+    long added = 0;
+    while (!holds && !loop.isOver() && sliceTime.nanos() > added) {
+      long more = sliceTime.nanos() - added;
+      added += more;
+      holds = pass(more, condition);
+    }
+    return holds;
   }
 
   /** Returns whether the file's last chunk has a member that is neither corrupt nor uncertain. */
