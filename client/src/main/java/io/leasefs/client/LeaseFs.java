@@ -1060,6 +1060,16 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   /**
+   * Fails as a recursive {@link #delete} would, without deleting: with PERMISSION, with NOT_EMPTY
+   * if the tree has snapshots, or with NOT_FOUND. An older master checks only that the path exists.
+   */
+  public void checkDelete(String path) {
+    beforeRequest();
+    FilePath parsed = FilePath.parse(path);
+    Waits.join(router.ask("check deletion of " + path, master -> master.checkDelete(parsed)));
+  }
+
+  /**
    * Replaces a directory's quota; {@link Quota#NONE} removes it. Changes that would exceed it fail
    * with QUOTA_EXCEEDED. In secure mode this needs an administrator.
    */

@@ -499,12 +499,23 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
     }
   }
 
-  /** Renames atomically to exactly the target path, and throws if it cannot. */
+  /**
+   * Renames atomically to exactly the target path, and throws if it cannot. As in HDFS, only what
+   * could be deleted may go to the trash, because anything else would keep it from being emptied.
+   */
   @Override
   @SuppressWarnings("deprecation") // The inherited version is not atomic.
   public void rename(Path source, Path target, Rename... options) throws IOException {
     String from = absolute(source);
-    boolean overwrite = options != null && Arrays.asList(options).contains(Rename.OVERWRITE);
+    List<Rename> given = options == null ? List.of() : Arrays.asList(options);
+    boolean overwrite = given.contains(Rename.OVERWRITE);
+    if (given.contains(Rename.TO_TRASH)) {
+      try {
+        read().checkDelete(from);
+      } catch (LeaseFsException failure) {
+        throw Failures.of(failure);
+      }
+    }
     String to = absolute(target);
     onNewEntry(
         to,

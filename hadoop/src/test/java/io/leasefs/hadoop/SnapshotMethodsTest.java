@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import org.apache.hadoop.conf.Configuration;
 import org.apache.hadoop.fs.CommonPathCapabilities;
 import org.apache.hadoop.fs.FSDataInputStream;
 import org.apache.hadoop.fs.FSDataOutputStream;
@@ -13,6 +14,7 @@ import org.apache.hadoop.fs.FileContext;
 import org.apache.hadoop.fs.FileStatus;
 import org.apache.hadoop.fs.FileSystem;
 import org.apache.hadoop.fs.Path;
+import org.apache.hadoop.fs.Trash;
 import org.apache.hadoop.security.AccessControlException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,6 +53,26 @@ class SnapshotMethodsTest {
         .isInstanceOf(FileNotFoundException.class);
     files.deleteSnapshot(directory, "second");
     assertThat(files.delete(directory, true)).isTrue();
+  }
+
+  @Test
+  void trashRefusesADirectoryThatItCouldNotDelete() throws IOException {
+    FileSystem files = SharedCluster.fileSystem();
+    Path top = new Path("/trashed");
+    Path table = new Path(top, "table");
+    files.mkdirs(table);
+    files.createSnapshot(table, "monday");
+    Configuration conf = new Configuration(files.getConf());
+    conf.setInt("fs.trash.interval", 1);
+    Trash trash = new Trash(files, conf);
+
+    assertThatThrownBy(() -> trash.moveToTrash(top))
+        .hasStackTraceContaining("delete the snapshots");
+    assertThat(files.exists(table)).isTrue();
+
+    files.deleteSnapshot(table, "monday");
+    assertThat(trash.moveToTrash(top)).isTrue();
+    assertThat(files.delete(trash.getCurrentTrashDir(top).getParent(), true)).isTrue();
   }
 
   @Test

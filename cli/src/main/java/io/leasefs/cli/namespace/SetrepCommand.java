@@ -6,7 +6,6 @@ import io.leasefs.cli.output.FileRows;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +68,7 @@ final class SetrepCommand extends WalkingCommand {
                   top,
                   file -> {
                     if (file.equals(top) || file.replication() == replicas) {
-                      awaitCopies(file.path());
+                      awaitCopies(file);
                     }
                   }));
     }
@@ -99,11 +98,11 @@ final class SetrepCommand extends WalkingCommand {
     out().answer(FileRows.json(now), "");
   }
 
-  private void awaitCopies(FilePath path) {
-    Waiting waiting = waiting(path + ": " + replicas + " replicas of every chunk");
+  private void awaitCopies(FileStatus file) {
+    Waiting waiting = waiting(file.path() + ": " + replicas + " replicas of every chunk");
     waiting.until(
         () ->
-            client().layout(path.text()).chunks().stream()
+            client().layoutById(file.id()).chunks().stream()
                 .allMatch(chunk -> chunk.configuration().members().size() == replicas));
   }
 }

@@ -471,6 +471,11 @@ public interface MasterApi extends LockApi, SnapshotApi {
         new LeaseFsException(ErrorCode.INTERNAL, "this master does not support permissions"));
   }
 
+  /** Fails if permissions or snapshots would refuse a recursive delete. Changes nothing. */
+  default CompletableFuture<Void> checkDelete(FilePath path) {
+    return checkAccess(path, 0);
+  }
+
   /** Applies a change to the file or directory at a path. */
   default CompletableFuture<PathChange.Result> changePath(
       RequestId id, FilePath path, PathChange change) {

@@ -417,6 +417,11 @@ public final class ClientService implements MasterApi {
   }
 
   @Override
+  public CompletableFuture<Void> checkDelete(FilePath path) {
+    return names.checkDelete(path);
+  }
+
+  @Override
   public CompletableFuture<PathChange.Result> changePath(
       RequestId id, FilePath path, PathChange change) {
     return names.changePath(id, path, change);

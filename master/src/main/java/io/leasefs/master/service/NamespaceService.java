@@ -183,6 +183,12 @@ final class NamespaceService {
             .thenAccept(_ -> {});
   }
 
+  CompletableFuture<Void> checkDelete(FilePath path) {
+    return requests
+        .lookUp(Requests.checked(access -> access.checkDelete(path), _ -> true))
+        .thenAccept(_ -> {});
+  }
+
   CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
     return loop.mutate(
             id, (_, call) -> new Operation.SetQuota(call, path, quota), (_, value) -> value)

@@ -10,8 +10,10 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RenameMode;
 import io.leasefs.master.log.Operation;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -161,6 +163,42 @@ class PermissionsTest {
     ok(etl.closeLate(file, 1), etl.delete("/etl/f"));
     assertThat(guest.access().mayRead(file)).isFalse();
     assertThat(etl.access().mayRead(file)).isTrue();
+  }
+
+  @Test
+  void aDeletedFileStaysBehindTheDirectoryThatWasClosed() {
+    admin.withCurrentRules();
+    ok(guest.put("/open/f", 0644, 1));
+    FileId file = admin.stat("/open/f").id();
+    ok(admin.chmod("/open", 0700), admin.delete("/open/f"));
+    assertThat(guest.access().mayRead(file)).isFalse();
+    assertThat(guest.access().mayOpenForWrite(file)).isFalse();
+
+    ok(admin.run(call -> new Operation.Delete(call, path("/open"), false, true, 0)));
+    FileId directory = admin.state.purgeable(1, _ -> false).getFirst();
+    admin.state.apply(admin.state.nextOrdinal(0), 1, new Operation.PurgeFiles(List.of(directory)));
+    assertThat(admin.state.stat(directory)).isEmpty();
+    assertThat(guest.access().mayRead(file)).isFalse();
+  }
+
+  @Test
+  void aDirectoryThatIsClosedLaterAlsoHidesItsDeletedTrees() {
+    admin.withCurrentRules();
+    ok(guest.put("/open/d/f", 0644, 1));
+    FileId file = admin.stat("/open/d/f").id();
+    ok(admin.delete("/open/d/f"), admin.delete("/open/d"));
+    assertThat(guest.access().mayRead(file)).isTrue();
+    ok(admin.chmod("/open", 0700));
+    assertThat(guest.access().mayRead(file)).isFalse();
+  }
+
+  @Test
+  void aHiddenDeletedFileIsOpenedOnlyByTheEntriesOfOlderReleases() {
+    ok(guest.put("/open/f", 0644, 1));
+    FilePath byId = FilePath.ofId(admin.stat("/open/f").id());
+    ok(admin.chmod("/open", 0700), admin.delete("/open/f"), guest.open(byId.text()));
+    admin.withCurrentRules();
+    assertThat(guest.open(byId.text())).isEqualTo("NOT_FOUND");
   }
 
   @Test

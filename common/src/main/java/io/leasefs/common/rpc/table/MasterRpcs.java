@@ -830,7 +830,9 @@ public interface MasterRpcs extends MasterApi {
           MasterServiceGrpc.getCheckAccessMethod(),
           Access.CLIENTS,
           (master, request) ->
-              master.checkAccess(new FilePath(request.getPath()), request.getAccess()),
+              request.getDelete()
+                  ? master.checkDelete(new FilePath(request.getPath()))
+                  : master.checkAccess(new FilePath(request.getPath()), request.getAccess()),
           MethodTable::done,
           MethodTable::nothing);
 
@@ -838,6 +840,12 @@ public interface MasterRpcs extends MasterApi {
   default CompletableFuture<Void> checkAccess(FilePath path, int access) {
     return CHECK_ACCESS.call(
         calls(), CheckAccessRequest.newBuilder().setPath(path.text()).setAccess(access).build());
+  }
+
+  @Override
+  default CompletableFuture<Void> checkDelete(FilePath path) {
+    return CHECK_ACCESS.call(
+        calls(), CheckAccessRequest.newBuilder().setPath(path.text()).setDelete(true).build());
   }
 
   Rpc<ChangePathRequest, PathChange.Result> CHANGE_PATH =

@@ -82,6 +82,14 @@ public final class FileAccess {
     }
   }
 
+  /** Fails as a recursive delete of the path would, and changes nothing. */
+  public void checkDelete(FilePath path) {
+    if (!unrestricted) {
+      new OperationPermissions(namespace, this).checkDelete(path, true);
+    }
+    namespace.snapshots().checkNoneWithin(namespace.require(path), path, namespace::pathOf);
+  }
+
   /** Whether the caller may read the file where it is now. */
   public boolean mayRead(FileId file) {
     return unrestricted || mayAccess(namespace.find(file), FileMode.READ);
@@ -162,27 +170,60 @@ public final class FileAccess {
   }
 
   /**
-   * Like {@link #check}, from the inode upwards. A deleted file has lost the ancestors that
-   * protected it, so only its owner, the user who deleted it and its holders still reach it.
+   * Like {@link #check}, from the inode upwards. Only its owner, the user who deleted it and its
+   * holders reach a deleted file, and only if its former ancestors let them.
    */
   boolean mayAccess(@Nullable Inode inode, int bits) {
     if (inode == null || !permits(inode, bits)) {
       return false;
     }
+    Inode top = topIfSearchable(inode);
+    if (top == null || top == namespace.root()) {
+      return top != null;
+    }
+    Trash.Entry deletion = namespace.trash().ofInode(top.id);
+    boolean deletedOrHeld =
+        (deletion != null && deletion.user().equals(user))
+            || namespace.holders(inode).stream().anyMatch(this::isCallers);
+    if (!namespace.hasCurrentRules()) {
+      return deletedOrHeld || owns(inode);
+    }
+    FormerAncestors.Entry former = namespace.formerAncestors.of(top);
+    return former == null ? deletedOrHeld : (deletedOrHeld || owns(inode)) && maySearch(former);
+  }
+
+  /** The root of the inode's tree, or null if the caller may not search a directory on the way. */
+  private @Nullable Inode topIfSearchable(Inode inode) {
     Inode top = inode;
     for (Inode.Directory at = inode.parent; at != null; at = at.parent) {
       if (!permits(at, FileMode.EXECUTE)) {
-        return false;
+        return null;
       }
       top = at;
     }
-    if (top == namespace.root()
-        || owns(inode)
-        || namespace.holders(inode).stream().anyMatch(this::isCallers)) {
-      return true;
+    return top;
+  }
+
+  /**
+   * Checks the former ancestors as they were at the deletion, and those that remain as they are.
+   */
+  private boolean maySearch(FormerAncestors.Entry first) {
+    FormerAncestors.Entry former = first;
+    while (former != null) {
+      if (!former.restricted().stream().allMatch(then -> permits(then, FileMode.EXECUTE))) {
+        return false;
+      }
+      Inode parent = namespace.find(new FileId(former.parent()));
+      if (parent == null) {
+        return true;
+      }
+      Inode top = permits(parent, FileMode.EXECUTE) ? topIfSearchable(parent) : null;
+      if (top == null) {
+        return false;
+      }
+      former = namespace.formerAncestors.of(top);
     }
-    Trash.Entry deletion = namespace.trash().ofInode(top.id);
-    return deletion != null && deletion.user().equals(user);
+    return true;
   }
 
   /** Visits a directory before its subdirectories, and no files or snapshots. */
@@ -215,10 +256,14 @@ public final class FileAccess {
     return is(inode.attributes.owner());
   }
 
-  /** Only the first class that matches counts: owner, then group, then others. */
   private boolean permits(Inode inode, int bits) {
-    int shift = owns(inode) ? 6 : isIn(inode.attributes.group()) ? 3 : 0;
-    return unrestricted || ((inode.modeBits() >> shift) & bits) == bits;
+    return permits(inode.attributes, bits);
+  }
+
+  /** Only the first class that matches counts: owner, then group, then others. */
+  private boolean permits(InodeAttributes attributes, int bits) {
+    int shift = is(attributes.owner()) ? 6 : isIn(attributes.group()) ? 3 : 0;
+    return unrestricted || ((attributes.mode() >> shift) & bits) == bits;
   }
 
   void require(FilePath requested, Inode inode, int bits) {

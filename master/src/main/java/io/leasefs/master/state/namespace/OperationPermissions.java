@@ -166,7 +166,7 @@ public final class OperationPermissions {
     }
   }
 
-  private void checkDelete(FilePath path, boolean recursive) {
+  void checkDelete(FilePath path, boolean recursive) {
     FileAccess.Resolved found = resolveEntry(path);
     Inode inode = found.inode();
     if (inode == null) {
