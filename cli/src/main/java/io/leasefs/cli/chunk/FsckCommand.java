@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -21,9 +22,10 @@ import picocli.CommandLine.Parameters;
     footer =
         """
 
-        Uses the master's records and changes nothing. Files in the trash are listed under the
-        paths that they had. Exits with 10 if a chunk is damaged or unavailable. To read the data
-        itself, use 'leasefs chunk verify'.
+        Uses the master's records. Files in the trash are listed under the paths that they had.
+        After a restore from a backup, files that may mix old and new chunks are reported as damaged.
+        Exits with 10 if anything is damaged or unavailable. To read the data itself, use
+        'leasefs chunk verify'.
 
         Examples:
           leasefs fsck
@@ -32,12 +34,20 @@ import picocli.CommandLine.Parameters;
 final class FsckCommand extends BaseCommand {
   private static final int PAGE = 1000;
 
+  @Option(
+      names = "--accept-mixed",
+      description = "First accept the files in PATH that a restore may have mixed, as they are.")
+  private boolean acceptMixed;
+
   @Parameters(paramLabel = "PATH", arity = "0..1", description = "Default: /", defaultValue = "/")
   private String path = "/";
 
   @Override
   protected int run() {
     FilePath top = FilePath.parse(path);
+    if (acceptMixed) {
+      await(client().admin().acceptMixedFiles(top));
+    }
     Listing listing = out().listing("SEVERITY", "PATH", "CHUNK", "WHAT");
     boolean bad = false;
     String after = "";

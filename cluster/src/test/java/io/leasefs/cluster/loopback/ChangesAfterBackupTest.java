@@ -3,6 +3,7 @@ package io.leasefs.cluster.loopback;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Sets;
 import com.google.common.primitives.Bytes;
 import com.google.gson.JsonElement;
 import io.leasefs.client.FencedLock;
@@ -101,7 +102,9 @@ class ChangesAfterBackupTest {
     assertContent("/joined", FIRST);
     assertContent("/private", FIRST);
     Set<String> damaged = Set.of("/deleted", "/open-deleted", "/rewritten");
-    await(() -> reported().equals(damaged));
+    await(() -> reported().equals(Sets.union(damaged, Set.of("/overwritten"))));
+    shell.run("fsck", "--accept-mixed", "/overwritten").mustBe(0);
+    assertThat(reported()).isEqualTo(damaged);
     assertContent("/truncated", Arrays.copyOf(LARGE, 500_000));
     assertContent("/regrown", Bytes.concat(Arrays.copyOf(LARGE, 100), SECOND));
     assertContent("/overwritten", Bytes.concat(SECOND, Arrays.copyOfRange(LARGE, 6, LARGE.length)));

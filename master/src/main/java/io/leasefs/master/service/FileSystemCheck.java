@@ -40,6 +40,9 @@ import java.util.stream.Stream;
 final class FileSystemCheck {
   private static final int SLICE = 500;
   private static final String IN_TRASH = "in the trash: ";
+  private static final String MIXED =
+      "may mix chunks from before and after the backup that was restored; check its content, then"
+          + " replace it or use 'leasefs fsck --accept-mixed'";
 
   /** The order of a depth-first walk: name by name, as unsigned UTF-8. */
   private static final Comparator<String> TREE_ORDER =
@@ -56,6 +59,7 @@ final class FileSystemCheck {
   private final TreeMap<String, List<Finding>> findings = new TreeMap<>(TREE_ORDER);
 
   private int count;
+  private FileId lastMixed = new FileId(0);
   private final LeaderState leader;
   private final FilePath root;
   private final String after;
@@ -81,6 +85,9 @@ final class FileSystemCheck {
       run(
           view -> {
             checkFile(view, top);
+            if (view.restores().isMixed(top.id())) {
+              add(top.path(), Optional.empty(), Severity.DAMAGED, MIXED);
+            }
             return false;
           },
           this::finish);
@@ -104,7 +111,7 @@ final class FileSystemCheck {
       leader.replication().refreshSuspects();
     }
     ChunkSet suspects = leader.replication().suspectsInTrash();
-    run(view -> checkTrash(view, suspects), this::finish);
+    run(view -> checkTrash(view, suspects), () -> run(this::checkMixed, this::finish));
   }
 
   private void finish() {
@@ -200,6 +207,20 @@ final class FileSystemCheck {
     return !suspects.isEmpty();
   }
 
+  private boolean checkMixed(StateView view) {
+    List<FileId> files = view.restores().mixedAfter(lastMixed, SLICE);
+    for (FileId file : files) {
+      lastMixed = file;
+      FileEntry.Place place = view.file(file).orElseThrow().place();
+      FilePath path = view.stat(file).orElseThrow().path();
+      if (place != FileEntry.Place.DOOMED && path.isWithin(root)) {
+        String what = place == FileEntry.Place.TRASH ? IN_TRASH + MIXED : MIXED;
+        add(path, Optional.empty(), Severity.DAMAGED, what);
+      }
+    }
+    return files.size() == SLICE;
+  }
+
   private void checkFile(StateView view, FileStatus file) {
     for (ChunkHandle chunk : view.file(file.id()).map(FileEntry::chunks).orElse(List.of())) {
       view.chunk(chunk)
@@ -263,12 +284,16 @@ final class FileSystemCheck {
   }
 
   private void add(FilePath path, ChunkHandle chunk, Severity severity, String what) {
+    add(path, Optional.of(chunk), severity, what);
+  }
+
+  private void add(FilePath path, Optional<ChunkHandle> chunk, Severity severity, String what) {
     if (TREE_ORDER.compare(path.text(), after) <= 0) {
       return;
     }
     findings
         .computeIfAbsent(path.text(), _ -> new ArrayList<>())
-        .add(new Finding(path, Optional.of(chunk), severity, what));
+        .add(new Finding(path, chunk, severity, what));
     count++;
     while (count - findings.lastEntry().getValue().size() >= limit) {
       count -= findings.pollLastEntry().getValue().size();

@@ -237,9 +237,7 @@ public final class MetadataState implements StateView {
                 permissions(o.call()).check(o);
                 guard.checkWritable(o);
                 guard.checkNotFrozen(o);
-                Value value = fileChanges.apply(o, session, at, term);
-                restoreChanges.noteWrite(o);
-                return value;
+                return restoreChanges.track(o, () -> fileChanges.apply(o, session, at, term));
               });
       case ChunkOperation o -> applied(chunkChanges.apply(o, at, term));
       case Operation.OpenCacheSession o -> applied(cacheSessions.open(o, at, term));
@@ -345,7 +343,7 @@ public final class MetadataState implements StateView {
     for (SessionEntry session : sessions()) {
       sessionChanges.end(session.session(), ordinal, wallMillis);
     }
-    restores().resume(lastApplied);
+    restoreChanges.resume(lastApplied);
   }
 
   private Value forget(ForgetClients operation, long entryTerm) {

@@ -12,22 +12,26 @@ import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.master.log.Operation.AcceptMixedFiles;
 import io.leasefs.master.log.Operation.AdoptReplicas;
+import io.leasefs.master.log.Operation.Concat;
 import io.leasefs.master.log.Operation.DisownReplicas;
 import io.leasefs.master.log.Operation.FileOperation;
 import io.leasefs.master.log.Operation.MarkRestored;
 import io.leasefs.master.log.Operation.RestoreOperation;
+import io.leasefs.master.log.Operation.Truncate;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
+import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.SessionTable;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Applies the operations that reconcile a restored log with the replicas (protocol, section 3). A
@@ -64,12 +68,44 @@ final class RestoreChanges {
     }
   }
 
-  /** Called after a client's operation was applied. Every change of content begins with these. */
-  void noteWrite(FileOperation operation) {
-    if (!restores.hasResumed()) {
-      return;
+  /** Begins the generation after a restore. Open chunks keep what was written after the backup. */
+  void resume(long ordinal) {
+    restores.resume(ordinal);
+    chunks.unsealed().forEach(chunk -> noteNewerContent(chunks.get(chunk)));
+  }
+
+  /**
+   * The file's other chunks may be older than this one: no replica shows that a chunk was copied on
+   * write or truncated away after the backup.
+   */
+  private void noteNewerContent(ChunkEntry chunk) {
+    if (namespace.requireFile(chunk.spec().file()).chunks.length > 1) {
+      restores.markMixed(chunk.spec().file());
     }
-    operation.writtenFile().ifPresent(path -> restores.markWritten(namespace.requireFile(path).id));
+  }
+
+  /** Applies a client's operation and notes its writes. Every change of content begins with one. */
+  Value track(FileOperation operation, Supplier<Value> change) {
+    if (!restores.hasResumed()) {
+      return change.get();
+    }
+    boolean addsMixed =
+        operation instanceof Concat concat && concat.sources().stream().anyMatch(this::isMixed);
+    Value value = change.get();
+    Optional<FileId> written =
+        operation.writtenFile().map(path -> new FileId(namespace.requireFile(path).id));
+    written.ifPresent(file -> restores.markWritten(file.value()));
+    if (addsMixed) {
+      written.ifPresent(restores::markMixed);
+    } else if (operation instanceof Truncate truncate && truncate.lengthBytes() == 0) {
+      restores.unmarkMixed(truncate.file());
+    }
+    return value;
+  }
+
+  private boolean isMixed(FilePath path) {
+    Inode inode = new FileReads(namespace, chunks).find(path);
+    return inode != null && restores.isMixed(new FileId(inode.id));
   }
 
   private void adopt(AdoptReplicas operation, long ordinal) {
@@ -89,6 +125,7 @@ final class RestoreChanges {
       chunks.put(adopted);
     } else {
       adoptContent(chunk, adopted.withSeal(operation.seal(), false), operation, ordinal);
+      noteNewerContent(chunk);
       namespace.newContentVersion(namespace.requireFile(chunk.spec().file()), ordinal);
     }
   }

@@ -11,6 +11,7 @@ import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Member;
 import io.leasefs.common.model.ReplicaId;
@@ -91,6 +92,83 @@ class RestoreScenariosTest {
 
     assertThat(world.get(world.client.stat(FILE)).lengthBytes()).isEqualTo(200);
     assertThat(world.chunk(first).seal()).isEqualTo(world.server("cs1").copy(first).seal);
+  }
+
+  @Test
+  void fileWithAnOldAndANewChunkIsReportedUntilItIsAccepted() {
+    mix();
+    assertThat(mixed()).containsExactly(FILE);
+    world.log.lead();
+    world.pass(5 * SECOND);
+    FilePath moved = FilePath.parse("/moved");
+    world.get(world.client.rename(world.request(), FILE, moved, false));
+    world.get(world.operator.acceptMixedFiles(FILE));
+    assertThat(mixed()).containsExactly(moved);
+    assertThat(world.get(world.operator.check(moved, "", 10))).hasSize(1);
+
+    world.get(world.operator.acceptMixedFiles(FilePath.ROOT));
+    assertThat(mixed()).isEmpty();
+  }
+
+  @Test
+  void mixedFileIsReportedInTheTrashAndForgottenWithIt() {
+    mix();
+    world.get(world.client.delete(world.request(), FILE, false, false));
+    assertThat(mixed()).containsExactly(FILE);
+    world.get(world.client.emptyTrash(world.request(), 0));
+    assertThat(mixed()).isEmpty();
+    world.pass(5 * SECOND);
+    assertThat(world.state.restores().mixedCount()).isZero();
+  }
+
+  @Test
+  void mixedFileIsReportedUntilAllOfItIsRemoved() {
+    mix();
+    FileId file = world.get(openForWrite()).status().id();
+    world.get(world.client.truncate(world.request(), file, 100));
+    assertThat(mixed()).containsExactly(FILE);
+    world.get(world.client.truncate(world.request(), file, 0));
+    assertThat(mixed()).isEmpty();
+  }
+
+  @Test
+  void concatPassesTheReportOnToItsTarget() {
+    mix();
+    FilePath target = FilePath.parse("/target");
+    closed(target.text());
+    world.get(world.client.concat(world.request(), target, List.of(FILE)));
+    assertThat(mixed()).containsExactly(target);
+  }
+
+  /** No replica shows that the first chunk was copied on write before the last one grew. */
+  @Test
+  void fileWithSeveralChunksThatWasOpenAtTheBackupIsReported() {
+    twoChunks();
+    FileId file = world.get(openForWrite()).status().id();
+    world.get(world.client.addChunk(world.request(), file, 1, Optional.empty()));
+    resume();
+    assertThat(mixed()).containsExactly(FILE);
+  }
+
+  @Test
+  void unchangedFileAndFileOfOneChunkAreNotReported() {
+    twoChunks();
+    change(closed("/single"), replica -> reseal(replica, 2, 100));
+    resume();
+    assertThat(mixed()).isEmpty();
+  }
+
+  private void mix() {
+    twoChunks();
+    change(chunks().getLast(), replica -> reseal(replica, 2, 100));
+    resume();
+  }
+
+  private List<FilePath> mixed() {
+    return world.get(world.operator.check(FilePath.ROOT, "", 10)).stream()
+        .filter(finding -> finding.severity() == Severity.DAMAGED && finding.chunk().isEmpty())
+        .map(Finding::path)
+        .toList();
   }
 
   @Test

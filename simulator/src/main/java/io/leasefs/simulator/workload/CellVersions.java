@@ -122,6 +122,17 @@ final class CellVersions implements FileModel {
     return held;
   }
 
+  /** Whether the file began with this content at some instant. */
+  boolean onceBeganWith(FileId file, ByteBuffer content) {
+    List<List<Change>> cells = cells(file);
+    List<Integer> values = values(content);
+    Interval held = values.size() > cells.size() ? Interval.EMPTY : new Interval(0, Interval.OPEN);
+    for (int i = 0; i < values.size() && !held.isEmpty(); i++) {
+      held = whenHeld(cells.get(i), values.get(i), held);
+    }
+    return !held.isEmpty();
+  }
+
   private static Interval whenHeld(List<Change> changes, int value, Interval possible) {
     Interval held = Interval.EMPTY;
     for (int i = 0; i < changes.size(); i++) {

@@ -1,6 +1,7 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.OperationResult;
@@ -13,12 +14,13 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Compares a restored cluster with the history that the restore has discarded: nothing is logged
- * before the generation is raised, lock tokens keep increasing, and a file holds only its own
- * bytes.
+ * before the generation is raised, lock tokens keep increasing, a file holds only its own bytes,
+ * and {@code fsck} names it if they are from different times.
  */
 final class RestoreRules implements Checks.LogObserver {
   static final String NAME = "RESTORE";
@@ -46,6 +48,9 @@ final class RestoreRules implements Checks.LogObserver {
    * For files whose chunks have been replaced or removed since the backup, the bytes before those.
    */
   private final Map<FileId, Long> commonBytes = new HashMap<>();
+
+  /** The files that have been read with a content that they never had. */
+  private final Set<FilePath> mixed = new TreeSet<>();
 
   private long backupOrdinal;
   private long backupStep;
@@ -151,6 +156,9 @@ final class RestoreRules implements Checks.LogObserver {
     records.checkRestored(file.path(), content, complete);
     if (snapshots != null) {
       snapshots.readRestored(file, content, complete);
+      if (snapshots.cells.knows(file.id()) && !snapshots.cells.onceBeganWith(file.id(), content)) {
+        mixed.add(file.path());
+      }
     }
     // After an idle cluster is restored, each surviving chunk has its last content.
     ByteBuffer last = lastContents.get(file.id());
@@ -162,6 +170,15 @@ final class RestoreRules implements Checks.LogObserver {
     }
     if (complete && keepsItsLength(file) && content.limit() < file.lengthBytes()) {
       violated(file.path() + " has " + content.limit() + " bytes, and the backup has " + file);
+    }
+  }
+
+  /** Call after the files have been read and before any is changed. */
+  void checkMixedAreReported(Collection<FilePath> reported) {
+    for (FilePath path : mixed) {
+      if (!reported.contains(path)) {
+        violated(path + " has a content that it never had, and fsck does not name it");
+      }
     }
   }
 

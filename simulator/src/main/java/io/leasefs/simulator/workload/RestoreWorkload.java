@@ -33,6 +33,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -148,6 +149,7 @@ public final class RestoreWorkload {
     List<FileStatus> readable = new ArrayList<>();
     List<FileStatus> reported = new ArrayList<>();
     readOrFindReported(client, files, readable, reported);
+    rules.checkMixedAreReported(reportedPaths(client, RestoreWorkload::isMixed));
     reported.forEach(file -> delete(client, file.path()));
     emptyTrash(client);
     Collections.shuffle(readable, random);
@@ -285,17 +287,22 @@ public final class RestoreWorkload {
 
   /** The files that {@code fsck} calls unavailable and that the lost history may have damaged. */
   private List<FileStatus> reportedAmong(ClientStack client, List<FileStatus> files) {
-    List<FilePath> unavailable = unavailablePaths(client);
+    List<FilePath> unavailable =
+        reportedPaths(client, finding -> finding.severity() == AdminApi.Severity.UNAVAILABLE);
     return files.stream()
         .filter(file -> unavailable.contains(file.path()) && !rules.isIntact(file))
         .toList();
   }
 
-  private List<FilePath> unavailablePaths(ClientStack client) {
+  private static boolean isMixed(AdminApi.Finding finding) {
+    return finding.severity() == AdminApi.Severity.DAMAGED && finding.chunk().isEmpty();
+  }
+
+  private List<FilePath> reportedPaths(ClientStack client, Predicate<AdminApi.Finding> kind) {
     return await("fsck", admin(client, master -> master.check(FilePath.ROOT, "", PAGE)))
         .orElse(List.of())
         .stream()
-        .filter(finding -> finding.severity() == AdminApi.Severity.UNAVAILABLE)
+        .filter(kind)
         .map(AdminApi.Finding::path)
         .toList();
   }
