@@ -36,8 +36,8 @@ import org.slf4j.event.Level;
  * #NEAR_BYTES} bytes. The replica is then a learner, and receives the rest in the next version's
  * recovery (protocol, section 4).
  *
- * <p>A copy on write goes the same way, from the local replica of a shared chunk to a new handle
- * (protocol, section 13).
+ * <p>A copy on write goes the same way, from a replica of a shared chunk, usually the local one, to
+ * a new handle (protocol, section 13).
  *
  * <p>Limits the number of concurrent copies and the rate of each. Thread-safe.
  */
@@ -53,7 +53,7 @@ public final class ChunkCopier {
   /** Small chunks are copied many at a time, so that they share fsyncs. */
   private static final int MAX_RUNNING_PACKED = 64;
 
-  /** Writers wait for local copies, so these have their own queue and no rate limit. */
+  /** Writers wait for copies on write, so these have their own queue and no rate limit. */
   private static final int MAX_RUNNING_ON_WRITE = 8;
 
   private static final long RETRY_NANOS = 200_000_000;
@@ -191,6 +191,7 @@ public final class ChunkCopier {
               serial);
       CompletableFuture<CopyEnd> pull =
           command.original().isPresent()
+                  && command.source().server().equals(command.learner().server())
               ? local.copy(request, sink)
               : peers
                   .connect(command.source().server(), command.sourceAddress())

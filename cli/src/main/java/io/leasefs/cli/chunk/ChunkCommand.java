@@ -15,6 +15,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ChunkSeal;
+import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Member;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -113,8 +115,9 @@ final class ChunkCommand extends CommandGroup {
     protected int run() {
       Listing listing =
           out().listing(">#", "CHUNK", ">VERSION", ">SIZE", "PRIMARY", ">LEASE LEFT", "REPLICAS");
-      for (ChunkHandle handle : ChunkNames.ofFile(client(), path)) {
-        ChunkStatus status = await(client().admin().chunk(handle));
+      FileLayout file = ChunkNames.layout(client(), path);
+      for (ChunkLayout position : file.chunks()) {
+        ChunkStatus status = at(file, position, await(client().admin().chunk(position.handle())));
         ChunkLayout layout = status.layout();
         String primary = primary(status);
         listing.add(
@@ -132,6 +135,21 @@ final class ChunkCommand extends CommandGroup {
       }
       listing.finish();
       return ExitCode.DONE;
+    }
+
+    /**
+     * The master describes a shared chunk at one of its positions, which may be in another file.
+     */
+    private static ChunkStatus at(FileLayout file, ChunkLayout position, ChunkStatus status) {
+      return new ChunkStatus(
+          status.layout().atPositionOf(position),
+          file.file(),
+          Optional.of(file.status().path()),
+          status.lastVersion(),
+          status.goal(),
+          status.pending(),
+          status.lease(),
+          status.replicas());
     }
 
     /**

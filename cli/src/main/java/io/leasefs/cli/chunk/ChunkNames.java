@@ -6,6 +6,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
+import io.leasefs.common.model.FileLayout;
 import io.leasefs.common.model.FilePath;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +25,7 @@ final class ChunkNames {
     int mark = indexMark(client, text);
     String path = mark > 0 ? text.substring(0, mark) : text;
 
-    List<ChunkHandle> chunks = mark > 0 ? stored(client, path) : ofFile(client, path);
+    List<ChunkHandle> chunks = mark > 0 ? handles(client.layout(path)) : ofFile(client, path);
     int index = mark > 0 ? index(text, mark) : chunks.size() - 1;
     if (index < 0 || index >= chunks.size()) {
       throw new LeaseFsException(
@@ -38,7 +39,7 @@ final class ChunkNames {
   /** Resolves chunks. A path without an index means all of the file's chunks. */
   static List<ChunkHandle> all(LeaseFs client, String text) {
     if (text.startsWith("/") && indexMark(client, text) < 0) {
-      return ofFile(client, text);
+      return ofFile(client, text).stream().distinct().toList();
     }
     return List.of(one(client, text));
   }
@@ -46,7 +47,10 @@ final class ChunkNames {
   /** Like {@link #all}, but an upload takes precedence over the file that it will replace. */
   static List<ChunkHandle> allOrUpload(LeaseFs client, String text) {
     boolean file = text.startsWith("/") && indexMark(client, text) < 0;
-    List<ChunkHandle> uploading = file ? ofUpload(client, FilePath.parse(text)) : List.of();
+    List<ChunkHandle> uploading =
+        file
+            ? upload(client, FilePath.parse(text)).map(ChunkNames::handles).orElse(List.of())
+            : List.of();
     return uploading.isEmpty() ? all(client, text) : uploading;
   }
 
@@ -57,24 +61,27 @@ final class ChunkNames {
   }
 
   /** The chunks of a file, or of an upload that will get this name. */
-  static List<ChunkHandle> ofFile(LeaseFs client, String path) {
+  private static List<ChunkHandle> ofFile(LeaseFs client, String path) {
+    return handles(layout(client, path));
+  }
+
+  /** The layout of a file, or of an upload that will get this name. */
+  static FileLayout layout(LeaseFs client, String path) {
     try {
-      return stored(client, path);
+      return client.layout(path);
     } catch (LeaseFsException e) {
-      List<ChunkHandle> uploading =
-          e.code() == ErrorCode.NOT_FOUND ? ofUpload(client, FilePath.parse(path)) : List.of();
-      if (uploading.isEmpty()) {
+      if (e.code() != ErrorCode.NOT_FOUND) {
         throw e;
       }
-      return uploading;
+      return upload(client, FilePath.parse(path)).orElseThrow(() -> e);
     }
   }
 
-  private static List<ChunkHandle> stored(LeaseFs client, String path) {
-    return client.layout(path).chunks().stream().map(ChunkLayout::handle).toList();
+  private static List<ChunkHandle> handles(FileLayout file) {
+    return file.chunks().stream().map(ChunkLayout::handle).toList();
   }
 
-  private static List<ChunkHandle> ofUpload(LeaseFs client, FilePath target) {
+  private static Optional<FileLayout> upload(LeaseFs client, FilePath target) {
     Pattern hidden =
         Pattern.compile(
             Pattern.quote(FilePath.HIDDEN_PREFIX) + "[0-9a-f]+-" + Pattern.quote(target.name()));
@@ -91,8 +98,7 @@ final class ChunkNames {
         .map(AdminApi.LeaseStatus::chunk)
         .max(Comparator.naturalOrder())
         .map(chunk -> LeaseFs.join(client.admin().chunk(chunk)).layout().spec().file())
-        .map(file -> client.layoutById(file).chunks().stream().map(ChunkLayout::handle).toList())
-        .orElse(List.of());
+        .map(client::layoutById);
   }
 
   /** Where the index begins, or -1. A file with this very name takes precedence. */

@@ -8,6 +8,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.Stack;
 import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.Model.ArgSpec;
@@ -19,6 +20,17 @@ enum Reflink {
   AUTO,
   NEVER;
 
+  /**
+   * The master is too old, the source has too many clones, too many clones are in progress, or a
+   * chunk cannot be sealed.
+   */
+  private static final Set<ErrorCode> COPY_MAY_SUCCEED =
+      Set.of(
+          ErrorCode.INVALID_ARGUMENT,
+          ErrorCode.QUOTA_EXCEEDED,
+          ErrorCode.BUSY,
+          ErrorCode.TOO_FEW_SERVERS);
+
   /** Returns the clone, or empty if the data is to be copied instead. */
   Optional<FileStatus> tryClone(LeaseFs client, FilePath source, FilePath target, CloneMode mode) {
     try {
@@ -26,9 +38,7 @@ enum Reflink {
           ? Optional.empty()
           : Optional.of(client.clone(source.text(), target.text(), mode));
     } catch (LeaseFsException e) {
-      // The master is too old, or the source has too many clones.
-      if (this == AUTO
-          && (e.code() == ErrorCode.INVALID_ARGUMENT || e.code() == ErrorCode.QUOTA_EXCEEDED)) {
+      if (this == AUTO && COPY_MAY_SUCCEED.contains(e.code())) {
         return Optional.empty();
       }
       throw e;

@@ -161,8 +161,7 @@ public final class AsyncEditor {
                   .truncate(id, file, length)
                   .whenComplete(
                       (done, failure) -> {
-                        if (failure != null
-                            && Futures.failureOf(failure).code() == ErrorCode.UNKNOWN_SESSION) {
+                        if (failure != null && isRefusal(Futures.failureOf(failure))) {
                           inDoubt.decrementAndGet();
                         }
                       });
@@ -173,8 +172,15 @@ public final class AsyncEditor {
               if (failure.code() == ErrorCode.UNKNOWN_SESSION && inDoubt.get() == 0) {
                 return reopen().thenCompose(done -> requestTruncation(length));
               }
-              throw unknownUnlessFinal(failure);
+              throw isRefusal(failure) && inDoubt.get() == 0
+                  ? failure
+                  : unknownUnlessFinal(failure);
             });
+  }
+
+  /** Whether this attempt of a truncation has certainly had no effect. */
+  private static boolean isRefusal(LeaseFsException failure) {
+    return failure.code() == ErrorCode.UNKNOWN_SESSION || failure.code() == ErrorCode.NO_SPACE;
   }
 
   private static LeaseFsException unknownUnlessFinal(LeaseFsException failure) {

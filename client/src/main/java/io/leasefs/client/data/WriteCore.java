@@ -205,7 +205,7 @@ public final class WriteCore<T> {
     }
     long before = cursor.chunk.configuration().version();
     boolean wasSealed = cursor.seal.isPresent();
-    cursor.chunk = layout;
+    cursor.chunk = layout.atPositionOf(cursor.chunk);
     if (layout.seal().isPresent()) {
       cursor.seal = layout.seal();
       cursor.sealedIn = Math.max(cursor.sealedIn, layout.configuration().version());

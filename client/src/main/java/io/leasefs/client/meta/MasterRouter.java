@@ -317,6 +317,11 @@ public final class MasterRouter {
     /** The latest NOT_LEADER answer. */
     private @Nullable LeaseFsException noLeader;
 
+    /** The leader's latest answer that it waits for a chunk, and when that came. */
+    private @Nullable LeaseFsException waiting;
+
+    private long waitingNanos;
+
     /** Refusals that do not rule out that an earlier attempt was applied. Empty for a lookup. */
     private final Set<ErrorCode> inconclusive;
 
@@ -414,6 +419,10 @@ public final class MasterRouter {
         return;
       }
       long now = edges.clock().nanos();
+      if (failure.reason() == ErrorReason.WAITING_FOR_CHUNK) {
+        waiting = failure;
+        waitingNanos = now;
+      }
       Optional<LeaseFsException> end = patience.after(asked, failure, now - begun, deadline - now);
       if (end.isPresent()) {
         fail(end.get());
@@ -492,6 +501,13 @@ public final class MasterRouter {
             what + ": " + noLeader.getMessage(),
             "start a majority of the masters; see 'leasefs masters ls'",
             failure);
+      }
+      if (waiting != null && edges.clock().nanos() - waitingNanos < ATTEMPT_NANOS) {
+        return new LeaseFsException(
+            ErrorCode.TIMED_OUT,
+            what + ": timed out: " + waiting.getMessage(),
+            "see 'leasefs why' for what the file waits for",
+            waiting);
       }
       ErrorCode code =
           failure.code() == ErrorCode.NOT_LEADER ? ErrorCode.UNREACHABLE : failure.code();

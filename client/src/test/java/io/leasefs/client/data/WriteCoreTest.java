@@ -125,6 +125,20 @@ class WriteCoreTest {
   }
 
   @Test
+  void layoutOfASharedChunkDoesNotMoveTheWriterToAnotherPosition() {
+    append("a", 10);
+    ChunkLayout elsewhere =
+        sealedChunk(0, 1, new ChunkSeal(1, 10, 0)).atPositionOf(chunk(5, 500, 1, 1));
+    take(core.layoutArrived(elsewhere, now));
+    applied(0, 1, 0);
+    append("b", 10);
+    assertThat(asked)
+        .filteredOn(WriteAction.AddChunk.class::isInstance)
+        .extracting("afterIndex")
+        .containsExactly(0);
+  }
+
+  @Test
   void aServerThatAnswersEarlierFramesIsNotSilent() {
     long earlier = now - 1;
     append("a", 10);

@@ -108,6 +108,20 @@ class MasterRouterTest {
   }
 
   @Test
+  void aMasterThatSaysWhatAChangeWaitsForIsNotCalledSilent() {
+    LeaseFsException waiting =
+        new LeaseFsException(ErrorCode.TIMED_OUT, ErrorReason.WAITING_FOR_CHUNK, "is being copied");
+    first.failures.addAll(Collections.nCopies(1000, waiting));
+    second.failures.addAll(Collections.nCopies(1000, failure(ErrorCode.NOT_LEADER)));
+    CompletableFuture<FileStatus> change = mkdir();
+    time.pass(11 * SECOND);
+    LeaseFsException failure = (LeaseFsException) change.handle((done, thrown) -> thrown).join();
+    assertThat(failure.code()).isEqualTo(ErrorCode.TIMED_OUT);
+    assertThat(failure).hasMessageContaining("is being copied");
+    assertThat(MasterRouter.isUnanswered(failure)).isFalse();
+  }
+
+  @Test
   void theHintedLeaderIsAskedAtOnceAndFirstFromThenOn() {
     first.failures.add(new LeaseFsException(ErrorCode.NOT_LEADER, "not I", "m2:9000"));
     assertThat(stat()).isCompleted();

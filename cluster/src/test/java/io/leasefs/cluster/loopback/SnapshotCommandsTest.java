@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import io.leasefs.cli.command.Waiting;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.model.ChunkHandle;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -47,6 +48,24 @@ class SnapshotCommandsTest {
 
   private static ChunkHandle chunk(String path) {
     return client.layout(path).chunks().getFirst().handle();
+  }
+
+  @Test
+  void chunkLsShowsThePositionsInTheFileThatWasNamed() {
+    put("/repeated/a", "ab");
+    client.clone("/repeated/a", "/repeated/b");
+    client.clone("/repeated/a", "/repeated/c");
+    client.concat("/repeated/b", List.of("/repeated/c"));
+    assertThat(ok("chunk ls /repeated/b -o jsonl").json())
+        .map(line -> line.getAsJsonObject())
+        .map(
+            row ->
+                row.get("path").getAsString()
+                    + " "
+                    + row.get("index")
+                    + " "
+                    + row.get("fileOffset"))
+        .containsExactly("/repeated/b 0 0", "/repeated/b 1 2");
   }
 
   @Test

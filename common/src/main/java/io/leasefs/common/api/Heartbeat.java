@@ -380,8 +380,8 @@ public final class Heartbeat {
   /**
    * Tells a server to create a learner by copying the source replica.
    *
-   * @param original if present, the server instead copies its own replica of this sealed chunk, and
-   *     the result is the first version of a new chunk
+   * @param original if present, the server instead copies the source's replica of this sealed
+   *     chunk, and the result is the first version of a new chunk
    */
   public record CopyCommand(
       ChunkSpec spec,

@@ -17,6 +17,9 @@ public enum ErrorReason {
   /** No master answered within the timeout. Raised only by the client itself. */
   MASTER_UNANSWERED,
 
+  /** The master has answered that the change waits for a chunk. It is carried only by name. */
+  WAITING_FOR_CHUNK,
+
   /** Too few masters are up to elect a leader. */
   NO_QUORUM(ErrorCode.NOT_LEADER, "no quorum", String::startsWith),
 

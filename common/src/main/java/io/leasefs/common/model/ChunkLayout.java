@@ -26,6 +26,12 @@ public record ChunkLayout(
     locations = List.copyOf(locations);
   }
 
+  /** Returns this layout at another's position. A handle alone does not identify a position. */
+  public ChunkLayout atPositionOf(ChunkLayout other) {
+    return new ChunkLayout(
+        spec, other.index, other.fileOffset, configuration, locations, seal, token);
+  }
+
   public ChunkHandle handle() {
     return spec.handle();
   }

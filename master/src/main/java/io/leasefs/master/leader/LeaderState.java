@@ -67,7 +67,7 @@ public final class LeaderState {
     placer = new ReplicaPlacer(context, environment.placement(), environment.random());
     closer = new ChunkCloser(context, changes);
     opener = new ChunkOpener(context, changes, closer);
-    edits = new FileEdits(context, changes, closer);
+    edits = new FileEdits(context, changes, closer, placer);
     sessions = new SessionMonitor(context, changes, closer);
     rollbackGuard = new RollbackGuard(context, onServingChanged);
     registrar = new ServerRegistrar(context, changes, sessions, rollbackGuard::detect);

@@ -3,7 +3,8 @@ package io.leasefs.master.reconfig;
 import io.leasefs.common.api.Heartbeat.Command;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
-import io.leasefs.common.api.Heartbeat.ReplicaState;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.EventKind;
@@ -23,19 +24,24 @@ import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.LeaderContext;
 import io.leasefs.master.term.Outbox;
+import io.leasefs.master.term.ReplicaPlacer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
  * Gives a file its own copy of a shared chunk before the file changes it (protocol, section 13).
- * Each member copies its replica locally. A copy that fails is started again by the writer's next
- * request. Control loop only.
+ * The {@link CopyPlacer} chooses the servers. A copy that fails is started again by the writer's
+ * next request, on other servers if possible. Control loop only.
  */
 final class CopyOnWrite {
   private static final int MAX_COPIES = 1024;
@@ -48,21 +54,45 @@ final class CopyOnWrite {
   /** The least time that the other members get once enough have finished. */
   private static final long GRACE_NANOS = 1_000_000_000L;
 
+  private static final long FAILURE_MEMORY_NANOS = 60_000_000_000L;
+
+  /** Why the latest copy of a chunk failed, and the servers that have failed to make one. */
+  private record Failure(Set<ServerId> servers, LeaseFsException reason, long nanos) {}
+
   private static final class Copy {
     /** The shared chunk, as it appears in the file. */
     final ChunkEntry source;
 
     final List<Placement> places;
+    final List<Member> sources;
     final int minReplicas;
     final long begunNanos;
     long deadlineNanos;
 
-    Copy(ChunkEntry source, List<Placement> places, int minReplicas, long now) {
+    Copy(
+        ChunkEntry source,
+        List<Placement> places,
+        List<Member> sources,
+        int minReplicas,
+        long now) {
       this.source = source;
       this.places = places;
+      this.sources = sources;
       this.minReplicas = minReplicas;
       this.begunNanos = now;
       this.deadlineNanos = now + TIMEOUT_NANOS + NANOS_PER_BYTE * source.loggedLength().orElse(0);
+    }
+
+    /** The server's own replica if it has one. Otherwise the choice varies between attempts. */
+    Member sourceFor(ServerId server, ChunkHandle handle) {
+      return sources.stream()
+          .filter(member -> member.server().equals(server))
+          .findFirst()
+          .orElse(sources.get(Math.floorMod(handle.value(), sources.size())));
+    }
+
+    List<ServerId> servers() {
+      return places.stream().map(Placement::server).toList();
     }
   }
 
@@ -71,10 +101,15 @@ final class CopyOnWrite {
   /** The copies that chunkservers are making, by their new handles. */
   private final Map<ChunkHandle, Copy> ordered = new TreeMap<>();
 
+  /** By the handle of the shared chunk, oldest first. */
+  private final SequencedMap<ChunkHandle, Failure> failures = new LinkedHashMap<>();
+
+  private final CopyPlacer placer;
   private final LeaderContext context;
   private final Reconfigurator changes;
 
-  CopyOnWrite(LeaderContext context, Reconfigurator changes) {
+  CopyOnWrite(LeaderContext context, Reconfigurator changes, ReplicaPlacer placer) {
+    this.placer = new CopyPlacer(context, placer);
     this.context = context;
     this.changes = changes;
     context.replicas.listen(
@@ -111,8 +146,32 @@ final class CopyOnWrite {
             });
   }
 
+  /** Why the latest copy of the chunk failed, unless another is under way. */
+  Optional<LeaseFsException> failure(ChunkEntry source) {
+    return running.contains(source.owner())
+        ? Optional.empty()
+        : Optional.ofNullable(failures.get(source.handle())).map(Failure::reason);
+  }
+
+  /** What the writers of a shared chunk are waiting for, if anything. */
+  Optional<String> explain(ChunkHandle source) {
+    return ordered.values().stream()
+        .filter(copy -> copy.source.handle().equals(source))
+        .findFirst()
+        .map(copy -> "a writer waits for a copy on write on " + names(copy.servers()))
+        .or(
+            () ->
+                Optional.ofNullable(failures.get(source))
+                    .map(last -> "the last copy on write failed: " + last.reason().getMessage()));
+  }
+
+  private static String names(Collection<ServerId> servers) {
+    return String.join(", ", servers.stream().map(ServerId::name).toList());
+  }
+
   /** Called once a second. */
   void tick() {
+    failures.values().removeIf(last -> context.clock.nanos() - last.nanos() > FAILURE_MEMORY_NANOS);
     List.copyOf(ordered.keySet()).forEach(this::advance);
     for (ChunkHandle handle : context.read(StateView::reservedCopies)) {
       // An earlier leader's copy would keep its replicas for as long as the writer's session lasts.
@@ -131,16 +190,24 @@ final class CopyOnWrite {
         || running.size() >= MAX_COPIES) {
       return;
     }
+    List<Placement> places;
+    try {
+      places = placer.places(source, file.replication(), failedServers(source));
+    } catch (LeaseFsException tooFew) {
+      noteFailure(source, Set.of(), tooFew);
+      return;
+    }
     Copy copy =
         new Copy(
             source,
-            places(source),
+            places,
+            placer.sources(source),
             ControlSettings.minReplicas(file.replication()),
             context.clock.nanos());
-    if (copy.places.size() < copy.minReplicas) {
-      return;
-    }
     running.add(source.owner());
+    // There is room again, so a refusal for lack of it must not be repeated.
+    failures.computeIfPresent(
+        source.handle(), (_, last) -> last.reason().code() == ErrorCode.NO_SPACE ? null : last);
     context.propose(
         new ReserveCopy(file.openings().getLast().session(), copy.places),
         (committed, _) -> {
@@ -155,30 +222,18 @@ final class CopyOnWrite {
         });
   }
 
-  /** The members that can copy their replica. One that has not reported yet counts. */
-  private List<Placement> places(ChunkEntry source) {
-    List<Placement> places = new ArrayList<>();
-    for (Member member : source.active().members()) {
-      ServerId server = member.server();
-      if (!context.suspect(server)
-          && context
-              .replicas
-              .find(source.handle(), server)
-              .map(report -> isIntact(report, member.replica()))
-              .orElse(true)) {
-        places.add(
-            new Placement(
-                server,
-                member.disk(),
-                context.incarnation(server).orElseThrow(),
-                context.session(server).orElseThrow()));
-      }
+  private void noteFailure(ChunkEntry source, Set<ServerId> servers, LeaseFsException reason) {
+    Set<ServerId> all = new TreeSet<>(servers);
+    all.addAll(failedServers(source));
+    failures.putLast(source.handle(), new Failure(all, reason, context.clock.nanos()));
+    if (failures.size() > MAX_COPIES) {
+      failures.pollFirstEntry();
     }
-    return places;
   }
 
-  private static boolean isIntact(ReplicaReport report, ReplicaId replica) {
-    return report.replica().equals(replica) && report.state() != ReplicaState.DAMAGED;
+  private Set<ServerId> failedServers(ChunkEntry source) {
+    Failure failure = failures.get(source.handle());
+    return failure == null ? Set.of() : failure.servers();
   }
 
   private void advance(ChunkHandle handle) {
@@ -195,8 +250,8 @@ final class CopyOnWrite {
         continue;
       }
       if (report.isEmpty()) {
-        commands.put(place.server(), command(copy.source, handle, place));
-      } else if (isIntact(report.get(), replica)
+        commands.put(place.server(), command(copy, handle, place));
+      } else if (CopyPlacer.isIntact(report.get(), replica)
           && report.get().seal().equals(copy.source.seal())) {
         stored.add(place.server());
       }
@@ -219,25 +274,36 @@ final class CopyOnWrite {
     context.outbox.replace(handle, Outbox.Slot.COPY, Map.of());
     if (enough) {
       commit(copy, handle, stored);
-    } else {
-      abandon(copy, handle);
+      return;
     }
+    if (isInPlace(copy.source) && context.isImmutable(copy.source)) {
+      Set<ServerId> failed = new TreeSet<>(copy.servers());
+      stored.forEach(failed::remove);
+      String what = names(failed) + " did not finish a copy of chunk " + copy.source.handle();
+      noteFailure(copy.source, failed, new LeaseFsException(ErrorCode.TOO_FEW_SERVERS, what));
+    }
+    abandon(copy, handle);
   }
 
-  private Command command(ChunkEntry source, ChunkHandle handle, Placement place) {
+  private Command command(Copy copy, ChunkHandle handle, Placement place) {
+    ChunkEntry source = copy.source;
+    Member from = copy.sourceFor(place.server(), handle);
     ChunkSpec spec = source.spec();
     return new CopyCommand(
         new ChunkSpec(handle, spec.file(), spec.capacityBytes(), spec.durability()),
         new Member(place.server(), place.disk(), new ReplicaId(handle.value())),
         1,
-        source.active().memberAt(place.server()).orElseThrow(),
-        context.address(place.server()),
+        from,
+        context.address(from.server()),
         source.seal(),
         Optional.of(source.handle()));
   }
 
   private void commit(Copy copy, ChunkHandle handle, List<ServerId> stored) {
     ChunkEntry source = copy.source;
+    failures.remove(source.handle());
+    boolean anywhere =
+        stored.stream().anyMatch(server -> source.active().memberAt(server).isEmpty());
     context.propose(
         new ReplaceChunk(
             source.spec().file(),
@@ -246,7 +312,7 @@ final class CopyOnWrite {
             source.seal().orElseThrow(),
             handle,
             stored,
-            false),
+            anywhere),
         (committed, _) -> {
           if (committed == null || !committed.result().isApplied()) {
             abandon(copy, handle);

@@ -1,5 +1,6 @@
 package io.leasefs.master.reconfig;
 
+import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.log.Operation.ChangeReason;
@@ -8,6 +9,7 @@ import io.leasefs.master.state.Truncation;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.LeaderContext;
+import io.leasefs.master.term.ReplicaPlacer;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -39,11 +41,12 @@ public final class FileEdits {
   private final ChunkCloser closer;
   private final CopyOnWrite copies;
 
-  public FileEdits(LeaderContext context, Reconfigurator changes, ChunkCloser closer) {
+  public FileEdits(
+      LeaderContext context, Reconfigurator changes, ChunkCloser closer, ReplicaPlacer placer) {
     this.context = context;
     this.changes = changes;
     this.closer = closer;
-    this.copies = new CopyOnWrite(context, changes);
+    this.copies = new CopyOnWrite(context, changes, placer);
   }
 
   /** Calls back when the chunk at the offset is writable or cannot be, or at the deadline. */
@@ -157,6 +160,30 @@ public final class FileEdits {
     } else {
       then.run();
     }
+  }
+
+  /** Why the chunk with the byte at this offset is still shared, if its copy has failed. */
+  public Optional<LeaseFsException> copyFailureAt(FileId file, long offset) {
+    return context
+        .read(
+            view ->
+                view.chunkAt(file, offset)
+                    .filter(
+                        chunk ->
+                            offset - view.fileOffset(file, chunk.index())
+                                < chunk.loggedLength().orElse(0)))
+        .filter(context::isImmutable)
+        .flatMap(copies::failure);
+  }
+
+  /** Like {@link #copyFailureAt}, for the chunk that a truncation shortens. */
+  public Optional<LeaseFsException> copyFailureOfTruncate(FileId file, long length) {
+    return shortenedChunk(file, length).filter(context::isImmutable).flatMap(copies::failure);
+  }
+
+  /** What the writers of a shared chunk are waiting for, if anything. */
+  public Optional<String> explainCopy(ChunkHandle chunk) {
+    return copies.explain(chunk);
   }
 
   /** Whether enough replicas are available to trim the chunk that holds the new end. */

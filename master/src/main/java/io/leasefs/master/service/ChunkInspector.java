@@ -21,6 +21,7 @@ import io.leasefs.master.lease.Reconfiguration.Waiting;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
+import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.namespace.FileEntry;
 import io.leasefs.master.term.LeaderContext;
 import java.util.ArrayList;
@@ -41,8 +42,13 @@ final class ChunkInspector {
       Set<ServerId> unreachable) {
     ChunkEntry entry = find(view, chunk);
     FileId file = view.references().keeper(entry);
+    ChunkReference position =
+        view.references().of(entry).stream()
+            .filter(one -> one.file().equals(file))
+            .findFirst()
+            .orElseThrow();
     return new ChunkStatus(
-        layouts.inFile(view, entry, file, unreachable).withoutPlaceholder(),
+        layouts.at(view, entry, position, unreachable).withoutPlaceholder(),
         file,
         view.path(file),
         entry.lastVersion(),
@@ -58,6 +64,10 @@ final class ChunkInspector {
     if (!entry.isSealed()) {
       whyNotWritten(leader, entry, waits);
     }
+    leader
+        .edits()
+        .explainCopy(chunk)
+        .ifPresent(what -> waits.add(new Wait(chunk, what, Optional.empty(), -1)));
     if (leader.replication().count(entry).readable()) {
       leader.replication().explain(entry).ifPresent(waits::add);
     } else {

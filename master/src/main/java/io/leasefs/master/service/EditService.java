@@ -1,6 +1,7 @@
 package io.leasefs.master.service;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
@@ -41,11 +42,24 @@ final class EditService {
     return loop.later(
         (leader, reply) -> {
           if (mayWrite(leader, file, opening -> opening.openNumber() == openNumber)) {
-            leader.edits().prepareWrite(file, offset, deadline(leader), () -> reply.complete(null));
+            leader
+                .edits()
+                .prepareWrite(
+                    file, offset, deadline(leader), () -> prepared(leader, file, offset, reply));
           } else {
             reply.complete(null);
           }
         });
+  }
+
+  /** Waiting does not help a copy on write for which no servers have room. */
+  private static void prepared(
+      LeaderState leader, FileId file, long offset, CompletableFuture<Void> reply) {
+    leader
+        .edits()
+        .copyFailureAt(file, offset)
+        .filter(failure -> failure.code() == ErrorCode.NO_SPACE)
+        .ifPresentOrElse(reply::completeExceptionally, () -> reply.complete(null));
   }
 
   /**
@@ -127,6 +141,11 @@ final class EditService {
                 id,
                 caller,
                 (current, call) -> {
+                  Optional<LeaseFsException> noCopy =
+                      current.edits().copyFailureOfTruncate(file, length);
+                  if (noCopy.isPresent()) {
+                    throw noCopy.get();
+                  }
                   if (!current.edits().canTrim(file, length)) {
                     throw new LeaseFsException(
                         ErrorCode.TOO_FEW_SERVERS,
@@ -167,7 +186,9 @@ final class EditService {
   private static Throwable retriable(Throwable failure) {
     return failure instanceof LeaseFsException known
             && known.code().reaction() == ErrorCode.Reaction.BACK_OFF
-        ? new LeaseFsException(ErrorCode.TIMED_OUT, String.valueOf(known.getMessage()))
+            && known.code() != ErrorCode.NO_SPACE
+        ? new LeaseFsException(
+            ErrorCode.TIMED_OUT, ErrorReason.WAITING_FOR_CHUNK, String.valueOf(known.getMessage()))
         : failure;
   }
 

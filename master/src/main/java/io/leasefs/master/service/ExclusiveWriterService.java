@@ -76,7 +76,8 @@ final class ExclusiveWriterService {
         view.stat(id).orElseThrow(),
         opening.session(),
         openNumber,
-        lastChunk(view, id).map(chunk -> layouts.inFile(view, chunk, id, loop.unreachable())),
+        OpenFileService.lastChunk(view, id)
+            .map(chunk -> layouts.chunk(view, chunk, loop.unreachable())),
         Optional.empty());
   }
 
@@ -94,7 +95,7 @@ final class ExclusiveWriterService {
     LeaderContext context = leader.context();
     Runnable answer = () -> closed.complete(context.read(view -> isClosed(view, file)));
     context
-        .read(view -> lastChunk(view, file))
+        .read(view -> OpenFileService.lastChunk(view, file))
         .ifPresentOrElse(
             last ->
                 leader
@@ -118,13 +119,6 @@ final class ExclusiveWriterService {
 
   private static boolean isClosed(StateView view, FileId id) {
     return view.file(id).map(file -> file.openings().isEmpty()).orElse(true)
-        && lastChunk(view, id).map(ChunkEntry::hasFinalLength).orElse(true);
-  }
-
-  private static Optional<ChunkEntry> lastChunk(StateView view, FileId id) {
-    return view.file(id)
-        .map(FileEntry::chunks)
-        .filter(chunks -> !chunks.isEmpty())
-        .flatMap(chunks -> view.chunk(chunks.getLast()));
+        && OpenFileService.lastChunk(view, id).map(ChunkEntry::hasFinalLength).orElse(true);
   }
 }

@@ -52,12 +52,18 @@ public final class Layouts {
         .orElseGet(() -> chunk(view, entry, unreachable));
   }
 
-  /** A chunk at its position in this file, or where it was written if it has left the file. */
-  ChunkLayout inFile(StateView view, ChunkEntry entry, FileId file, Set<ServerId> unreachable) {
-    return view.references().of(entry).stream()
-        .filter(one -> one.file().equals(file))
+  /** A chunk at a position that it has or had in a file. One file can hold a chunk twice. */
+  ChunkLayout at(
+      StateView view, ChunkEntry entry, ChunkReference position, Set<ServerId> unreachable) {
+    List<ChunkReference> references = view.references().of(entry);
+    if (references.contains(position)) {
+      return chunk(view, entry.at(position), unreachable);
+    }
+    return references.stream()
+        .flatMap(one -> view.references().retention(one.file()).stream())
+        .filter(kept -> kept.from().equals(position))
         .findFirst()
-        .map(one -> chunk(view, entry.at(one), unreachable))
+        .map(kept -> chunk(view, entry.at(position), kept.offset(), unreachable))
         .orElseGet(() -> byHandle(view, entry, unreachable));
   }
 

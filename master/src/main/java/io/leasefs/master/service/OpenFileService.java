@@ -193,7 +193,7 @@ final class OpenFileService {
       throw new LeaseFsException(
           ErrorCode.FENCED, status.path() + ": token " + token + " is below " + fence);
     }
-    Optional<ChunkEntry> last = last(view, opened.file());
+    Optional<ChunkEntry> last = lastChunk(view, opened.file());
     return new OpenFile(
         status,
         opened.session(),
@@ -204,7 +204,8 @@ final class OpenFileService {
             : Optional.empty());
   }
 
-  private static Optional<ChunkEntry> last(StateView view, FileId file) {
+  /** The file's last chunk, at that position. */
+  static Optional<ChunkEntry> lastChunk(StateView view, FileId file) {
     List<ChunkHandle> chunks = view.file(file).map(FileEntry::chunks).orElse(List.of());
     return chunks.isEmpty()
         ? Optional.empty()
@@ -262,7 +263,7 @@ final class OpenFileService {
                             ErrorCode.STALE_VERSION, "the file has been truncated")
                         : Requests.gone(file));
     return new AddedChunk(
-        layouts.inFile(view, chunk, file, loop.unreachable()),
+        layouts.at(view, chunk, new ChunkReference(file, added.index()), loop.unreachable()),
         added.born() ? firstGrant(leader.context(), chunk) : Optional.empty());
   }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.AdminApi.Finding;
 import io.leasefs.common.api.AdminApi.Severity;
+import io.leasefs.common.api.AdminApi.Wait;
 import io.leasefs.common.api.Heartbeat.CopyCommand;
 import io.leasefs.common.api.MasterApi.AddedChunk;
 import io.leasefs.common.api.MasterApi.Attributes;
@@ -152,6 +153,81 @@ class SnapshotScenariosTest {
                     .map(CopyCommand.class::cast)
                     .isNotEmpty()
                     .allMatch(command -> command.source().server().equals(member.server())));
+  }
+
+  @Test
+  void copyOnWriteUsesOtherServersWhenMembersAreFull() {
+    OpenFile open = open("/d/f");
+    snapshot();
+    List<FakeServer> full = replicas(handle(open)).subList(0, 2);
+    fill(full);
+    ChunkLayout copy = overwrite(open);
+    assertThat(copy.handle()).isNotEqualTo(handle(open));
+    assertThat(copy.primary()).isPresent();
+    assertThat(replicas(copy.handle())).hasSize(2).doesNotContainAnyElementsOf(full);
+  }
+
+  @Test
+  void copyOnWriteAvoidsTheServersThatFailedToMakeIt() {
+    OpenFile open = open("/d/f");
+    snapshot();
+    replicas(handle(open)).stream().skip(1).forEach(server -> server.makesCopies = false);
+    overwrite(open);
+    assertThat(why(handle(open))).contains("waits for a copy on write");
+    world.pass(12 * SECOND);
+    assertThat(why(handle(open))).contains("did not finish");
+    assertThat(overwrite(open).handle()).isNotEqualTo(handle(open));
+    assertThat(why(handle(open))).isEmpty();
+  }
+
+  @Test
+  void copyOnWriteWithoutRoomAnywhereSaysSo() {
+    OpenFile open = open("/d/f");
+    FileId file = open.status().id();
+    snapshot();
+    fill(List.copyOf(world.servers.values()));
+    assertThat(world.refusal(world.client.locateWrite(file, open.openNumber(), 0)))
+        .isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(world.refusal(world.client.truncate(world.request(), file, 60)))
+        .isEqualTo(ErrorCode.NO_SPACE);
+    assertThat(why(handle(open))).contains("room");
+    world.get(world.client.truncate(world.request(), file, 0));
+  }
+
+  private void fill(List<FakeServer> servers) {
+    servers.forEach(server -> server.freeBytes = 0);
+    world.pass(3 * SECOND);
+  }
+
+  private String why(ChunkHandle chunk) {
+    return String.join(
+        "; ", world.get(world.operator.why(chunk)).stream().map(Wait::what).toList());
+  }
+
+  @Test
+  void chunkThatOccursTwiceIsNamedAtThePositionThatWasAskedFor() {
+    OpenFile open = doubled();
+    AddedChunk next =
+        world.get(world.client.addChunk(world.request(), open.status().id(), 0, Optional.empty()));
+    assertThat(next.layout().index()).isEqualTo(1);
+    assertThat(next.layout().fileOffset()).isEqualTo(100);
+  }
+
+  @Test
+  void exclusiveWriterIsGivenTheLastPositionOfARepeatedChunk() {
+    close(doubled());
+    OpenFile open = world.get(world.client.openExclusive(world.request(), FILE));
+    assertThat(open.last().orElseThrow().index()).isEqualTo(1);
+    assertThat(open.last().orElseThrow().fileOffset()).isEqualTo(100);
+  }
+
+  /** Opens a file that was concatenated with its own clone. */
+  private OpenFile doubled() {
+    close(open("/d/f"));
+    FilePath clone = FilePath.parse("/clone");
+    world.get(world.client.cloneTree(world.request(), FILE, clone, CloneMode.CREATE));
+    world.get(world.client.concat(world.request(), FILE, List.of(clone)));
+    return world.get(world.client.openForWrite(world.request(), FILE, 0));
   }
 
   @Test
