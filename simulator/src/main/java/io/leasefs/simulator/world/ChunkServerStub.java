@@ -1,5 +1,7 @@
 package io.leasefs.simulator.world;
 
+import io.leasefs.common.model.ChunkSeal;
+import java.util.Optional;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Mutation;
@@ -387,6 +389,13 @@ final class ChunkServerStub implements ChunkApi {
         "fault",
         CALL_NANOS,
         (ChunkApi chunks) -> chunks.fault(command, arguments));
+  }
+
+  @Override
+  public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
+    return network
+        .call(from, address, ChunkApi.class, "sync", CALL_NANOS, (ChunkApi chunks) -> chunks.sync(chunk, version, seal).thenApply(_ -> true))
+        .thenAccept(_ -> {});
   }
 
   @Override
