@@ -137,7 +137,7 @@ export function fileTests() {
     assert.equal(await content("/data/logs/index.html"), MARKUP);
     await upload({ "index.html": "new", "backup.tar": Buffer.alloc(8 << 20) });
     await press("Replace");
-    await shown(/backup.tar: quota exceeded/);
+    await shown(/logs.*: quota exceeded/);
     assert.equal(await content("/data/logs/index.html"), "new");
   });
 

@@ -57,7 +57,7 @@ public final class Console implements MasterPlugin {
   private static void addFilePages(
       AdminServer server, ConsoleAccess access, Leader leader, UserClients clients) {
     Quotas quotas = new Quotas(leader);
-    FileTransfers transfers = new FileTransfers(access, clients, quotas);
+    FileTransfers transfers = new FileTransfers(access, clients);
     server.add("/console/files", CLIENT, get(new FileBrowser(leader, clients, quotas)::get));
     server.add("/console/trash", CLIENT, get(clients, TrashBrowser::list));
     server.add(

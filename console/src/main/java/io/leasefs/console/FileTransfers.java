@@ -29,13 +29,11 @@ final class FileTransfers {
 
   private final ConsoleAccess access;
   private final UserClients clients;
-  private final Quotas quotas;
   private final Semaphore slots = new Semaphore(MAX_TRANSFERS);
 
-  FileTransfers(ConsoleAccess access, UserClients clients, Quotas quotas) {
+  FileTransfers(ConsoleAccess access, UserClients clients) {
     this.access = access;
     this.clients = clients;
-    this.quotas = quotas;
   }
 
   /** Parameters: {@code path}, and a {@code limit} in bytes for a preview. */
@@ -94,7 +92,6 @@ final class FileTransfers {
             throw new LeaseFsException(
                 ErrorCode.ALREADY_EXISTS, upload.path() + ": already exists");
           }
-          var _ = options(client, upload);
           return upload.path();
         });
   }
@@ -131,21 +128,9 @@ final class FileTransfers {
         path, request.number("size", 0, MAX_BYTES), request.number("replace", 0, 1) == 1);
   }
 
-  private CreateOptions options(LeaseFs client, Upload upload) {
-    long free = Quotas.freeBytes(quotas.applyingTo(client, upload.path().parent()));
-    if (upload.size() > free) {
-      throw new LeaseFsException(
-          ErrorCode.QUOTA_EXCEEDED,
-          "%s: quota exceeded: %d bytes are needed and %d are free"
-              .formatted(upload.path(), upload.size(), free));
-    }
-    return CreateOptions.DEFAULT.withChunkBytes(
-        Quotas.chunkBytesToFit(upload.size(), client.greeting().chunkBytes(), free));
-  }
-
   private void store(LeaseFs client, Upload upload, InputStream body) throws IOException {
     try (AtomicPut put =
-        client.put(upload.path().text(), options(client, upload), upload.replace())) {
+        client.put(upload.path().text(), CreateOptions.DEFAULT, upload.replace())) {
       byte[] block = new byte[BLOCK_BYTES];
       long received = 0;
       try {

@@ -1,7 +1,6 @@
 package io.leasefs.console;
 
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Quota;
@@ -50,22 +49,5 @@ final class Quotas {
         return limits;
       }
     }
-  }
-
-  static long freeBytes(List<Limit> limits) {
-    return limits.stream()
-        .filter(limit -> limit.maxBytes() != Quota.UNLIMITED)
-        .mapToLong(limit -> Math.max(0, limit.maxBytes() - limit.usedBytes()))
-        .min()
-        .orElse(Long.MAX_VALUE);
-  }
-
-  /** A chunk counts in full while it is open, so a file may fit only with smaller chunks. */
-  static long chunkBytesToFit(long lengthBytes, long preferredBytes, long freeBytes) {
-    long chunk = preferredBytes;
-    while (chunk > ChunkSpec.MIN_CAPACITY && Math.ceilDiv(lengthBytes, chunk) * chunk > freeBytes) {
-      chunk = Math.max(ChunkSpec.MIN_CAPACITY, chunk / 2);
-    }
-    return chunk;
   }
 }

@@ -272,6 +272,18 @@ class TokenAndRouteTest {
   }
 
   @Test
+  void theConsoleAcceptsAnUploadThatFitsBesideAnOpenChunk() throws Exception {
+    admin.mkdir("/tight", false, 0777);
+    admin.setQuota("/tight", new Quota(1 << 20, Quota.UNLIMITED));
+    try (var open = admin.createWithChunk("/tight/open", CreateOptions.DEFAULT);
+        HttpClient user = https(issue("carol", Role.USER))) {
+      open.write(new byte[1], 0, 1);
+      open.flush();
+      assertThat(upload(user, "/tight/fits", "x".repeat(600_000))).isEqualTo(200);
+    }
+  }
+
+  @Test
   void theConsoleActsWithThePermissionsOfItsUser() throws Exception {
     admin.mkdir("/team", false, 0770);
     admin.setOwner("/team", null, "data");
