@@ -208,6 +208,28 @@ class ObjectsTest {
   }
 
   @Test
+  void oldVersionsInTheTrashGiveWayToTheQuota() throws InterruptedException {
+    fs.setQuota("/" + bucket, new Quota(1 << 20, Quota.UNLIMITED));
+    for (int i = 0; i < 6; i++) {
+      put(bucket, "state", new byte[200_000]);
+      put(bucket, "state", new byte[400_000]);
+      put(bucket, "state", new byte[400_000]);
+      s3.deleteObject(request -> request.bucket(bucket).key("state"));
+    }
+    for (int polls = 0; polls < 300 && trashedBytes() > 1 << 20; polls++) {
+      Thread.sleep(100);
+    }
+    assertThat(trashedBytes()).isBetween(1L, 1L << 20);
+  }
+
+  private long trashedBytes() {
+    return fs.trashEntries()
+        .filter(entry -> entry.path().text().startsWith("/" + bucket + "/"))
+        .mapToLong(entry -> entry.lengthBytes())
+        .sum();
+  }
+
+  @Test
   void aFailedUploadNamesItsKey() {
     fs.setQuota("/" + bucket, new Quota(1 << 10, Quota.UNLIMITED));
     assertThatThrownBy(() -> put(bucket, "too-large", new byte[2 << 20]))
