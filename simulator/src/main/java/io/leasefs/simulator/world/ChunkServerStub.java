@@ -1,7 +1,5 @@
 package io.leasefs.simulator.world;
 
-import io.leasefs.common.model.ChunkSeal;
-import java.util.Optional;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.Mutation;
@@ -10,6 +8,7 @@ import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.ChunkSeal;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.ServerAddress;
@@ -22,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiFunction;
@@ -394,7 +394,13 @@ final class ChunkServerStub implements ChunkApi {
   @Override
   public CompletableFuture<Void> sync(ChunkHandle chunk, long version, Optional<ChunkSeal> seal) {
     return network
-        .call(from, address, ChunkApi.class, "sync", CALL_NANOS, (ChunkApi chunks) -> chunks.sync(chunk, version, seal).thenApply(_ -> true))
+        .call(
+            from,
+            address,
+            ChunkApi.class,
+            "sync",
+            CALL_NANOS,
+            (ChunkApi chunks) -> chunks.sync(chunk, version, seal).thenApply(_ -> true))
         .thenAccept(_ -> {});
   }
 
