@@ -104,7 +104,7 @@ final class ClientMutations {
                   context.role().term(),
                   caller,
                   true,
-                  !context.read(StateView::hasCurrentRules)));
+                  context.upgradesRules()));
       checkRestoredFiles(made);
     } catch (LeaseFsException e) {
       // An earlier attempt that is still being logged may be applied, so no refusal is final yet.

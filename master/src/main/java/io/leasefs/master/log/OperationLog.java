@@ -70,6 +70,14 @@ public interface OperationLog extends AutoCloseable {
   /** Whether the newest configuration in the log, applied or not, has no other peer. */
   boolean alone();
 
+  /**
+   * Whether the group can continue after a call that upgrades the rules, which stops a master of an
+   * earlier release. False during a rolling upgrade.
+   */
+  default boolean mayUpgradeRules() {
+    return true;
+  }
+
   /** Ordinal of the last applied entry. */
   long lastApplied();
 

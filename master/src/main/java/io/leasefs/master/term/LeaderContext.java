@@ -116,6 +116,11 @@ public final class LeaderContext implements Reconfiguration.Servers {
     return log.alone();
   }
 
+  /** Whether the next client call is to upgrade the rules of the state. */
+  public boolean upgradesRules() {
+    return !read(StateView::hasCurrentRules) && log.mayUpgradeRules();
+  }
+
   /** Reads the replicated state. Two reads may see different states. */
   public <T> T read(Function<StateView, T> reads) {
     return environment.state().read(reads);

@@ -113,7 +113,7 @@ final class LocalMember {
         applied,
         withAddresses && settled && leads() ? now.addresses : Map.of(),
         withAddresses ? endpoints : Optional.empty(),
-        withAddresses ? admin : Optional.empty());
+        withAddresses ? admin : Optional.empty(), true);
   }
 
   @SuppressWarnings(

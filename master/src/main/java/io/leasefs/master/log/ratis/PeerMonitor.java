@@ -121,6 +121,18 @@ final class PeerMonitor implements AutoCloseable {
     }
   }
 
+  /** Whether no running member is of an earlier release, and a majority is known not to be. */
+  boolean knowCurrentRules() {
+    Set<ServerId> members = self.addresses().keySet();
+    List<Boolean> answers =
+        members.stream()
+            .map(peers::get)
+            .filter(peer -> peer != null && peer.reachable)
+            .map(peer -> peer.status.knowsCurrentRules())
+            .toList();
+    return !answers.contains(false) && 2 * (1 + answers.size()) > members.size();
+  }
+
   /** The masters that can vote now. */
   Set<ServerId> up() {
     return list(Endpoints::internal).stream()

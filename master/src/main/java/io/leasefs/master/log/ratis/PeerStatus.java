@@ -11,6 +11,7 @@ import java.util.Optional;
  *
  * @param cluster empty until the master knows its cluster
  * @param members empty unless this is the leader and no membership change is in progress
+ * @param knowsCurrentRules false for a master of an earlier release
  */
 record PeerStatus(
     ServerId id,
@@ -21,7 +22,8 @@ record PeerStatus(
     long appliedIndex,
     Map<ServerId, ServerAddress> members,
     Optional<Endpoints> endpoints,
-    Optional<ServerAddress> admin) {
+    Optional<ServerAddress> admin,
+ boolean knowsCurrentRules) {
   enum Phase {
     /** Ratis is not running yet. */
     STARTING,
@@ -36,6 +38,6 @@ record PeerStatus(
 
   static PeerStatus starting(ServerId id, Phase phase, boolean hasLog) {
     return new PeerStatus(
-        id, "", phase, 0, hasLog, -1, Map.of(), Optional.empty(), Optional.empty());
+        id, "", phase, 0, hasLog, -1, Map.of(), Optional.empty(), Optional.empty(), true);
   }
 }

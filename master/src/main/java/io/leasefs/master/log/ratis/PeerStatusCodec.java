@@ -21,7 +21,7 @@ final class PeerStatusCodec {
             .setClusterId(status.cluster())
             .setPhase(status.phase().name())
             .setTerm(status.term())
-            .setHasLog(status.hasLog())
+            .setHasLog(status.hasLog()).setKnowsCurrentRules(status.knowsCurrentRules())
             .setAppliedIndex(status.appliedIndex());
     status
         .members()
@@ -54,6 +54,6 @@ final class PeerStatusCodec {
             : Optional.empty(),
         from.hasAdminAddress()
             ? Optional.of(ProtoCodec.toModel(from.getAdminAddress()))
-            : Optional.empty());
+            : Optional.empty(), from.getKnowsCurrentRules());
   }
 }

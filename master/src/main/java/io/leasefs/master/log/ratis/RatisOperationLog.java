@@ -365,6 +365,11 @@ public final class RatisOperationLog implements OperationLog {
   }
 
   @Override
+  public boolean mayUpgradeRules() {
+    return group.knowsCurrentRules();
+  }
+
+  @Override
   public long lastApplied() {
     return state.lastApplied();
   }
