@@ -113,7 +113,8 @@ final class LocalMember {
         applied,
         withAddresses && settled && leads() ? now.addresses : Map.of(),
         withAddresses ? endpoints : Optional.empty(),
-        withAddresses ? admin : Optional.empty(), true);
+        withAddresses ? admin : Optional.empty(),
+        true);
   }
 
   @SuppressWarnings(

@@ -257,8 +257,8 @@ public final class MasterGroup {
     timer.close();
     peers.close();
   }
+
   boolean knowsCurrentRules() {
     return peers.knowCurrentRules();
   }
-
 }

@@ -23,7 +23,7 @@ record PeerStatus(
     Map<ServerId, ServerAddress> members,
     Optional<Endpoints> endpoints,
     Optional<ServerAddress> admin,
- boolean knowsCurrentRules) {
+    boolean knowsCurrentRules) {
   enum Phase {
     /** Ratis is not running yet. */
     STARTING,

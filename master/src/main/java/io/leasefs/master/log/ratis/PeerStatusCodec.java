@@ -21,7 +21,8 @@ final class PeerStatusCodec {
             .setClusterId(status.cluster())
             .setPhase(status.phase().name())
             .setTerm(status.term())
-            .setHasLog(status.hasLog()).setKnowsCurrentRules(status.knowsCurrentRules())
+            .setHasLog(status.hasLog())
+            .setKnowsCurrentRules(status.knowsCurrentRules())
             .setAppliedIndex(status.appliedIndex());
     status
         .members()
@@ -54,6 +55,7 @@ final class PeerStatusCodec {
             : Optional.empty(),
         from.hasAdminAddress()
             ? Optional.of(ProtoCodec.toModel(from.getAdminAddress()))
-            : Optional.empty(), from.getKnowsCurrentRules());
+            : Optional.empty(),
+        from.getKnowsCurrentRules());
   }
 }
