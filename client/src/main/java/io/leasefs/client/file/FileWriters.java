@@ -344,9 +344,8 @@ final class FileWriters {
         .thenCompose(
             closed -> {
               AsyncEditor closing = editor;
-              Optional<Long> time = writtenMillis;
+              Optional<Long> time = takeWrittenMillis();
               editor = null;
-              writtenMillis = Optional.empty();
               othersUnsynced = true;
               runBytes = 0;
               // If this fails, the editor's session expires and closes the file.
@@ -367,7 +366,14 @@ final class FileWriters {
     othersUnsynced = true;
     runBytes = 0;
     Extent claimed = last != null && tryClaim(last) ? last : null;
-    return closing.close(claimed, writtenMillis);
+    return closing.close(claimed, takeWrittenMillis());
+  }
+
+  /** Each report changes the file's time, so only the last writer to close makes one. */
+  private Optional<Long> takeWrittenMillis() {
+    Optional<Long> time = writtenMillis;
+    writtenMillis = Optional.empty();
+    return time;
   }
 
   private boolean tryClaim(Extent extent) {
@@ -386,7 +392,7 @@ final class FileWriters {
     }
     appender = null;
     othersUnsynced = true;
-    return closing.close(null, writtenMillis);
+    return closing.close(null, editor == null ? takeWrittenMillis() : Optional.empty());
   }
 
   private CompletableFuture<AsyncEditor> editor(boolean checked) {

@@ -188,8 +188,8 @@ public interface MasterApi extends LockApi, SnapshotApi {
 
   /**
    * Like {@link #close}, for a writer that knows when its application last wrote. That time becomes
-   * the modification time unless the file has a later one, and the seal that follows keeps it.
-   * Older masters ignore it.
+   * the modification time if it is later than the file's and within a minute of the master's clock,
+   * and the seal that follows keeps it. Older masters ignore it.
    */
   default CompletableFuture<FileStatus> closeWritten(
       RequestId id,

@@ -15,6 +15,11 @@ import java.util.Arrays;
  * writer opens or closes the file.
  */
 final class ModificationTimes {
+  /**
+   * A writer's time that is further from the master's is not used. Logged closes depend on this.
+   */
+  private static final long MAX_SKEW_MILLIS = 60_000;
+
   private final Namespace namespace;
   private final ChunkTable chunks;
 
@@ -44,15 +49,22 @@ final class ModificationTimes {
   }
 
   /**
-   * Applies the time of a writer's last write, after its close. An earlier time does not replace
-   * that of another writer, but it does replace one that a user has set in the future.
+   * Applies the time of a writer's last write, after its close. Content versions derive from the
+   * modification time, so it must change whatever the writer's clock says. It moves back only from
+   * a time that a user has set in the future.
    *
    * @param before the times before the close, whose seal has replaced them
    */
   void written(Inode.File file, Times before, long writtenMillis, long wallMillis) {
-    boolean keeps = before.modifiedMillis > writtenMillis && before.modifiedMillis <= wallMillis;
-    namespace.edit(file).modifiedMillis = keeps ? before.modifiedMillis : writtenMillis;
-    file.changedMillis = Math.max(before.changedMillis, writtenMillis);
+    boolean plausible =
+        writtenMillis >= wallMillis - MAX_SKEW_MILLIS
+            && writtenMillis <= wallMillis + MAX_SKEW_MILLIS;
+    long time = plausible ? writtenMillis : wallMillis;
+    if (before.modifiedMillis <= wallMillis + MAX_SKEW_MILLIS) {
+      time = Math.max(time, before.modifiedMillis + 1);
+    }
+    namespace.edit(file).modifiedMillis = time;
+    file.changedMillis = Math.max(before.changedMillis, time);
     FileId id = new FileId(file.id);
     if (namespace.writers().openings(id).isEmpty() && openChunks(file) > 0) {
       namespace.writers().setFinalTime(id, true);

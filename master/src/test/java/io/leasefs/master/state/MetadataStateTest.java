@@ -1022,13 +1022,20 @@ class MetadataStateTest {
   }
 
   @Test
-  void timeOfAWriteReplacesAFutureTimeButNotThatOfALaterWrite() {
+  void everyWriterChangesTheTimeAndMovesItBackOnlyFromTheFuture() {
     Opened opened = create(FILE, A, B, C);
     Opened second = (Opened) done(new Operation.OpenForWrite(call(WRITER), FILE, 0, 0));
-    setTime(FILE, 1_000);
+    setTime(FILE, 1_000_000);
     closeWritten(second, 30);
     closeWritten(opened, 20);
-    assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(30);
+    assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(31);
+  }
+
+  @Test
+  void timeOfAWriterWithAWrongClockIsNotUsed() {
+    Opened opened = create(FILE, A, B, C);
+    closeWritten(opened, -1_000_000);
+    assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(50);
   }
 
   private void closeWritten(Opened opened, long writtenMillis) {
