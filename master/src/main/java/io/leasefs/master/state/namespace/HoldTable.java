@@ -1,5 +1,7 @@
 package io.leasefs.master.state.namespace;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import com.google.common.collect.TreeMultimap;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -80,8 +82,10 @@ final class HoldTable {
   }
 
   void read(StateSource source) {
+    // As in the running state, a session's holds share its id.
+    Interner<SessionId> sessions = Interners.newStrongInterner();
     for (long left = source.number(); left > 0; left--) {
-      hold(source.number(), new SessionId(source.number()));
+      hold(source.number(), sessions.intern(new SessionId(source.number())));
     }
     for (long left = source.number(); left > 0; left--) {
       unlinked.add(source.number());
