@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * flush fails, and so do its next sync and every close. A write past the end fills the gap with
  * zeros.
  *
- * <p>Thread-safe. Failures are unchecked {@link LeaseFsException}s. An interrupt ends a wait, but
+ * <p>Thread-safe. Failures are unchecked {@code LeaseFsException}s. An interrupt ends a wait, but
  * not the work that it waited for.
  */
 public final class FileHandle implements AutoCloseable {
