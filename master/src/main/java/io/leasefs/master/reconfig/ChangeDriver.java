@@ -468,7 +468,7 @@ public final class ChangeDriver {
 
   /** A deleted file's chunk is sealed only to be purged, so one replica suffices. */
   private static boolean isSealedForPurge(ChunkEntry entry, Optional<FileEntry> file) {
-    return file.filter(deleted -> deleted.place() == FileEntry.Place.DOOMED).isPresent()
+    return file.filter(deleted -> deleted.place() == FileEntry.Place.DELETING).isPresent()
         && entry.pending().filter(Pending::seal).isPresent();
   }
 

@@ -185,7 +185,7 @@ final class CopyOnWrite {
     FileEntry file = context.read(view -> view.file(source.spec().file())).orElse(null);
     if (file == null
         || file.openings().isEmpty()
-        || file.place() == FileEntry.Place.DOOMED
+        || file.place() == FileEntry.Place.DELETING
         || !context.serving()
         || running.size() >= MAX_COPIES) {
       return;

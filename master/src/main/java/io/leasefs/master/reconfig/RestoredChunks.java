@@ -77,7 +77,7 @@ public final class RestoredChunks {
       return true;
     }
     Optional<RestoreOperation> step;
-    if (file.place() == FileEntry.Place.DOOMED) {
+    if (file.place() == FileEntry.Place.DELETING) {
       // Purging needs a seal, and the replicas may be gone.
       step = entry.isSealed() ? Optional.empty() : Optional.of(new DisownReplicas(entry.handle()));
     } else if (reports.areComplete()) {
@@ -238,7 +238,7 @@ public final class RestoredChunks {
   }
 
   private void report(ChunkEntry before, FileEntry file, RestoreOperation operation) {
-    if (file.place() == FileEntry.Place.DOOMED) {
+    if (file.place() == FileEntry.Place.DELETING) {
       return;
     }
     Object path = context.read(view -> view.stat(file.file())).map(FileStatus::path).orElse(null);

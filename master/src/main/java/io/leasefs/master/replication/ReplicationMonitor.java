@@ -219,9 +219,9 @@ public final class ReplicationMonitor {
 
   /** The chunks of a permanently deleted file are neither repaired nor counted. */
   private void updateCounts(ChunkEntry entry, Map<ServerId, ReplicaReport> reports, long now) {
-    Place place = context.file(entry).map(FileEntry::place).orElse(Place.DOOMED);
+    Place place = context.file(entry).map(FileEntry::place).orElse(Place.DELETING);
     suspectsInTrash.set(entry.handle(), place == Place.TRASH);
-    if (place == Place.DOOMED) {
+    if (place == Place.DELETING) {
       counts.remove(entry.handle());
     } else {
       counts.set(entry.handle(), health.count(entry, reports, now));

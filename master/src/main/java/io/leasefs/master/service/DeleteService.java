@@ -103,7 +103,7 @@ final class DeleteService {
     return leader
         .context()
         .read(view -> view.file(file))
-        .filter(entry -> entry.place() == FileEntry.Place.DOOMED)
+        .filter(entry -> entry.place() == FileEntry.Place.DELETING)
         .isPresent();
   }
 }

@@ -69,7 +69,7 @@ final class EditService {
   FileLayout locate(StateView view, FileId id, long openNumber, long offset) {
     FileEntry file =
         view.file(id)
-            .filter(found -> found.place() != FileEntry.Place.DOOMED)
+            .filter(found -> found.place() != FileEntry.Place.DELETING)
             .orElseThrow(() -> deleted(id));
     long token =
         file.openings().stream()

@@ -213,7 +213,7 @@ final class FileSystemCheck {
       lastMixed = file;
       FileEntry.Place place = view.file(file).orElseThrow().place();
       FilePath path = view.stat(file).orElseThrow().path();
-      if (place != FileEntry.Place.DOOMED && path.isWithin(root)) {
+      if (place != FileEntry.Place.DELETING && path.isWithin(root)) {
         String what = place == FileEntry.Place.TRASH ? IN_TRASH + MIXED : MIXED;
         add(path, Optional.empty(), Severity.DAMAGED, what);
       }

@@ -185,7 +185,7 @@ final class ChunkChanges {
         || chunks.isImmutable(chunk)
         || namespace.snapshots().isFrozen(file)
         || operation.seal()
-        || namespace.placeOf(file) == Place.DOOMED) {
+        || namespace.placeOf(file) == Place.DELETING) {
       throw stale(chunk, "cannot be reopened");
     }
     if (fixedLength == 0) {
@@ -459,7 +459,7 @@ final class ChunkChanges {
   }
 
   private boolean isPermanentlyDeleted(ChunkEntry chunk) {
-    return namespace.placeOf(namespace.requireFile(chunk.spec().file())) == Place.DOOMED;
+    return namespace.placeOf(namespace.requireFile(chunk.spec().file())) == Place.DELETING;
   }
 
   /** Sealing again, as a repair does, or sealing an empty chunk does not modify the file. */

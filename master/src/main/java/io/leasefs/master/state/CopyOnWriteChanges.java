@@ -71,7 +71,7 @@ final class CopyOnWriteChanges {
     if (index < 0
         || index >= file.chunks.length
         || file.chunks[index] != operation.source().value()
-        || namespace.placeOf(file) == Place.DOOMED
+        || namespace.placeOf(file) == Place.DELETING
         || namespace.writers().openings(operation.file()).isEmpty()) {
       throw stale(operation, "is no longer in an open file");
     }

@@ -212,7 +212,7 @@ final class FileChanges {
     if (index + 1 < count) {
       return new Added(new ChunkHandle(file.chunks[index + 1]), index + 1, false);
     }
-    if (namespace.placeOf(file) == Place.DOOMED) {
+    if (namespace.placeOf(file) == Place.DELETING) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, "file " + operation.file() + ": has been deleted");
     }
@@ -286,7 +286,7 @@ final class FileChanges {
 
   private Value truncate(Operation.Truncate operation, SessionId session, long ordinal) {
     Inode.File file = requireOpen(operation.file(), session);
-    if (namespace.placeOf(file) == Place.DOOMED) {
+    if (namespace.placeOf(file) == Place.DELETING) {
       throw new LeaseFsException(
           ErrorCode.NOT_FOUND, "file " + operation.file() + ": has been deleted");
     }
@@ -491,7 +491,7 @@ final class FileChanges {
     long purged = 0;
     for (FileId id : operation.files()) {
       Inode inode = namespace.find(id);
-      if (inode == null || namespace.placeOf(inode) != Place.DOOMED) {
+      if (inode == null || namespace.placeOf(inode) != Place.DELETING) {
         continue;
       }
       boolean free =

@@ -824,7 +824,7 @@ public final class MetadataState implements StateView {
         break;
       }
       Inode file = namespace.find(chunks.get(handle).spec().file());
-      if (file != null && namespace.placeOf(file) == Place.DOOMED) {
+      if (file != null && namespace.placeOf(file) == Place.DELETING) {
         found.add(handle);
       }
     }

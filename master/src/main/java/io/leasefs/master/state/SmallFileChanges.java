@@ -265,7 +265,7 @@ final class SmallFileChanges {
   /** Concurrent writers and fencing tokens need a primary to order the writes. */
   private void checkOnlyWriter(Inode.File file, Opening opening) {
     FileId id = new FileId(file.id);
-    if (namespace.placeOf(file) == Place.DOOMED) {
+    if (namespace.placeOf(file) == Place.DELETING) {
       throw new LeaseFsException(ErrorCode.NOT_FOUND, "file " + id + ": has been deleted");
     }
     if (opening.exclusive() && !namespace.writers().openings(id).contains(opening)) {

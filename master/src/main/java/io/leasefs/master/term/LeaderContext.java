@@ -158,7 +158,7 @@ public final class LeaderContext implements Reconfiguration.Servers {
   /** Whether all files with the chunk are permanently deleted. */
   public boolean isDeleted(ChunkEntry entry) {
     Optional<FileEntry> file = file(entry);
-    return file.isEmpty() || file.get().place() == FileEntry.Place.DOOMED;
+    return file.isEmpty() || file.get().place() == FileEntry.Place.DELETING;
   }
 
   /** Announces that a chunk was created, changed or removed in the log. */

@@ -876,7 +876,7 @@ class MetadataStateTest {
     assertThat(chunk(mine.chunk().orElseThrow()).lease()).isEmpty();
     assertThat(state.openFiles(mine.session())).isEmpty();
     assertThat(state.stat(FILE).openWriters()).isZero();
-    assertThat(state.file(put.file()).orElseThrow().place()).isEqualTo(FileEntry.Place.DOOMED);
+    assertThat(state.file(put.file()).orElseThrow().place()).isEqualTo(FileEntry.Place.DELETING);
     assertThat(state.client(WRITER).orElseThrow().session()).isEmpty();
     assertThat(state.chunksToClose()).contains(mine.chunk().orElseThrow());
     assertThat(state.openFiles(other.session())).hasSize(1);
@@ -957,7 +957,7 @@ class MetadataStateTest {
     assertThat(state.stat(FilePath.ROOT).chunkCount()).isZero();
     done(new Operation.EndSessions(TERM, List.of(opened.session()), 0));
     assertThatThrownBy(() -> state.stat(put)).isInstanceOf(LeaseFsException.class);
-    assertThat(state.file(opened.file()).orElseThrow().place()).isEqualTo(FileEntry.Place.DOOMED);
+    assertThat(state.file(opened.file()).orElseThrow().place()).isEqualTo(FileEntry.Place.DELETING);
     assertThat(state.fileCount()).isZero();
   }
 

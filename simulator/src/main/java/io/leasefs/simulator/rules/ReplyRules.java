@@ -104,7 +104,7 @@ public final class ReplyRules implements Checks.LogObserver {
           case OperationResult.Opened opened when opened.created().isEmpty() ->
               view ->
                   view.file(opened.file())
-                      .filter(file -> file.place() != FileEntry.Place.DOOMED)
+                      .filter(file -> file.place() != FileEntry.Place.DELETING)
                       .map(file -> code == ErrorCode.FENCED && isTakenOver(file, change, opened))
                       .orElse(true);
           case OperationResult.Added added when code == ErrorCode.NOT_FOUND ->

@@ -180,7 +180,7 @@ public final class RestoreWorkload {
   }
 
   private boolean survives(FileStatus file) {
-    return entry(file.id()).filter(entry -> entry.place() != FileEntry.Place.DOOMED).isPresent();
+    return entry(file.id()).filter(entry -> entry.place() != FileEntry.Place.DELETING).isPresent();
   }
 
   private void recordLastContents(ClientStack client, List<FileStatus> files) {

@@ -117,7 +117,7 @@ public final class ChunkReferences {
     return switch (namespace.placeOf(file)) {
       case VISIBLE -> 2 * file.replication() + 1;
       case TRASH -> 2 * file.replication();
-      case DOOMED -> 0;
+      case DELETING -> 0;
     };
   }
 

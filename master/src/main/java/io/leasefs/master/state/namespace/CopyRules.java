@@ -203,7 +203,7 @@ final class CopyRules {
     if (source.holdsSnapshots()) {
       throw invalid(copy.source() + ": name one snapshot to clone");
     }
-    if (namespace.placeOf(source) == FileEntry.Place.DOOMED) {
+    if (namespace.placeOf(source) == FileEntry.Place.DELETING) {
       throw deleted(copy.source());
     }
     access.require(copy.source(), source, FileMode.READ);

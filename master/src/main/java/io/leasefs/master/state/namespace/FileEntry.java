@@ -34,7 +34,7 @@ public record FileEntry(
     /** In the trash, or deleted permanently but still held by a client. */
     TRASH,
     /** Permanently deleted; its chunks are purged as soon as they are no longer in use. */
-    DOOMED
+    DELETING
   }
 
   /** One opening for writing. An exclusive one is the file's only opening. */

@@ -238,7 +238,7 @@ public final class Namespace {
     if (top == root) {
       return Place.VISIBLE;
     }
-    return pendingDeletion.contains(top) ? Place.DOOMED : Place.TRASH;
+    return pendingDeletion.contains(top) ? Place.DELETING : Place.TRASH;
   }
 
   /** The inode's path, or the path that it had before it was deleted. */
@@ -837,7 +837,7 @@ public final class Namespace {
     holds.heldBy(session).forEach(file -> release(file, session));
     for (long id : writers.endSession(session)) {
       Inode inode = known(id);
-      if (inode.parent != null && placeOf(inode) != Place.DOOMED) {
+      if (inode.parent != null && placeOf(inode) != Place.DELETING) {
         // The put was never visible, so its directory keeps its times.
         Inode.Directory directory = inode.parent;
         long changedMillis = directory.changedMillis;
@@ -927,7 +927,7 @@ public final class Namespace {
       found += check(known(entry.inode()), Place.TRASH, eachFile);
     }
     for (Inode inode : pendingDeletion) {
-      found += check(inode, Place.DOOMED, eachFile);
+      found += check(inode, Place.DELETING, eachFile);
     }
     for (long id : holds.unlinked()) {
       found += check(known(id), Place.TRASH, eachFile);
