@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 
-/** Run several copies: the elected one appends to /scheduler.log. See docs/locks.md. */
+/** Run several copies: the elected one appends to /scheduler.log. See docs/using/locks.md. */
 public final class LeaderElection {
   private static final String LOG = "/scheduler.log";
 

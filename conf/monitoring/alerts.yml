@@ -1,4 +1,4 @@
-# Prometheus alert rules for LeaseFS. See docs/monitoring.md.
+# Prometheus alert rules for LeaseFS. See docs/operating/monitoring.md.
 groups:
   - name: leasefs
     rules:

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Compiles and runs the program in docs/client-api.md. */
+/** Compiles and runs the program in docs/using/client-api.md. */
 @Isolated("captures System.out")
 class ClientApiExampleTest {
   private static String firstBlock(String language) throws IOException {
-    String page = Files.readString(Path.of("../docs/client-api.md"));
+    String page = Files.readString(Path.of("../docs/using/client-api.md"));
     return page.split("```" + language + "\n", 2)[1].split("```", 2)[0];
   }
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Keeps the manual's Java examples and its list of operations in step with the client API. */
 class JavaExamplesTest {
-  private static final Path CLIENT_PAGE = Path.of("../docs/client-api.md");
+  private static final Path CLIENT_PAGE = Path.of("../docs/using/client-api.md");
   private static final Pattern BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
   private static final Pattern CLASS = Pattern.compile("(?m)^(?:public )?class (\\w+)");
 
@@ -102,7 +102,7 @@ class JavaExamplesTest {
   }
 
   private static List<Path> files(String parent, String suffix) throws IOException {
-    try (Stream<Path> entries = Files.list(Path.of(parent))) {
+    try (Stream<Path> entries = Files.walk(Path.of(parent))) {
       return entries.filter(entry -> entry.toString().endsWith(suffix)).sorted().toList();
     }
   }

@@ -33,7 +33,8 @@ class MarkdownLinksTest {
   void allLinksResolve() throws IOException {
     Path root = Path.of("..").toRealPath();
     assertThat(brokenLinks(root)).isEmpty();
-    assertThat(pages).containsKeys(root.resolve("README.md"), root.resolve("docs/protocol.md"));
+    assertThat(pages)
+        .containsKeys(root.resolve("README.md"), root.resolve("docs/internals/protocol.md"));
   }
 
   @Test

@@ -21,7 +21,7 @@ final class ReadmePage {
   private static final String PROMPT = "$ ";
 
   static final String README = "README.md";
-  static final String TUTORIAL = "docs/tutorial.md";
+  static final String TUTORIAL = "docs/using/tutorial.md";
 
   /** The folder of this module, which Maven tells, or below the root of the source tree. */
   static final Path MODULE = Path.of(System.getProperty("basedir", "cluster")).toAbsolutePath();

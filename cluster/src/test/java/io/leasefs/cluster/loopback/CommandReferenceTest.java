@@ -14,9 +14,12 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Keeps docs/cli.md equal to the help of the commands; {@code -Ddocs.update=true} rewrites it. */
+/**
+ * Keeps docs/using/cli.md equal to the help of the commands; {@code -Ddocs.update=true} rewrites
+ * it.
+ */
 class CommandReferenceTest {
-  private static final Path PAGE = Path.of("../docs/cli.md");
+  private static final Path PAGE = Path.of("../docs/using/cli.md");
 
   private final StringBuilder page = new StringBuilder();
 
