@@ -7,7 +7,6 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.fuse.MountBenchCommand;
 import io.leasefs.s3.bench.S3BenchCommand;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;

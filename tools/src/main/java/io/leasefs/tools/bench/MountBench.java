@@ -1,4 +1,4 @@
-package io.leasefs.fuse;
+package io.leasefs.tools.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -19,13 +19,13 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /** The workloads of {@code bench mount}. Each transfer runs twice, and the second is reported. */
-final class MountBench implements AutoCloseable {
+public final class MountBench implements AutoCloseable {
   private static final int BLOCK_BYTES = 1 << 20;
   private static final int FILE_BYTES = 4096;
   private static final int FILES_PER_DIRECTORY = 100;
   private static final int STATS = 10_000;
 
-  record Result(String target, String workload, double value, String unit) {}
+  public record Result(String target, String workload, double value, String unit) {}
 
   private interface Work {
     void run() throws IOException, InterruptedException;
@@ -45,14 +45,14 @@ final class MountBench implements AutoCloseable {
   private final byte[] content = new byte[BLOCK_BYTES];
   private final Path scratch = Files.createTempDirectory("leasefs-bench-");
 
-  MountBench(long mebibytes, int files, Consumer<Result> results) throws IOException {
+  public MountBench(long mebibytes, int files, Consumer<Result> results) throws IOException {
     this.blocks = mebibytes;
     this.files = files;
     this.results = results;
     new Random(1).nextBytes(content);
   }
 
-  void measureClient(LeaseFs fs) throws IOException, InterruptedException {
+  public void measureClient(LeaseFs fs) throws IOException, InterruptedException {
     String path = "/" + scratch.getFileName();
     measureTransfers(
         "Java client",
@@ -69,7 +69,8 @@ final class MountBench implements AutoCloseable {
         () -> fs.delete(path, false, true));
   }
 
-  void measureDirectory(String target, Path parent) throws IOException, InterruptedException {
+  public void measureDirectory(String target, Path parent)
+      throws IOException, InterruptedException {
     Path archive = archive();
     Path directory = Files.createDirectory(parent.resolve(scratch.getFileName()));
     Path file = directory.resolve("large");
@@ -98,7 +99,7 @@ final class MountBench implements AutoCloseable {
     }
   }
 
-  void measureRepeatedStat(Path directory) throws IOException, InterruptedException {
+  public void measureRepeatedStat(Path directory) throws IOException, InterruptedException {
     Path file = Files.write(directory.resolve(scratch.getFileName()), new byte[FILE_BYTES]);
     Work stats =
         () -> {

@@ -1,4 +1,4 @@
-package io.leasefs.fuse;
+package io.leasefs.tools.cli;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
@@ -8,6 +8,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.bench.MountBench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
