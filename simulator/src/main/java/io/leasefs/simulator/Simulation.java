@@ -864,7 +864,7 @@ public final class Simulation {
       return garbage;
     }
     for (ChunkEntry entry : entries) {
-      if (entry.fixedLength() > 0) {
+      if (entry.hasFixedLength()) {
         return "chunk " + entry.handle() + " is not sealed at its fixed length: " + entry;
       }
       if (entry.pending().isPresent()) {

@@ -84,11 +84,12 @@ class ReopeningScenariosTest {
       written(script).close();
       ChunkHandle chunk = script.chunk().handle();
       var _ = openEditor(script).thenCompose(editor -> editor.truncate(100));
-      script.until(5 * SECOND, "the truncation", () -> script.chunk().fixedLength() == 100);
+      script.until(
+          5 * SECOND, "the truncation", () -> script.chunk().fixedLength().orElse(0) == 100);
       script.world.chunkServers().nodes().subList(0, 2).forEach(script.world.disks()::wipe);
       script.heal();
 
-      script.until(15 * SECOND, "the trim", () -> script.chunk().fixedLength() == 0);
+      script.until(15 * SECOND, "the trim", () -> !script.chunk().hasFixedLength());
       assertThat(script.chunk().loggedLength()).hasValue(100);
       awaitRepair(script, chunk);
     }

@@ -418,6 +418,6 @@ public final class HeartbeatService {
         entry.active(),
         peers,
         fenceFloor,
-        entry.fixedLength());
+        entry.fixedLength().orElse(0));
   }
 }

@@ -3,7 +3,6 @@ package io.leasefs.master.reconfig;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.master.log.Operation.ChangeReason;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.MoveCount;
 import io.leasefs.master.term.LeaderContext;
 import java.util.Optional;
 import java.util.Set;
@@ -64,7 +63,7 @@ public final class ChunkOpener {
     boolean reopen =
         mayReopen(entry)
             // A backup may still list a moved chunk under its former file.
-            && !MoveCount.isJustMoved(entry)
+            && !entry.isJustMoved()
             && context.read(view -> view.quotaErrorOnReopen(entry)).isEmpty()
             && entry.seal().get().lengthBytes() < entry.spec().capacityBytes() / 2
             && (entry.pending().isPresent() || changes.driver().canBeReopened(entry));

@@ -249,7 +249,7 @@ public final class FileEdits {
 
   private void settle(ChunkHandle handle) {
     ChunkEntry chunk = context.chunk(handle);
-    if (chunk == null || chunk.fixedLength() == 0 || !context.serving()) {
+    if (chunk == null || !chunk.hasFixedLength() || !context.serving()) {
       return;
     }
     if (chunk.isSealed()) {

@@ -10,7 +10,6 @@ import io.leasefs.master.log.Operation.AdoptReplicas;
 import io.leasefs.master.log.Operation.DisownReplicas;
 import io.leasefs.master.log.Operation.RestoreOperation;
 import io.leasefs.master.state.chunk.ChunkEntry;
-import io.leasefs.master.state.chunk.MoveCount;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -170,7 +169,7 @@ final class RestorePlanner {
   }
 
   private boolean isForeign(ReplicaReport report) {
-    return isAhead(report) && MoveCount.isOfAnotherFile(entry, report.accepted());
+    return isAhead(report) && entry.isOfAnotherFile(report.accepted());
   }
 
   private boolean isAhead(ReplicaReport report) {

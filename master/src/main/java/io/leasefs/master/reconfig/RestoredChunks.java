@@ -116,7 +116,7 @@ public final class RestoredChunks {
     ChunkEntry entry = context.chunk(chunk);
     return entry == null
         || !isRestored(entry)
-        || (reconcile(entry) && (entry.isSealed() || entry.fixedLength() == 0));
+        || (reconcile(entry) && (entry.isSealed() || !entry.hasFixedLength()));
   }
 
   boolean isLostVersion(ChunkEntry entry, long version) {
@@ -148,7 +148,7 @@ public final class RestoredChunks {
    */
   boolean adoptShorterSeal(ChunkEntry entry, ChunkSeal seal) {
     FileEntry file = context.file(entry).filter(this::isUnwritten).orElse(null);
-    if (file == null || seal.lengthBytes() >= entry.fixedLength() || !isRestored(entry)) {
+    if (file == null || seal.lengthBytes() >= entry.fixedLength().orElse(0) || !isRestored(entry)) {
       return false;
     }
     propose(

@@ -123,9 +123,7 @@ public final class Layouts {
    */
   private static List<Member> readableMembers(StateView view, ChunkEntry entry) {
     boolean restored = view.restores().awaitsGeneration() || view.restores().isRestored(entry);
-    return restored && entry.visibleSeal().filter(seal -> !seal.isPlaceholder()).isEmpty()
-        ? List.of()
-        : entry.active().members();
+    return restored && !entry.isReadBySeal() ? List.of() : entry.active().members();
   }
 
   /** Keeps a reader, also of an older release, from taking a symbolic link for an empty file. */

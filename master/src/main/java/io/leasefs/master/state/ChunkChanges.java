@@ -31,6 +31,7 @@ import io.leasefs.master.log.Operation.Seed;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Ordered;
 import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.chunk.ChunkContent;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Learner;
 import io.leasefs.master.state.chunk.ChunkEntry.Lease;
@@ -47,6 +48,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -112,11 +114,11 @@ final class ChunkChanges {
       Inode.File file, long capacityBytes, List<Placement> placements, long ordinal) {
     ChunkHandle handle = new ChunkHandle(ordinal);
     List<Member> members = new ArrayList<>();
-    List<Participant> birth = new ArrayList<>();
+    List<Participant> initial = new ArrayList<>();
     for (Placement place : placements) {
       Member member = new Member(place.server(), place.disk(), new ReplicaId(ordinal));
       members.add(member);
-      birth.add(new Participant(member, place.incarnation()));
+      initial.add(new Participant(member, place.incarnation()));
     }
     Placement first = placements.getFirst();
     ChunkSpec spec = new ChunkSpec(handle, new FileId(file.id), capacityBytes, file.durability());
@@ -126,12 +128,13 @@ final class ChunkChanges {
             file.chunks.length,
             1,
             new Configuration(1, Optional.of(first.server()), members, 0),
-            birth,
+            initial,
             Optional.empty(),
             Optional.of(new Lease(first.session(), first.server(), 1, ordinal, false)),
-            Optional.empty(),
+            ChunkContent.OPEN,
             false,
-            List.of()));
+            List.of(),
+            OptionalLong.empty()));
     namespace.edit(file).addChunk(handle.value());
     return handle;
   }
@@ -177,18 +180,20 @@ final class ChunkChanges {
     boolean last = file.chunks[file.chunks.length - 1] == chunk.handle().value();
     boolean keepsLength =
         !last || (namespace.hasCurrentRules() && quotaErrorOnReopen(chunk).isPresent());
-    long fixedLength =
-        keepsLength && operation.reason() == ChangeReason.OVERWRITE
-            ? chunk.loggedLength().orElseThrow()
+    OptionalLong fixedLength =
+        keepsLength
+                && operation.reason() == ChangeReason.OVERWRITE
+                && chunk.loggedLength().orElseThrow() > 0
+            ? chunk.loggedLength()
             : chunk.fixedLength();
-    if ((!last && fixedLength == 0)
+    if ((!last && fixedLength.isEmpty())
         || chunks.isImmutable(chunk)
         || namespace.snapshots().isFrozen(file)
         || operation.seal()
         || namespace.placeOf(file) == Place.DELETING) {
       throw stale(chunk, "cannot be reopened");
     }
-    if (fixedLength == 0) {
+    if (fixedLength.isEmpty()) {
       checkQuotaToReopen(chunk);
     }
     return chunk.withFixedLength(fixedLength);
@@ -289,7 +294,7 @@ final class ChunkChanges {
                     operation.version(), Optional.of(primary), members, operation.firstSerial()),
                 List.of())
             .withPending(Optional.empty())
-            .withSeal(Optional.empty(), false)
+            .withContent(ChunkContent.OPEN, false)
             .withLease(
                 Optional.of(
                     new Lease(operation.primary(), primary, operation.version(), token, false)));
@@ -410,7 +415,7 @@ final class ChunkChanges {
                     operation.version(), Optional.empty(), members, operation.firstSerial()),
                 List.of())
             .withPending(Optional.empty())
-            .withSeal(Optional.of(seal), permanently);
+            .withContent(ChunkContent.fromSeal(Optional.of(seal)), permanently);
     chunks.put(sealed);
     touchFile(chunk, seal, operation.wallMillis());
   }
@@ -431,7 +436,7 @@ final class ChunkChanges {
   }
 
   private static void checkLength(ChunkEntry chunk, ChunkSeal seal) {
-    if (seal.lengthBytes() < chunk.fixedLength()
+    if (seal.lengthBytes() < chunk.fixedLength().orElse(0)
         || seal.lengthBytes() > chunk.spec().capacityBytes()) {
       throw new LeaseFsException(
           ErrorCode.INVALID_ARGUMENT, "chunk " + chunk.handle() + ": invalid seal length: " + seal);
@@ -453,7 +458,7 @@ final class ChunkChanges {
     chunks.put(
         chunk
             .withPending(Optional.empty())
-            .withSeal(Optional.of(seal), isPermanentlyDeleted(chunk))
+            .withContent(ChunkContent.fromSeal(Optional.of(seal)), isPermanentlyDeleted(chunk))
             .withLease(Optional.empty()));
     touchFile(chunk, seal, wallMillis);
   }
@@ -546,9 +551,9 @@ final class ChunkChanges {
             operation.place().incarnation(),
             chunk.active().version()));
     // A replaced member must never recreate the chunk: its promises are lost with its replica.
-    List<Participant> birth = new ArrayList<>(chunk.birth());
-    birth.removeIf(one -> one.member().server().equals(server));
-    chunks.put(chunk.withActive(chunk.active(), birth).withLearners(learners));
+    List<Participant> initial = new ArrayList<>(chunk.initialMembers());
+    initial.removeIf(one -> one.member().server().equals(server));
+    chunks.put(chunk.withActive(chunk.active(), initial).withLearners(learners));
     return new Ordered(replica);
   }
 
@@ -574,7 +579,7 @@ final class ChunkChanges {
     members.add(learner.member());
     chunks.put(
         withoutLearners(chunk, members)
-            .withActive(withMembers(chunk.active(), members), chunk.birth()));
+            .withActive(withMembers(chunk.active(), members), chunk.initialMembers()));
     return Done.DONE;
   }
 
@@ -601,7 +606,7 @@ final class ChunkChanges {
     if (members.isEmpty()) {
       throw stale(chunk, operation.server() + " has the last replica");
     }
-    chunks.put(chunk.withActive(withMembers(chunk.active(), members), chunk.birth()));
+    chunks.put(chunk.withActive(withMembers(chunk.active(), members), chunk.initialMembers()));
     return Done.DONE;
   }
 

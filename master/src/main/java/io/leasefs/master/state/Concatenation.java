@@ -9,7 +9,6 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.chunk.MoveCount;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.Arrays;
@@ -66,9 +65,7 @@ public final class Concatenation {
         // Removing it first takes its bytes out of the totals of the source's directories.
         chunks.remove(chunk.handle());
         long lastVersion =
-            operation.countsMoves()
-                ? MoveCount.afterMove(chunk.lastVersion())
-                : chunk.lastVersion();
+            operation.countsMoves() ? chunk.lastVersionAfterMove() : chunk.lastVersion();
         chunks.put(chunk.movedTo(id, index, lastVersion));
         joined[index++] = handle;
       }
@@ -114,7 +111,7 @@ public final class Concatenation {
     }
     for (long handle : file.chunks) {
       ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
-      if (!chunk.hasFinalLength() || chunk.fixedLength() > 0) {
+      if (!chunk.hasFinalLength() || chunk.hasFixedLength()) {
         throw new LeaseFsException(ErrorCode.BUSY, path + ": is still being closed");
       }
     }

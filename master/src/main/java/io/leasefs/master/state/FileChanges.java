@@ -222,7 +222,7 @@ final class FileChanges {
     }
     chunkChanges.checkPlacements(operation.placements());
     long capacity = checkedCapacity(file, seal, operation.neededBytes());
-    if (last.isPresent() && chunks.get(last.get()).fixedLength() == 0) {
+    if (last.isPresent() && !chunks.get(last.get()).hasFixedLength()) {
       sealBeforeSuccessor(file, index, seal, operation.wallMillis());
     }
     ChunkHandle chunk = chunkChanges.create(file, capacity, operation.placements(), ordinal);

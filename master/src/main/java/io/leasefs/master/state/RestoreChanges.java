@@ -20,6 +20,7 @@ import io.leasefs.master.log.Operation.RestoreOperation;
 import io.leasefs.master.log.Operation.Truncate;
 import io.leasefs.master.log.OperationResult.Done;
 import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.chunk.ChunkContent;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
@@ -31,6 +32,7 @@ import io.leasefs.master.state.session.SessionTable;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
@@ -124,7 +126,11 @@ final class RestoreChanges {
     if (chunk.isSealed() && chunk.seal().equals(operation.seal())) {
       chunks.put(adopted);
     } else {
-      adoptContent(chunk, adopted.withSeal(operation.seal(), false), operation, ordinal);
+      adoptContent(
+          chunk,
+          adopted.withContent(ChunkContent.fromSeal(operation.seal()), false),
+          operation,
+          ordinal);
       noteNewerContent(chunk);
       namespace.newContentVersion(namespace.requireFile(chunk.spec().file()), ordinal);
     }
@@ -145,15 +151,15 @@ final class RestoreChanges {
     }
     Inode.File file = namespace.requireFile(chunk.spec().file());
     boolean inner = chunk.index() < file.chunks.length - 1;
-    long fixedLength = 0;
-    if (chunk.fixedLength() > 0 && length >= chunk.fixedLength()) {
+    OptionalLong fixedLength = OptionalLong.empty();
+    if (chunk.hasFixedLength() && length >= chunk.fixedLength().getAsLong()) {
       fixedLength = chunk.fixedLength();
     } else if (inner && length != chunk.loggedLength().orElseThrow()) {
       removeSuccessors(file, chunk);
     } else if (inner && length == 0 && !adopted.isSealed()) {
       throw stale(chunk, "an empty inner chunk cannot be open");
-    } else if (inner) {
-      fixedLength = length;
+    } else if (inner && length > 0) {
+      fixedLength = OptionalLong.of(length);
     }
     detachSharers(chunk, ordinal);
     chunks.put(adopted.withFixedLength(fixedLength));
@@ -204,7 +210,7 @@ final class RestoreChanges {
     List<Member> missing = missing(chunk, ordinal);
     ChunkEntry lost =
         withMembers(chunk, chunk.active().version(), missing, chunk.active().firstSerial());
-    chunks.put(chunk.isSealed() ? lost : lost.withLostSeal());
+    chunks.put(chunk.isSealed() ? lost : lost.asLost());
   }
 
   private static ChunkEntry withMembers(

@@ -10,6 +10,7 @@ import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * Shortens a file in one step (protocol, section 8). Chunks past the new end are removed. The chunk
@@ -48,7 +49,7 @@ public final class Truncation {
         throw new LeaseFsException(
             ErrorCode.BUSY, "chunk " + chunk.handle() + " is shared and has not been copied yet");
       } else if (start < length) {
-        shortened = chunk.withFixedLength(length - start);
+        shortened = chunk.withFixedLength(OptionalLong.of(length - start));
       } else {
         removed.add(chunk);
       }

@@ -32,6 +32,7 @@ import io.leasefs.master.log.Operation.RecoverChange;
 import io.leasefs.master.log.Operation.RevokeLease;
 import io.leasefs.master.log.Operation.SealChunk;
 import io.leasefs.master.log.Operation.Seed;
+import io.leasefs.master.state.chunk.ChunkContent;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkEntry.Lease;
 import io.leasefs.master.state.chunk.ChunkEntry.Pending;
@@ -39,6 +40,7 @@ import io.leasefs.master.state.chunk.ChunkEntry.Step;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -170,9 +172,10 @@ class ReconfigurationTest {
             List.of(),
             born.pending(),
             born.lease(),
-            born.seal(),
+            born.content(),
             false,
-            List.of(new ChunkEntry.Learner(copy, 1, 1)));
+            List.of(new ChunkEntry.Learner(copy, 1, 1)),
+            OptionalLong.empty());
     sealed("x", 1, 9);
     Settings caughtUp = new Settings(2, 3, 0, Set.of(copy.replica()));
     Plan plan = change.plan(replacing, servers, caughtUp, 0);
@@ -312,17 +315,7 @@ class ReconfigurationTest {
   }
 
   private static ChunkEntry withSeal(ChunkEntry chunk, ChunkSeal seal) {
-    return new ChunkEntry(
-        chunk.spec(),
-        chunk.index(),
-        chunk.lastVersion(),
-        chunk.active(),
-        chunk.birth(),
-        chunk.pending(),
-        chunk.lease(),
-        Optional.of(seal),
-        chunk.sealedForEver(),
-        chunk.learners());
+    return chunk.withContent(new ChunkContent.Sealed(seal), chunk.sealedForEver());
   }
 
   @Test
@@ -756,9 +749,10 @@ class ReconfigurationTest {
         List.of(new Participant(P, 1), new Participant(X, 1), new Participant(Y, 1)),
         later.pending(),
         Optional.empty(),
-        Optional.empty(),
+        ChunkContent.OPEN,
         false,
-        List.of());
+        List.of(),
+        OptionalLong.empty());
   }
 
   private static ChunkEntry recovering(ChangeReason reason, String seed, String... targets) {
@@ -796,9 +790,10 @@ class ReconfigurationTest {
         List.of(),
         Optional.of(pending),
         lease,
-        Optional.empty(),
+        ChunkContent.OPEN,
         false,
-        List.of());
+        List.of(),
+        OptionalLong.empty());
   }
 
   private static ServerId id(String name) {

@@ -414,7 +414,7 @@ class MetadataStateTest {
     assertThat(chunk.active().version()).isEqualTo(1);
     assertThat(chunk.active().primary()).contains(A);
     assertThat(chunk.lease().orElseThrow().session()).isEqualTo(session(A));
-    assertThat(chunk.birth()).hasSize(3);
+    assertThat(chunk.initialMembers()).hasSize(3);
     assertThat(state.file(opened.file()).orElseThrow().openings()).hasSize(1);
     assertThat(state.unsealedChunks()).containsExactly(chunk.handle());
   }

@@ -6,7 +6,6 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.Member;
-import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
@@ -25,50 +24,32 @@ import java.util.OptionalLong;
  * @param lastVersion the last version allocated, whether or not it was activated; prefixed by the
  *     current generation if the chunk is from an earlier one
  * @param active the newest active configuration
- * @param birth while the active version is 1, the initial members and their incarnations at
+ * @param initialMembers while the active version is 1, the members and their incarnations at
  *     creation, except those replaced since
  * @param pending the change in progress
  * @param lease the last primary's lease, until it is known to have ended
- * @param seal the logged committed seal
+ * @param content open, sealed or lost
  * @param sealedForEver it cannot be reopened, because the file that wrote it is being deleted or
  *     has left it to other files
  * @param learners new replicas that are not yet members
  * @param fixedLength the length while an inner chunk is reopened or a truncated one is not trimmed
- *     yet; otherwise 0
+ *     yet; never 0
  */
 public record ChunkEntry(
     ChunkSpec spec,
     int index,
     long lastVersion,
     Configuration active,
-    List<Participant> birth,
+    List<Participant> initialMembers,
     Optional<Pending> pending,
     Optional<Lease> lease,
-    Optional<ChunkSeal> seal,
+    ChunkContent content,
     boolean sealedForEver,
     List<Learner> learners,
-    long fixedLength) {
-  /** Serials of mutations begin at 1, so no replica has a seal with this one. */
-  private static final long LOST_SERIAL = 0;
-
+    OptionalLong fixedLength) {
   public ChunkEntry {
-    birth = List.copyOf(birth);
+    initialMembers = List.copyOf(initialMembers);
     learners = List.copyOf(learners);
-  }
-
-  /** An entry without a fixed length. */
-  public ChunkEntry(
-      ChunkSpec spec,
-      int index,
-      long lastVersion,
-      Configuration active,
-      List<Participant> birth,
-      Optional<Pending> pending,
-      Optional<Lease> lease,
-      Optional<ChunkSeal> seal,
-      boolean sealedForEver,
-      List<Learner> learners) {
-    this(spec, index, lastVersion, active, birth, pending, lease, seal, sealedForEver, learners, 0);
   }
 
   /** The phase of a change. */
@@ -126,9 +107,10 @@ public record ChunkEntry(
         List.of(),
         Optional.empty(),
         Optional.empty(),
-        Optional.of(seal),
+        ChunkContent.fromSeal(Optional.of(seal)),
         false,
-        List.of());
+        List.of(),
+        OptionalLong.empty());
   }
 
   /** The position of the chunk in its owner. */
@@ -145,15 +127,20 @@ public record ChunkEntry(
 
   /** Whether the content is final, so that other files may refer to the chunk. */
   public boolean isShareable() {
-    return isSealed() && pending.isEmpty() && fixedLength == 0;
+    return isSealed() && pending.isEmpty() && !hasFixedLength();
   }
 
   public ChunkHandle handle() {
     return spec.handle();
   }
 
+  public Optional<ChunkSeal> seal() {
+    return content.toSeal();
+  }
+
+  /** Whether the chunk is sealed or lost. Neither takes mutations. */
   public boolean isSealed() {
-    return seal.isPresent();
+    return !(content instanceof ChunkContent.Open);
   }
 
   /**
@@ -161,7 +148,7 @@ public record ChunkEntry(
    * active version ends with that version's start.
    */
   public long committedSerial() {
-    return Math.max(seal.map(ChunkSeal::serial).orElse(0L), active.firstSerial());
+    return Math.max(seal().map(ChunkSeal::serial).orElse(0L), active.firstSerial());
   }
 
   public Optional<Learner> learner(ServerId server, ReplicaId replica) {
@@ -194,8 +181,8 @@ public record ChunkEntry(
    */
   public boolean mayBeCreated(Member member) {
     return active.version() == 1
-        && seal.isEmpty()
-        && birth.stream().anyMatch(one -> one.member().equals(member));
+        && !isSealed()
+        && initialMembers.stream().anyMatch(one -> one.member().equals(member));
   }
 
   public ChunkEntry withActive(Configuration configuration, List<Participant> newInitialMembers) {
@@ -207,7 +194,7 @@ public record ChunkEntry(
         newInitialMembers,
         pending,
         lease,
-        seal,
+        content,
         sealedForEver,
         learners,
         fixedLength);
@@ -219,10 +206,10 @@ public record ChunkEntry(
         index,
         change.isPresent() ? change.get().version() : lastVersion,
         active,
-        birth,
+        initialMembers,
         change,
         lease,
-        seal,
+        content,
         sealedForEver,
         learners,
         fixedLength);
@@ -236,12 +223,12 @@ public record ChunkEntry(
     return new ChunkEntry(
         spec,
         index,
-        Ordinal.of(generation, Ordinal.index(lastVersion)),
+        ChunkVersion.decode(lastVersion).inGeneration(generation).encode(),
         active,
-        birth,
+        initialMembers,
         Optional.empty(),
         lease,
-        seal,
+        content,
         sealedForEver,
         learners,
         fixedLength);
@@ -259,41 +246,40 @@ public record ChunkEntry(
         index,
         lastVersion,
         configuration,
-        birth,
+        initialMembers,
         pending,
         newLease,
-        seal,
+        content,
         sealedForEver,
         learners,
         fixedLength);
   }
 
-  public ChunkEntry withSeal(Optional<ChunkSeal> newSeal, boolean forEver) {
+  public ChunkEntry withContent(ChunkContent newContent, boolean forEver) {
     return new ChunkEntry(
         spec,
         index,
         lastVersion,
         active,
-        birth,
+        initialMembers,
         pending,
         lease,
-        newSeal,
+        newContent,
         forEver,
         learners,
         fixedLength);
   }
 
-  /** Whether the chunk was open in a restored backup and no usable replica of it was found. */
   public boolean isLost() {
-    return seal.isPresent() && seal.get().serial() == LOST_SERIAL;
+    return content instanceof ChunkContent.Lost;
   }
 
   /**
    * The extra byte makes a reader fail instead of seeing an empty chunk. It also keeps a fixed
    * length in force, which a replica that is found later may still exceed.
    */
-  public ChunkEntry withLostSeal() {
-    return withSeal(Optional.of(new ChunkSeal(LOST_SERIAL, fixedLength + 1, 0)), false);
+  public ChunkEntry asLost() {
+    return withContent(new ChunkContent.Lost(fixedLength.orElse(0) + 1), false);
   }
 
   public ChunkEntry withLearners(List<Learner> newLearners) {
@@ -302,10 +288,10 @@ public record ChunkEntry(
         index,
         lastVersion,
         active,
-        birth,
+        initialMembers,
         pending,
         lease,
-        seal,
+        content,
         sealedForEver,
         newLearners,
         fixedLength);
@@ -313,15 +299,41 @@ public record ChunkEntry(
 
   /** The bytes that the chunk contributes to its file; empty while it can grow. */
   public OptionalLong loggedLength() {
-    if (fixedLength > 0) {
-      return OptionalLong.of(fixedLength);
-    }
-    return seal.isPresent() ? OptionalLong.of(seal.get().lengthBytes()) : OptionalLong.empty();
+    return hasFixedLength() ? fixedLength : contentLength();
+  }
+
+  private OptionalLong contentLength() {
+    return switch (content) {
+      case ChunkContent.Open _ -> OptionalLong.empty();
+      case ChunkContent.Sealed(ChunkSeal seal) -> OptionalLong.of(seal.lengthBytes());
+      case ChunkContent.Lost(long length) -> OptionalLong.of(length);
+    };
+  }
+
+  public boolean hasFixedLength() {
+    return fixedLength.isPresent();
   }
 
   /** Whether the chunk cannot grow, and no reopening that would let it grow has begun. */
   public boolean hasFinalLength() {
-    return fixedLength > 0 || (isSealed() && pending.isEmpty());
+    return hasFixedLength() || (isSealed() && pending.isEmpty());
+  }
+
+  /** The last allocated version once a concat has moved the chunk. */
+  public long lastVersionAfterMove() {
+    return ChunkVersion.decode(lastVersion).afterMove().encode();
+  }
+
+  /** Whether a concat has moved the chunk since its active version started. */
+  public boolean isJustMoved() {
+    return ChunkVersion.decode(lastVersion).moves() > ChunkVersion.decode(active.version()).moves();
+  }
+
+  /** Whether the version may have been allocated after a move that this entry lacks. */
+  public boolean isOfAnotherFile(long version) {
+    ChunkVersion parts = ChunkVersion.decode(version);
+    return parts.moves() > ChunkVersion.decode(lastVersion).moves()
+        || (!parts.countsMoves() && version > active.version());
   }
 
   public ChunkEntry movedTo(FileId file, int newIndex, long newLastVersion) {
@@ -330,41 +342,44 @@ public record ChunkEntry(
         newIndex,
         newLastVersion,
         active,
-        birth,
+        initialMembers,
         pending,
         lease,
-        seal,
+        content,
         sealedForEver,
         learners,
         fixedLength);
   }
 
-  /** The seal that clients see: a placeholder while no seal matches the fixed length. */
-  public Optional<ChunkSeal> visibleSeal() {
-    return fixedLength == 0 || sealHasFixedLength()
-        ? seal
-        : Optional.of(ChunkSeal.placeholder(fixedLength));
+  /** Whether a reader can name a seal that covers exactly the chunk's bytes in its file. */
+  public boolean isReadBySeal() {
+    return isSealed() && loggedLength().equals(contentLength());
   }
 
-  private boolean sealHasFixedLength() {
-    return seal.isPresent() && seal.get().lengthBytes() == fixedLength;
+  /** The seal in a layout, where a placeholder encodes a fixed length that no seal matches. */
+  public Optional<ChunkSeal> visibleSeal() {
+    return hasFixedLength() && !isReadBySeal()
+        ? Optional.of(ChunkSeal.placeholder(fixedLength.getAsLong()))
+        : seal();
   }
 
   /** Drops the fixed length once the seal says the same. */
   ChunkEntry normalized() {
-    return fixedLength > 0 && pending.isEmpty() && sealHasFixedLength() ? withFixedLength(0) : this;
+    return hasFixedLength() && pending.isEmpty() && isReadBySeal()
+        ? withFixedLength(OptionalLong.empty())
+        : this;
   }
 
-  public ChunkEntry withFixedLength(long length) {
+  public ChunkEntry withFixedLength(OptionalLong length) {
     return new ChunkEntry(
         spec,
         index,
         lastVersion,
         active,
-        birth,
+        initialMembers,
         pending,
         lease,
-        seal,
+        content,
         sealedForEver,
         learners,
         length);

@@ -23,6 +23,7 @@ import io.leasefs.master.state.format.StateSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -44,7 +45,7 @@ public final class ChunkEntryCodec {
     writeOptional(sink, entry.active().primary(), primary -> sink.text(primary.name()));
     writeList(sink, entry.active().members(), member -> write(sink, member));
     sink.number(entry.active().firstSerial());
-    writeList(sink, entry.birth(), participant -> write(sink, participant));
+    writeList(sink, entry.initialMembers(), participant -> write(sink, participant));
     writeOptional(
         sink,
         entry.pending(),
@@ -91,7 +92,7 @@ public final class ChunkEntryCodec {
           sink.number(learner.version());
         });
     sink.number(UNUSED);
-    sink.number(entry.fixedLength());
+    sink.number(entry.fixedLength().orElse(0));
   }
 
   static ChunkEntry read(StateSource source) {
@@ -131,16 +132,18 @@ public final class ChunkEntryCodec {
                     from.number(),
                     from.number(),
                     from.flag())),
-        readOptional(
-            source, from -> new ChunkSeal(from.number(), from.number(), (int) from.number())),
+        ChunkContent.fromSeal(
+            readOptional(
+                source, from -> new ChunkSeal(from.number(), from.number(), (int) from.number()))),
         source.flag(),
         readList(source, from -> new Learner(readMember(from), from.number(), from.number())),
         readFixedLength(source));
   }
 
-  private static long readFixedLength(StateSource source) {
+  private static OptionalLong readFixedLength(StateSource source) {
     var _ = source.number(); // UNUSED
-    return source.format() >= 4 ? source.number() : 0;
+    long length = source.format() >= 4 ? source.number() : 0;
+    return length == 0 ? OptionalLong.empty() : OptionalLong.of(length);
   }
 
   private static void write(StateSink sink, Member member) {

@@ -149,7 +149,7 @@ public final class ChunkTable {
     change(leased, handle, add && entry.lease().isPresent());
     change(unsealed, handle, add && !entry.isSealed());
     change(changing, handle, add && entry.pending().isPresent());
-    change(fixed, handle, add && entry.fixedLength() > 0);
+    change(fixed, handle, add && entry.hasFixedLength());
     change(learning, handle, add && !entry.learners().isEmpty());
     long reserved = reservedBytes(entry);
     if (reserved != 0) {
@@ -208,7 +208,7 @@ public final class ChunkTable {
     release(handle, next.get());
     remove(handle);
     // The former owner's writers may still name this handle, so it is never written again.
-    put(entry.at(next.get()).withSeal(entry.seal(), true));
+    put(entry.at(next.get()).withContent(entry.content(), true));
   }
 
   /** Returns the chunks that have lost their last reference since the previous call. */
@@ -308,9 +308,7 @@ public final class ChunkTable {
   }
 
   private long reservedBytes(ChunkEntry entry) {
-    boolean canGrow =
-        entry.fixedLength() == 0 && (!entry.isSealed() || entry.pending().isPresent());
-    return canGrow ? entry.spec().capacityBytes() - knownLength(entry) : 0;
+    return entry.hasFinalLength() ? 0 : entry.spec().capacityBytes() - knownLength(entry);
   }
 
   public NavigableSet<ChunkHandle> leasesOf(SessionId session) {

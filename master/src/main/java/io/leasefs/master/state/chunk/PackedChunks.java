@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +47,7 @@ final class PackedChunks {
 
   static boolean accepts(ChunkEntry entry) {
     return entry.isSealed()
-        && entry.fixedLength() == 0
+        && !entry.hasFixedLength()
         && entry.lease().isEmpty()
         && entry.pending().isEmpty()
         && entry.learners().isEmpty()
@@ -111,7 +112,7 @@ final class PackedChunks {
     sink.number(entry.active().firstSerial());
     ChunkEntryCodec.writeList(
         sink,
-        entry.birth(),
+        entry.initialMembers(),
         participant -> {
           write(sink, handle, participant.member());
           sink.number(participant.incarnation());
@@ -164,9 +165,10 @@ final class PackedChunks {
             List.of(initial),
             Optional.empty(),
             Optional.empty(),
-            Optional.of(seal),
+            ChunkContent.fromSeal(Optional.of(seal)),
             (flags & SEALED_FOR_EVER) != 0,
-            List.of());
+            List.of(),
+            OptionalLong.empty());
     cache[slot(handle)] = entry;
     return entry;
   }

@@ -8,8 +8,10 @@ import io.leasefs.common.model.ChunkSpec;
 import io.leasefs.common.model.Configuration;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.Ordinal;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class ChunkEntryTest {
@@ -22,9 +24,31 @@ class ChunkEntryTest {
         List.of(),
         Optional.empty(),
         Optional.empty(),
-        seal,
+        ChunkContent.fromSeal(seal),
         false,
-        List.of());
+        List.of(),
+        OptionalLong.empty());
+  }
+
+  @Test
+  void lostChunkOccupiesOneByteMoreThanItsFixedLength() {
+    ChunkEntry lost = entry(0, Optional.empty()).withFixedLength(OptionalLong.of(100)).asLost();
+
+    assertThat(lost.content()).isEqualTo(new ChunkContent.Lost(101));
+    assertThat(lost.seal()).contains(new ChunkSeal(0, 101, 0));
+    assertThat(ChunkContent.fromSeal(lost.seal())).isEqualTo(lost.content());
+    assertThat(lost.visibleSeal()).contains(ChunkSeal.placeholder(100));
+  }
+
+  @Test
+  void versionKeepsItsReleasedEncoding() {
+    long number = Ordinal.of(2, 3_000_000_007L);
+
+    assertThat(ChunkVersion.decode(number)).isEqualTo(new ChunkVersion(2, 3, 7));
+    assertThat(ChunkVersion.decode(number).afterMove().encode())
+        .isEqualTo(Ordinal.of(2, 4_000_000_000L));
+    ChunkVersion last = ChunkVersion.decode(Ordinal.MAX_INDEX);
+    assertThat(last.afterMove().encode()).isEqualTo(Ordinal.MAX_INDEX);
   }
 
   @Test

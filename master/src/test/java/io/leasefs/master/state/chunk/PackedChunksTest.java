@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -76,8 +77,10 @@ class PackedChunksTest {
         initial,
         Optional.empty(),
         Optional.empty(),
-        Optional.of(new ChunkSeal(number(), random.nextInt(1 << 20), random.nextInt())),
+        new ChunkContent.Sealed(
+            new ChunkSeal(Math.max(1, number()), random.nextInt(1 << 20), random.nextInt())),
         random.nextBoolean(),
-        List.of());
+        List.of(),
+        OptionalLong.empty());
   }
 }
