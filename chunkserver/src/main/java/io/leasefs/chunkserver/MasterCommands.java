@@ -39,7 +39,7 @@ final class MasterCommands implements SessionListener {
   private final ReplicaTable table;
   private final Peers peers;
   private final ChunkCopier copier;
-  private final BiConsumer<Heartbeat.MendCommand, ReplicaLoop> repairer;
+  private final BiConsumer<Heartbeat.RepairCommand, ReplicaLoop> repairer;
   private final EndedSessionNotifier endedSessions;
   private final BiConsumer<SessionId, LeaseTerms> whenJoined;
   private final Consumer<LeaseFsException> whenRefused;
@@ -56,7 +56,7 @@ final class MasterCommands implements SessionListener {
       ReplicaTable table,
       Peers peers,
       ChunkCopier copier,
-      BiConsumer<Heartbeat.MendCommand, ReplicaLoop> repairer,
+      BiConsumer<Heartbeat.RepairCommand, ReplicaLoop> repairer,
       Scheduler scheduler,
       long forgetNanos,
       BiConsumer<SessionId, LeaseTerms> whenJoined,
@@ -153,8 +153,8 @@ final class MasterCommands implements SessionListener {
       case Heartbeat.SealCommand seal -> seal(seal);
       case Heartbeat.RecoverCommand recover -> recover(recover);
       case Heartbeat.CopyCommand copy -> copy(copy);
-      case Heartbeat.MendCommand mend ->
-          withReplica(mend.chunk(), loop -> repairer.accept(mend, loop));
+      case Heartbeat.RepairCommand repair ->
+          withReplica(repair.chunk(), loop -> repairer.accept(repair, loop));
       case Heartbeat.DeleteCommand delete -> delete(delete);
       case Heartbeat.CloseCommand close -> toCore(close);
       case Heartbeat.SettledCommand settled -> toCore(settled);

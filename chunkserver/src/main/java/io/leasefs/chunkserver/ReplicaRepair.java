@@ -33,7 +33,7 @@ final class ReplicaRepair {
   }
 
   /** Fetches a replica's corrupt blocks from other replicas. Runs on the chunk's executor. */
-  void repairBlocks(Heartbeat.MendCommand command, ReplicaLoop loop) {
+  void repairBlocks(Heartbeat.RepairCommand command, ReplicaLoop loop) {
     if (!loop.core().isRepairable() || !loop.core().self().equals(command.member())) {
       return;
     }
@@ -41,7 +41,7 @@ final class ReplicaRepair {
       StoredChunk stored = loop.activate();
       loop.afterDisk(
           () ->
-              blocks.mend(
+              blocks.repair(
                   command,
                   stored,
                   (_, repaired, done) ->

@@ -319,7 +319,7 @@ final class ReplicaTable {
     if (loop != null) {
       return loop.core().self().replica().equals(seal.member().replica()) ? loop : null;
     }
-    if (!seal.birth().flatMap(first -> first.memberAt(self)).equals(Optional.of(seal.member()))) {
+    if (!seal.initial().flatMap(first -> first.memberAt(self)).equals(Optional.of(seal.member()))) {
       tombstones.add(seal.chunk(), ReplicaReport.UNKNOWN);
       return null;
     }
@@ -345,8 +345,8 @@ final class ReplicaTable {
       volumes.requireAbsent(chunk);
       ChunkStore volume = volumes.get(member.get().disk());
       StoredChunk stored = volume.create(spec, member.get().replica(), certainty);
-      ReplicaLoop loop = start(volume, stored, ReplicaCore.born(stored.image(), terms));
-      context.news().accept(new HeartbeatUpdate.Born(loop.report()));
+      ReplicaLoop loop = start(volume, stored, ReplicaCore.created(stored.image(), terms));
+      context.news().accept(new HeartbeatUpdate.Created(loop.report()));
       return loop;
     } catch (IOException | LeaseFsException e) {
       logger.error("chunk cannot be created chunk={} reason=\"{}\"", chunk, e.toString());

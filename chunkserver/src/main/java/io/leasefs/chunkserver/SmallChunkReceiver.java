@@ -101,7 +101,7 @@ final class SmallChunkReceiver {
       updates.accept(
           urgent && i == reports.size() - 1
               ? new HeartbeatUpdate.Changed(reports.get(i))
-              : new HeartbeatUpdate.Born(reports.get(i)));
+              : new HeartbeatUpdate.Created(reports.get(i)));
     }
   }
 

@@ -301,7 +301,7 @@ class ChunkServerTest {
         .isTrue();
     master.order(
         CS2,
-        new Heartbeat.MendCommand(
+        new Heartbeat.RepairCommand(
             CHUNK,
             member(CS2),
             List.of(new Heartbeat.Target(member(CS1), new ServerAddress("cs1", 1)))));

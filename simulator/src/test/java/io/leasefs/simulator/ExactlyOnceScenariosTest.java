@@ -38,8 +38,8 @@ class ExactlyOnceScenariosTest {
         .forEach(node -> script.world.network().cut(node.host(), writer.process.host()));
   }
 
-  private static void mend(Script script) {
-    script.world.network().mendAll();
+  private static void heal(Script script) {
+    script.world.network().healAll();
   }
 
   private static ReplicaImage.Snapshot snapshot(Script script, ChunkNode node, ChunkHandle chunk) {
@@ -91,7 +91,7 @@ class ExactlyOnceScenariosTest {
           () -> script.chunk(chunk.handle()).active().members().size() == 3);
       failOver(script, chunk.handle());
       assertThat(script.chunk(chunk.handle()).active().version()).isGreaterThan(2);
-      mend(script);
+      heal(script);
       script.until(10 * SECOND, "all is answered", writer::isAnswered);
 
       long offset = 300;
@@ -126,7 +126,7 @@ class ExactlyOnceScenariosTest {
       script.pass(60 * MILLI);
       assertThat(script.chunks()).as("it waits for definite answers").hasSize(1);
       script.world.kill(primary.host());
-      mend(script);
+      heal(script);
       script.until(15 * SECOND, "all is answered", writer::isAnswered);
 
       assertThat(script.chunks()).hasSize(2);
@@ -179,7 +179,7 @@ class ExactlyOnceScenariosTest {
       }
       assertThat(originals)
           .noneMatch(node -> script.chunk(chunk.handle()).active().memberAt(node.id()).isPresent());
-      mend(script);
+      heal(script);
       script.until(10 * SECOND, "all is answered", writer::isAnswered);
 
       for (Appended record : writer.all) {
@@ -229,7 +229,7 @@ class ExactlyOnceScenariosTest {
         assertThat(kept.forgottenBelow()).isPositive();
       }
 
-      mend(script);
+      heal(script);
       asleep.process.host().thaw();
       script.until(60 * SECOND, "it has an answer", lost::isAnswered);
       assertThat(lost.failure).isEqualTo(ErrorCode.OUTCOME_UNKNOWN);
@@ -264,7 +264,7 @@ class ExactlyOnceScenariosTest {
         assertThat(table.rows().getFirst().results()).hasSizeBetween(50, Frame.WINDOW + 1);
       }
       failOver(script, chunk.handle());
-      mend(script);
+      heal(script);
       script.until(20 * SECOND, "all is answered", writer::isAnswered);
 
       long offset = 300;
@@ -294,7 +294,7 @@ class ExactlyOnceScenariosTest {
       }
       script.pass(50 * MILLI);
       first.kill();
-      mend(script);
+      heal(script);
 
       Writer second = script.sameAgain(first);
       script.until(60 * SECOND, "each has an answer", second::isAnswered);

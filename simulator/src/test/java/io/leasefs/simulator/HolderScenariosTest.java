@@ -99,8 +99,8 @@ class HolderScenariosTest {
         }
         script.pass(half);
         assertThat(script.server(primary).validLeases()).isNotEmpty();
-        script.world.network().mend(node.host(), master);
-        script.world.network().mend(master, node.host());
+        script.world.network().heal(node.host(), master);
+        script.world.network().heal(master, node.host());
         script.world.network().reset(node.host(), master);
         writer.append(100);
         script.pass(half);
@@ -141,7 +141,7 @@ class HolderScenariosTest {
         script.pass(6 * SECOND);
       }
       goesOn[0] = false;
-      script.world.network().mendAll();
+      script.world.network().healAll();
       assertThat(script.told("why=session over")).isZero();
       assertThat(script.told("SESSION_ENDED")).isZero();
       assertThat(script.told("LEASE_EXPIRED")).isZero();
@@ -411,7 +411,7 @@ class HolderScenariosTest {
       Appended late = writer.append(300);
       script.pass(50 * MILLI);
       assertThat(script.server(primary).validLeases()).isEmpty();
-      script.world.network().mendAll();
+      script.world.network().healAll();
       script.until(
           SECOND,
           "it is renewed",

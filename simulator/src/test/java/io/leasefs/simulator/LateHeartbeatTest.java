@@ -47,7 +47,7 @@ class LateHeartbeatTest {
       script.until(MILLI, "one heartbeat arrives", () -> world.network().messages() > delivered);
       world.network().clog(primary.host(), world.masters().first());
       script.pass(100 * MILLI);
-      world.network().mendAll();
+      world.network().healAll();
       script.until(SECOND, "a renewal", () -> holder.leaseEndNanos() > end);
 
       assertThat(holder.validLeases()).isEmpty();

@@ -271,7 +271,7 @@ final class Script implements AutoCloseable {
 
   /** All harm is undone. */
   void heal() {
-    world.network().mendAll();
+    world.network().healAll();
     world.hosts().forEach(Host::thaw);
     world.startAll();
   }

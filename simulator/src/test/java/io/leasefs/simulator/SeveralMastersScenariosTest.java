@@ -159,7 +159,7 @@ class SeveralMastersScenariosTest {
       script.pass(SECOND); // until the log has the length
       long length = script.records.mustReach(LATE);
       assertThat(group.behind(next)).as("entries that it does not have").isPositive();
-      script.world.network().mendAll();
+      script.world.network().healAll();
 
       group.hold(true);
       group.elect(next);

@@ -6,7 +6,7 @@ import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.ChunkApi.ReadPart;
 import io.leasefs.common.api.ChunkApi.ReadRequest;
 import io.leasefs.common.api.ChunkApi.Sink;
-import io.leasefs.common.api.Heartbeat.MendCommand;
+import io.leasefs.common.api.Heartbeat.RepairCommand;
 import io.leasefs.common.api.Heartbeat.Target;
 import io.leasefs.common.edge.Clock;
 import io.leasefs.common.edge.Scheduler;
@@ -83,7 +83,7 @@ public final class BlockRepairer {
    * @param stored the replica; it must accept no more mutations and have no outstanding disk
    *     actions
    */
-  public void mend(MendCommand command, StoredChunk stored, Repaired callback) {
+  public void repair(RepairCommand command, StoredChunk stored, Repaired callback) {
     synchronized (this) {
       if (running.containsKey(command.chunk())
           || !pauses.mayBegin(command.chunk(), command.member().replica(), clock.nanos())) {
@@ -131,7 +131,7 @@ public final class BlockRepairer {
 
   /** One repair. Its steps run in sequence, each as a separate task. */
   private final class Repair {
-    private final MendCommand command;
+    private final RepairCommand command;
     private final StoredChunk stored;
     private final Repaired callback;
     private List<Long> bad = List.of();
@@ -139,7 +139,7 @@ public final class BlockRepairer {
     /** The index of the source to try first: the one that supplied the previous block. */
     private int first;
 
-    Repair(MendCommand command, StoredChunk stored, Repaired callback) {
+    Repair(RepairCommand command, StoredChunk stored, Repaired callback) {
       this.command = command;
       this.stored = stored;
       this.callback = callback;

@@ -101,7 +101,7 @@ public final class ReplicaCore {
    * Creates the state machine of a replica that this server process has just created. It may take
    * part in version 1 immediately.
    */
-  public static ReplicaCore born(ReplicaImage image, LeaseTerms terms) {
+  public static ReplicaCore created(ReplicaImage image, LeaseTerms terms) {
     return new ReplicaCore(image, terms, 1);
   }
 
@@ -295,7 +295,7 @@ public final class ReplicaCore {
       }
       case Heartbeat.SettledCommand settled -> settled(settled.version(), settled.serial());
       case Heartbeat.CopyCommand copy -> {} // handled by ChunkCopier
-      case Heartbeat.MendCommand mend -> {} // handled by BlockRepairer
+      case Heartbeat.RepairCommand repair -> {} // handled by BlockRepairer
       case Heartbeat.DeleteCommand delete -> {} // handled by the caller; see mayDelete
     }
   }

@@ -75,7 +75,7 @@ final class HeartbeatExchange {
 
   void add(HeartbeatUpdate update, @Nullable HeldLeases leases) {
     switch (update) {
-      case HeartbeatUpdate.Born created -> replicas.present(created.report(), update);
+      case HeartbeatUpdate.Created created -> replicas.present(created.report(), update);
       case HeartbeatUpdate.Changed changed -> replicas.present(changed.report(), update);
       case HeartbeatUpdate.Gone gone -> replicas.gone(gone);
       case HeartbeatUpdate.Released released -> release(leases, released.lease());

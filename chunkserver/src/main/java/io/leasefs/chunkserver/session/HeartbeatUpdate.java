@@ -33,7 +33,7 @@ public sealed interface HeartbeatUpdate {
    * not urgent, because the master's log already lists the replica. But a late creation may come
    * after the log has dropped it, and the master can only delete replicas that it knows about.
    */
-  record Born(ReplicaReport report) implements HeartbeatUpdate {}
+  record Created(ReplicaReport report) implements HeartbeatUpdate {}
 
   /** A replica was added or changed its state, or a learner made progress. */
   record Changed(ReplicaReport report) implements HeartbeatUpdate {}

@@ -22,7 +22,7 @@ final class Outbox<K> {
   void add(K subject, HeartbeatUpdate update) {
     sent.remove(subject);
     queued.put(subject, update);
-    urgent |= !(update instanceof HeartbeatUpdate.Born);
+    urgent |= !(update instanceof HeartbeatUpdate.Created);
   }
 
   int size() {

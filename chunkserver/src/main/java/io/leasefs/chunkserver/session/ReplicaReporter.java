@@ -91,7 +91,7 @@ final class ReplicaReporter {
     List<ChunkHandle> gone = new ArrayList<>();
     for (HeartbeatUpdate update : changes.take(sequence)) {
       switch (update) {
-        case HeartbeatUpdate.Born created -> changed.add(created.report());
+        case HeartbeatUpdate.Created created -> changed.add(created.report());
         case HeartbeatUpdate.Changed change -> changed.add(change.report());
         case HeartbeatUpdate.Gone deleted -> gone.add(deleted.chunk());
         default -> throw new IllegalStateException("not a replica change: " + update);

@@ -259,7 +259,7 @@ final class ReplicaSimulation {
       core =
           learner
               ? ReplicaCore.restarted(image(), TERMS)
-              : ReplicaCore.born(ReplicaImage.initial(spec, self, Certainty.CERTAIN), TERMS);
+              : ReplicaCore.created(ReplicaImage.initial(spec, self, Certainty.CERTAIN), TERMS);
     }
 
     private ReplicaImage image() {

@@ -65,7 +65,7 @@ final class TestChain {
 
     Node(Member self, ReplicaImage image, boolean born) {
       this.self = self;
-      core = born ? ReplicaCore.born(image, TERMS) : ReplicaCore.restarted(image, TERMS);
+      core = born ? ReplicaCore.created(image, TERMS) : ReplicaCore.restarted(image, TERMS);
       journal.addAll(image.tail());
     }
 

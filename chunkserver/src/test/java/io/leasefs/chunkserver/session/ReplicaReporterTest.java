@@ -27,7 +27,7 @@ class ReplicaReporterTest {
       long handle = stored.size() + 1L;
       ReplicaReport report = copy(handle, handle);
       stored.put(handle, report);
-      reporter.present(report, new HeartbeatUpdate.Born(report));
+      reporter.present(report, new HeartbeatUpdate.Created(report));
     }
   }
 

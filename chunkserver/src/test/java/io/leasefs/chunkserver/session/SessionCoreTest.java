@@ -322,7 +322,7 @@ class SessionCoreTest {
       case "SealCommand" -> new Heartbeat.SealCommand(spec, self, 9, Optional.empty());
       case "RecoverCommand" -> new Heartbeat.RecoverCommand(spec, 9, List.of(), false, false, 0);
       case "CopyCommand" -> new Heartbeat.CopyCommand(spec, self, 9, self, M1, Optional.empty());
-      case "MendCommand" -> new Heartbeat.MendCommand(CHUNK, self, List.of());
+      case "RepairCommand" -> new Heartbeat.RepairCommand(CHUNK, self, List.of());
       case "DeleteCommand" -> new Heartbeat.DeleteCommand(CHUNK, new ReplicaId(9), 8);
       case "CloseCommand" -> new Heartbeat.CloseCommand(CHUNK, 8);
       case "SettledCommand" -> new Heartbeat.SettledCommand(CHUNK, 8, 3);
@@ -657,7 +657,7 @@ class SessionCoreTest {
     answer(Status.OK);
     long sent = all(SessionAction.Send.class).size();
 
-    step(new SessionEvent.Told(new HeartbeatUpdate.Born(copy(60, 60))));
+    step(new SessionEvent.Told(new HeartbeatUpdate.Created(copy(60, 60))));
     pass(20);
     assertThat(all(SessionAction.Send.class)).hasSize((int) sent);
 

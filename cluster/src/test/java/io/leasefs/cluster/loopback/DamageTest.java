@@ -150,7 +150,7 @@ class DamageTest {
       assertThat(shell.run("cat", "/file").mustBe(0).outBytes()).isEqualTo(content);
     }
     awaitGoodCopies("/file", 3);
-    assertThat(mended(holders)).contains("[0]").contains("[3]").contains("[6]");
+    assertThat(repaired(holders)).contains("[0]").contains("[3]").contains("[6]");
     for (String holder : holders) {
       cluster.stopChunkServer(holder);
       cluster.startChunkServer(holder);
@@ -175,12 +175,12 @@ class DamageTest {
       shell.run("chunk", "verify", "/records").mustBe(7);
       var _ = records.append(ByteBuffer.wrap(record));
       awaitGoodCopies("/records", 3);
-      assertThat(mended(holders)).contains("[0]").contains("[1]");
+      assertThat(repaired(holders)).contains("[0]").contains("[1]");
     }
   }
 
   /** What these servers recorded of mended copies. */
-  private String mended(List<String> servers) throws IOException {
+  private String repaired(List<String> servers) throws IOException {
     StringBuilder all = new StringBuilder();
     for (String server : servers) {
       for (String line : Files.readAllLines(cluster.folder(server).resolve("events.jsonl"))) {

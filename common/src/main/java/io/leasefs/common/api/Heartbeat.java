@@ -340,12 +340,12 @@ public final class Heartbeat {
   }
 
   /**
-   * Tells a replica to promise this version and report its state. {@code birth} is the initial
+   * Tells a replica to promise this version and report its state. {@code initial} is the first
    * configuration, present while the active version is 1, so that a member that never received the
    * first frame can create an empty replica and promise.
    */
   public record SealCommand(
-      ChunkSpec spec, Member member, long version, Optional<Configuration> birth)
+      ChunkSpec spec, Member member, long version, Optional<Configuration> initial)
       implements Command {
     @Override
     public ChunkHandle chunk() {
@@ -413,9 +413,9 @@ public final class Heartbeat {
    * Tells a server to replace the corrupt blocks of its replica with valid ones from the sources.
    * The sources may themselves be corrupt in other blocks.
    */
-  public record MendCommand(ChunkHandle chunk, Member member, List<Target> sources)
+  public record RepairCommand(ChunkHandle chunk, Member member, List<Target> sources)
       implements Command {
-    public MendCommand {
+    public RepairCommand {
       sources = List.copyOf(sources);
     }
   }

@@ -23,7 +23,7 @@ final class PackedReplica {
   private static final ReplicaState[] STATES = ReplicaState.values();
   private static final Durability[] DURABILITIES = Durability.values();
   private static final int HAS_SEAL = 1;
-  private static final int MENDABLE = 2;
+  private static final int REPAIRABLE = 2;
   private static final int CONDEMNED = 4;
   private static final int FLAG_BITS = 3;
 
@@ -51,7 +51,7 @@ final class PackedReplica {
     out.write(
         (kind << FLAG_BITS)
             | (report.seal().isPresent() ? HAS_SEAL : 0)
-            | (report.mendable() ? MENDABLE : 0)
+            | (report.mendable() ? REPAIRABLE : 0)
             | (report.condemned() ? CONDEMNED : 0));
     out.writeSigned(spec.file().value() - handle);
     out.write(Long.rotateRight(spec.capacityBytes(), CAPACITY_ROTATION));
@@ -96,7 +96,7 @@ final class PackedReplica {
         committedSerial,
         length,
         seal,
-        (flags & MENDABLE) != 0,
+        (flags & REPAIRABLE) != 0,
         (flags & CONDEMNED) != 0);
   }
 

@@ -264,7 +264,7 @@ public final class HeartbeatService {
       changes.failures().memberFailed(id, failed);
     }
     for (ReplicaReport report : reported) {
-      changes.driver().mended(id, report);
+      changes.driver().repaired(id, report);
       changes.seals().reported(id, report);
     }
   }

@@ -241,7 +241,7 @@ public final class Reconfiguration {
    * Discards the DAMAGED reply of a replica that has recovered from a full disk, so that it is
    * asked again. Returns false if there was no such reply.
    */
-  public boolean mended(ServerId server, ReplicaId replica) {
+  public boolean repaired(ServerId server, ReplicaId replica) {
     Reply reply = answers.get(server);
     boolean wasDamaged =
         reply != null

@@ -102,14 +102,14 @@ public final class ChangeDriver {
   }
 
   /** Resumes a change that was waiting for a replica whose disk was full. */
-  public void mended(ServerId server, ReplicaReport report) {
+  public void repaired(ServerId server, ReplicaReport report) {
     Reconfiguration change = moving.get(report.spec().handle());
     ChunkEntry entry = context.chunk(report.spec().handle());
     if (change != null
         && entry != null
         && report.state() != ReplicaState.DAMAGED
         && !restored.isLostVersion(entry, report.accepted())
-        && change.mended(server, report.replica())) {
+        && change.repaired(server, report.replica())) {
       step(entry);
     }
   }

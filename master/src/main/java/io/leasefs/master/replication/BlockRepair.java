@@ -2,7 +2,7 @@ package io.leasefs.master.replication;
 
 import com.google.common.collect.HashBasedTable;
 import com.google.common.collect.Table;
-import io.leasefs.common.api.Heartbeat.MendCommand;
+import io.leasefs.common.api.Heartbeat.RepairCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaReport;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.Target;
@@ -48,7 +48,7 @@ final class BlockRepair {
       List<Target> sources = sources(entry, member);
       if (!sources.isEmpty() && now >= attempt.nextSendNanos()) {
         context.outbox.put(
-            member.server(), Outbox.Slot.MEND, new MendCommand(chunk, member, sources), 1);
+            member.server(), Outbox.Slot.REPAIR, new RepairCommand(chunk, member, sources), 1);
         attempt = new Attempt(attempt.sinceNanos(), now + RESEND_NANOS);
       }
       attempts.put(chunk, member, attempt);

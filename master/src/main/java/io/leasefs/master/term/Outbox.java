@@ -22,7 +22,7 @@ public final class Outbox {
     CHANGE,
     HOLDER,
     COPY,
-    MEND,
+    REPAIR,
     DELETE,
     SETTLED
   }

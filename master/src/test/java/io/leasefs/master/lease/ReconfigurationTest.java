@@ -130,8 +130,8 @@ class ReconfigurationTest {
     assertThat(plan.commands()).doesNotContainKey(id("y"));
     assertThat(plan.proposal()).isEmpty();
 
-    assertThat(change.mended(id("x"), X.replica())).isFalse();
-    assertThat(change.mended(id("y"), Y.replica())).isTrue();
+    assertThat(change.repaired(id("x"), X.replica())).isFalse();
+    assertThat(change.repaired(id("y"), Y.replica())).isTrue();
     assertThat(plan(begun(ChangeReason.PRIMARY_LOST), 0).commands()).containsKey(id("y"));
 
     sealed("y", 3, 9);
@@ -149,7 +149,7 @@ class ReconfigurationTest {
     assertThat(plan.proposal()).isEmpty();
     assertThat(plan.commands().get(id("x")))
         .isInstanceOfSatisfying(
-            SealCommand.class, seal -> assertThat(seal.birth()).contains(born.active()));
+            SealCommand.class, seal -> assertThat(seal.initial()).contains(born.active()));
     assertThat(plan.commands()).containsKey(id("y"));
 
     sealed("x", 1, 0);

@@ -81,7 +81,7 @@ public final class Chaos {
     world.setInjectingFaults(false);
     world.network().setRates(0, 0);
     world.network().setLingers(false);
-    world.network().mendAll();
+    world.network().healAll();
     world.hosts().forEach(Host::thaw);
     world.hosts().forEach(host -> host.setAim(null));
     loop.goOn();

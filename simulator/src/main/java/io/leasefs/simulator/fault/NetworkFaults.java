@@ -51,10 +51,10 @@ final class NetworkFaults {
     }
     schedule.undo(
         () -> {
-          loop.note("MEND " + one + " " + other);
-          world.network().mend(one, other);
+          loop.note("HEAL " + one + " " + other);
+          world.network().heal(one, other);
           if (both) {
-            world.network().mend(other, one);
+            world.network().heal(other, one);
           }
         });
   }
@@ -98,8 +98,8 @@ final class NetworkFaults {
     schedule.undoAfter(
         swarm.ttlNanos() + schedule.duration(),
         () -> {
-          loop.note("MEND " + here + " and " + there);
-          both(here, there, world.network()::mend);
+          loop.note("HEAL " + here + " and " + there);
+          both(here, there, world.network()::heal);
         });
   }
 

@@ -200,8 +200,8 @@ final class TimedFaults {
   private void reconnect(Host host) {
     host.thaw();
     for (Host master : world.masters().hosts()) {
-      world.network().mend(host, master);
-      world.network().mend(master, host);
+      world.network().heal(host, master);
+      world.network().heal(master, host);
     }
   }
 

@@ -142,7 +142,7 @@ public final class SimulatedNetwork {
     cuts.add(new Pair(from, to));
   }
 
-  public void mend(Host from, Host to) {
+  public void heal(Host from, Host to) {
     cuts.remove(new Pair(from, to));
   }
 
@@ -191,7 +191,7 @@ public final class SimulatedNetwork {
     return loop.isEnding();
   }
 
-  public void mendAll() {
+  public void healAll() {
     cuts.clear();
     slow.clear();
     framesToBreakBehind = 0;

@@ -85,7 +85,7 @@ class SimulatedNetworkTest {
   void healingLetsGo() {
     network.clog(near, far);
     call(1);
-    network.mendAll();
+    network.healAll();
     pass(MILLI);
     assertThat(desk.taken()).containsExactly(1);
   }

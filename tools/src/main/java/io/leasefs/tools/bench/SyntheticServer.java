@@ -100,7 +100,7 @@ final class SyntheticServer {
         () -> {
           byLastHandle.put(reservation.firstChunk().value() + reservation.count() - 1, reservation);
           for (int i = 0; i < reservation.count(); i++) {
-            step(new SessionEvent.Told(new HeartbeatUpdate.Born(report(reservation, i))));
+            step(new SessionEvent.Told(new HeartbeatUpdate.Created(report(reservation, i))));
           }
         },
         thread);

@@ -397,12 +397,12 @@ public final class ClusterCodec {
       builder.setRecover(toProto(recover));
     } else if (value instanceof Heartbeat.CopyCommand copy) {
       builder.setCopy(toProto(copy));
-    } else if (value instanceof Heartbeat.MendCommand mend) {
+    } else if (value instanceof Heartbeat.RepairCommand repair) {
       builder.setMend(
           MendCommandProto.newBuilder()
-              .setChunk(mend.chunk().value())
-              .setMember(ProtoCodec.toProto(mend.member()))
-              .addAllSources(each(mend.sources(), ClusterCodec::toProto)));
+              .setChunk(repair.chunk().value())
+              .setMember(ProtoCodec.toProto(repair.member()))
+              .addAllSources(each(repair.sources(), ClusterCodec::toProto)));
     } else if (value instanceof Heartbeat.DeleteCommand delete) {
       builder.setDelete(
           DeleteCommandProto.newBuilder()
@@ -432,7 +432,7 @@ public final class ClusterCodec {
             .setSpec(ProtoCodec.toProto(value.spec()))
             .setMember(ProtoCodec.toProto(value.member()))
             .setVersion(value.version());
-    value.birth().ifPresent(birth -> builder.setBirth(ProtoCodec.toProto(birth)));
+    value.initial().ifPresent(first -> builder.setBirth(ProtoCodec.toProto(first)));
     return builder.build();
   }
 
@@ -473,7 +473,7 @@ public final class ClusterCodec {
       case RECOVER -> toModel(value.getRecover());
       case COPY -> toModel(value.getCopy());
       case MEND ->
-          new Heartbeat.MendCommand(
+          new Heartbeat.RepairCommand(
               new ChunkHandle(value.getMend().getChunk()),
               ProtoCodec.toModel(value.getMend().getMember()),
               each(value.getMend().getSourcesList(), ClusterCodec::toModel));

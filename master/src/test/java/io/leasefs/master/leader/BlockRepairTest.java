@@ -3,7 +3,7 @@ package io.leasefs.master.leader;
 import static io.leasefs.master.leader.World.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.leasefs.common.api.Heartbeat.MendCommand;
+import io.leasefs.common.api.Heartbeat.RepairCommand;
 import io.leasefs.common.api.Heartbeat.ReplicaState;
 import io.leasefs.common.api.Heartbeat.Target;
 import io.leasefs.common.model.ChunkHandle;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /**
  * A damaged copy is told who else has its bytes, and keeps its place while it may yet be mended.
  */
-class MendingTest {
+class BlockRepairTest {
   private final World world = World.with("cs1", "cs2", "cs3", "cs4");
   private final ChunkHandle chunk = world.closed("/f");
   private final List<Member> members = world.chunk(chunk).active().members();
@@ -33,10 +33,10 @@ class MendingTest {
     rot(rotten);
     world.pass(3 * SECOND);
 
-    MendCommand order =
+    RepairCommand order =
         rotten.commands.stream()
-            .filter(MendCommand.class::isInstance)
-            .map(MendCommand.class::cast)
+            .filter(RepairCommand.class::isInstance)
+            .map(RepairCommand.class::cast)
             .findFirst()
             .orElseThrow();
     assertThat(order.member()).isEqualTo(members.get(1));
