@@ -1,7 +1,11 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.Callbacks;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.buffer.AppendPermits;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.client.write.OpenWriters;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;

@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.lock.LockClaim;
 import java.util.concurrent.CompletableFuture;
 

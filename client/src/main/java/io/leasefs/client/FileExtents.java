@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Crc32c;

@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.OpenFile;

@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool;
 import io.leasefs.client.buffer.BoundedBufferPool.Loan;
 import io.leasefs.client.buffer.StreamBuffers;

@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool.Loan;
 import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.data.AsyncAppender;
@@ -7,6 +8,8 @@ import io.leasefs.client.data.FileSync;
 import io.leasefs.client.data.WriteCore;
 import io.leasefs.client.data.Written;
 import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.client.write.HiddenSibling;
+import io.leasefs.client.write.OpenWriters;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.SmallFiles;

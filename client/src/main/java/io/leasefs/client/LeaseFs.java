@@ -1,6 +1,9 @@
 package io.leasefs.client;
 
-import io.leasefs.client.FileLengths.IfUnavailable;
+import io.leasefs.client.blocking.Callbacks;
+import io.leasefs.client.blocking.IoExceptions;
+import io.leasefs.client.blocking.ThreadScheduler;
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncEditor;
@@ -22,9 +25,13 @@ import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.client.meta.RoutedAdmin;
+import io.leasefs.client.read.FileLengths;
+import io.leasefs.client.read.FileLengths.IfUnavailable;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.client.token.TokenNetwork;
+import io.leasefs.client.write.HiddenSibling;
+import io.leasefs.client.write.OpenWriters;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;

@@ -1,7 +1,10 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.IoExceptions;
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.write.OpenWriters;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;

@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.EOFException;
 import java.io.IOException;

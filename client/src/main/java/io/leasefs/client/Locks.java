@@ -1,5 +1,7 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.Callbacks;
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.lock.LockClaim;
 import io.leasefs.client.lock.LockClient;

@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.lock.RangeSession;
 import io.leasefs.common.lease.LockLimits;
 import io.leasefs.common.model.LockRange;

@@ -1,8 +1,12 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.Callbacks;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.buffer.AppendPermits;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.Written;
 import io.leasefs.client.edge.Futures;
+import io.leasefs.client.write.OpenWriters;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;

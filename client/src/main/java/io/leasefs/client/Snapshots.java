@@ -1,5 +1,6 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SnapshotApi;

@@ -2,6 +2,7 @@ package io.leasefs.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.client.fake.Layouts;
 import io.leasefs.common.error.ErrorCode;

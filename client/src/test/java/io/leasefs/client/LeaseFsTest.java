@@ -7,6 +7,7 @@ import io.leasefs.client.fake.FakeChunkServer;
 import io.leasefs.client.fake.FakeNetwork;
 import io.leasefs.client.fake.Layouts;
 import io.leasefs.client.fake.MemoryCluster;
+import io.leasefs.client.write.HiddenSibling;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;

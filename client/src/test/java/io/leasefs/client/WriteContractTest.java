@@ -3,6 +3,7 @@ package io.leasefs.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.leasefs.client.blocking.ThreadScheduler;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FileStatus;
 import java.io.DataOutputStream;

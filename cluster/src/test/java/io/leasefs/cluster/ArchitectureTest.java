@@ -38,7 +38,7 @@ class ArchitectureTest {
 
   /** A library has no main: here the client's object graph is built, and its one timer thread. */
   private static final String MAIN_OF_THE_LIBRARY =
-      "io\\.leasefs\\.client\\.(LeaseFs|ThreadScheduler)(\\$.*)?";
+      "io\\.leasefs\\.client\\.(LeaseFs|blocking\\.ThreadScheduler)(\\$.*)?";
 
   /** Edges themselves, and programs for people: they see files, clocks and threads. */
   private static final String[] EDGES = {

@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.blocking;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -8,10 +8,10 @@ import java.io.InterruptedIOException;
 import org.jspecify.annotations.Nullable;
 
 /** Translates the library's unchecked failures for the {@code java.io} streams. */
-final class IoExceptions {
+public final class IoExceptions {
   private IoExceptions() {}
 
-  static IOException of(LeaseFsException failure) {
+  public static IOException of(LeaseFsException failure) {
     String message = failure.getMessage();
     IOException checked;
     if (wasInterrupted(failure)) {

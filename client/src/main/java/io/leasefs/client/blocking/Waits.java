@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.blocking;
 
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.error.ErrorCode;
@@ -9,11 +9,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 
 /** Blocks for futures that have their own time limit. An interrupt ends the wait and stays set. */
-final class Waits {
+public final class Waits {
   private Waits() {}
 
   /** Waits for an internal future of a request that changes nothing. */
-  static <T> T join(CompletableFuture<T> future) {
+  public static <T> T join(CompletableFuture<T> future) {
     return join(future, ErrorCode.TIMED_OUT);
   }
 
@@ -32,12 +32,12 @@ final class Waits {
   }
 
   /** Waits for an internal future of a change, which may still take effect after an interrupt. */
-  static <T> T change(CompletableFuture<T> future) {
+  public static <T> T change(CompletableFuture<T> future) {
     return join(future, ErrorCode.OUTCOME_UNKNOWN);
   }
 
   /** Waits for a future that {@link Callbacks} completes. */
-  static <T> T delivered(CompletableFuture<T> future) {
+  public static <T> T delivered(CompletableFuture<T> future) {
     try {
       return get(future);
     } catch (InterruptedException cause) {
@@ -55,7 +55,7 @@ final class Waits {
     }
   }
 
-  static LeaseFsException interrupted(ErrorCode code, InterruptedException cause) {
+  public static LeaseFsException interrupted(ErrorCode code, InterruptedException cause) {
     Thread.currentThread().interrupt();
     return new LeaseFsException(code, "interrupted while waiting for the cluster", null, cause);
   }

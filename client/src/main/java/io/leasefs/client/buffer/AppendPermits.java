@@ -1,21 +1,21 @@
-package io.leasefs.client;
+package io.leasefs.client.buffer;
 
 import java.util.concurrent.ForkJoinPool;
 
 /** Limits the records and bytes that one appender has in flight. Thread-safe. */
-final class AppendPermits {
+public final class AppendPermits {
   private static final int MAX_RECORDS = 4096;
 
   private final long maxBytes;
   private int records;
   private long bytes;
 
-  AppendPermits(long maxBytes) {
+  public AppendPermits(long maxBytes) {
     this.maxBytes = maxBytes;
   }
 
   /** Waits for room. The wait is managed, because a callback may wait here for later callbacks. */
-  void acquire(int length) throws InterruptedException {
+  public void acquire(int length) throws InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
@@ -51,7 +51,7 @@ final class AppendPermits {
     return true;
   }
 
-  synchronized void release(int length) {
+  public synchronized void release(int length) {
     records--;
     bytes -= length;
     notifyAll();

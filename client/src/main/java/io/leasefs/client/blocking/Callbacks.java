@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.blocking;
 
 import io.leasefs.client.edge.Futures;
 import java.lang.reflect.InvocationTargetException;
@@ -18,7 +18,7 @@ import java.util.concurrent.RejectedExecutionException;
  * fork-join pool adds a thread, so the wait cannot deadlock. Library calls need no callback thread
  * to finish.
  */
-final class Callbacks implements Executor, AutoCloseable {
+public final class Callbacks implements Executor, AutoCloseable {
   private final ForkJoinPool pool =
       new ForkJoinPool(1, ThreadScheduler.CallbackThread::new, null, true);
 
@@ -36,13 +36,13 @@ final class Callbacks implements Executor, AutoCloseable {
   }
 
   /** Returns a future with the same outcome that completes on the callback thread. */
-  <T> CompletableFuture<T> deliver(CompletableFuture<T> internal) {
+  public <T> CompletableFuture<T> deliver(CompletableFuture<T> internal) {
     return Futures.completeOn(this, internal);
   }
 
   /** Returns a view of the interface whose futures complete on the callback thread. */
   @SuppressWarnings("ReferenceEquality") // A view equals only itself.
-  <T> T wrap(Class<T> api, T target) {
+  public <T> T wrap(Class<T> api, T target) {
     return api.cast(
         Proxy.newProxyInstance(
             api.getClassLoader(),
@@ -60,7 +60,7 @@ final class Callbacks implements Executor, AutoCloseable {
             }));
   }
 
-  static boolean isCurrentThread() {
+  public static boolean isCurrentThread() {
     return Thread.currentThread() instanceof ThreadScheduler.CallbackThread;
   }
 

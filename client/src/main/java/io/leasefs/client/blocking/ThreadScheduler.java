@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.blocking;
 
 import io.leasefs.common.edge.Scheduler;
 import java.util.TreeMap;
@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The client's timer: one daemon thread, started on first use. */
-final class ThreadScheduler implements Scheduler, AutoCloseable {
+public final class ThreadScheduler implements Scheduler, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ThreadScheduler.class);
 
   /** After close, every task runs this soon, so that its request finds the client closed. */
@@ -38,7 +38,7 @@ final class ThreadScheduler implements Scheduler, AutoCloseable {
     }
   }
 
-  ThreadScheduler() {
+  public ThreadScheduler() {
     executor =
         new ScheduledThreadPoolExecutor(
             1,

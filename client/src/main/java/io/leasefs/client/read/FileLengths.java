@@ -1,5 +1,6 @@
-package io.leasefs.client;
+package io.leasefs.client.read;
 
+import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.ChunkApi.ReadMode;
@@ -21,14 +22,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
 /** Adds the bytes of an open last chunk, which only its replicas know, to the master's lengths. */
-final class FileLengths {
+public final class FileLengths {
   /** Long enough for the master to seal a chunk whose primary has stopped responding. */
   private static final long BRIEF_NANOS = 5_000_000_000L;
 
   private static final int MAX_PARALLEL = 256;
 
   /** What happens if a file's replicas do not answer. */
-  enum IfUnavailable {
+  public enum IfUnavailable {
     /** The length stays incomplete, so that the file can still be listed, moved and deleted. */
     SKIP,
     /** The call fails after the client's timeout. */
@@ -42,17 +43,17 @@ final class FileLengths {
   /**
    * @param sources returns a source whose reads have the given timeout
    */
-  FileLengths(LongFunction<AsyncReader.Source> sources, ReadMode mode, long timeoutNanos) {
+  public FileLengths(LongFunction<AsyncReader.Source> sources, ReadMode mode, long timeoutNanos) {
     this.sources = sources;
     this.mode = mode;
     this.timeoutNanos = timeoutNanos;
   }
 
-  FileStatus complete(FileStatus status, IfUnavailable policy) {
+  public FileStatus complete(FileStatus status, IfUnavailable policy) {
     return mayGrow(status) ? completeAll(List.of(status), policy).get(0) : status;
   }
 
-  List<FileStatus> completeAll(List<FileStatus> entries, IfUnavailable policy) {
+  public List<FileStatus> completeAll(List<FileStatus> entries, IfUnavailable policy) {
     Map<FileId, FilePath> open = new LinkedHashMap<>();
     entries.stream().filter(FileLengths::mayGrow).forEach(file -> open.put(file.id(), file.path()));
     if (open.isEmpty()) {
@@ -67,7 +68,7 @@ final class FileLengths {
     return completed;
   }
 
-  Usage complete(Usage usage, IfUnavailable policy) {
+  public Usage complete(Usage usage, IfUnavailable policy) {
     if (usage.moreOpenChunks() && policy == IfUnavailable.FAIL) {
       throw new LeaseFsException(
           ErrorCode.BUSY,

@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.blocking;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

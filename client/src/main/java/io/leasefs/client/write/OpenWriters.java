@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.write;
 
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.common.error.LeaseFsException;
@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Map;
 
 /** The writers of one client that are still open, so that closing the client can finish them. */
-final class OpenWriters {
+public final class OpenWriters {
   private final Map<Object, Runnable> closers = new LinkedHashMap<>();
 
-  synchronized void add(Object writer, Runnable closer) {
+  public synchronized void add(Object writer, Runnable closer) {
     closers.put(writer, closer);
   }
 
-  synchronized void remove(Object writer) {
+  public synchronized void remove(Object writer) {
     closers.remove(writer);
   }
 
@@ -31,7 +31,7 @@ final class OpenWriters {
    * @param disconnect run when the master does not answer, so that the remaining writers fail at
    *     once instead of each waiting for the timeout
    */
-  void closeAll(Runnable disconnect) {
+  public void closeAll(Runnable disconnect) {
     LeaseFsException first = null;
     for (Runnable closer : takeAll()) {
       try {

@@ -1,15 +1,15 @@
-package io.leasefs.client;
+package io.leasefs.client.write;
 
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.nio.charset.StandardCharsets;
 
 /** Names the hidden file that holds the content of an unfinished put. */
-final class HiddenSibling {
+public final class HiddenSibling {
   private HiddenSibling() {}
 
   /** Returns {@code .leasefs-put-0123456789abcdef-name}, truncated to the maximum name length. */
-  static FilePath of(FilePath target, long random) {
+  public static FilePath of(FilePath target, long random) {
     String start = FilePath.HIDDEN_PREFIX + String.format("%016x", random) + "-";
     String name = target.name();
     while (bytes(start + name) > FilePath.MAX_NAME_BYTES) {
@@ -19,7 +19,8 @@ final class HiddenSibling {
   }
 
   /** Returns the failure with the target's name in place of the sibling's, which no user knows. */
-  static LeaseFsException withTarget(LeaseFsException failure, FilePath sibling, FilePath target) {
+  public static LeaseFsException withTarget(
+      LeaseFsException failure, FilePath sibling, FilePath target) {
     return failure.saying(
         String.valueOf(failure.getMessage()).replace(sibling.name(), target.name()));
   }
