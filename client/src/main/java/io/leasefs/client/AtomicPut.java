@@ -1,5 +1,9 @@
 package io.leasefs.client;
 
+import io.leasefs.client.blocking.MasterCalls;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.write.StreamWriter;
+import io.leasefs.client.write.Writers;
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorSubjects;
@@ -14,25 +18,26 @@ import java.util.Optional;
  * directory, which {@link #commit()} renames. Closing without a commit discards them. Thread-safe.
  */
 public final class AtomicPut implements AutoCloseable {
-  private final LeaseFs files;
+  private final MasterCalls masters;
   private final FilePath target;
   private final FilePath sibling;
   private final boolean replace;
-  private final FileWriter writer;
+  private final StreamWriter writer;
+  private final FileWriter content;
   private boolean ended;
 
-  AtomicPut(LeaseFs files, FilePath target, FilePath sibling, boolean replace, FileWriter writer) {
-    this.files = files;
-    this.target = target;
-    this.sibling = sibling;
+  AtomicPut(MasterCalls masters, Writers.Put put, boolean replace) {
+    this.masters = masters;
+    this.target = put.target();
+    this.sibling = put.sibling();
     this.replace = replace;
-    this.writer = writer;
-    writer.stage(target);
+    this.writer = put.writer();
+    this.content = new FileWriter(writer);
   }
 
   /** Returns the writer for the content. It may be closed before the commit. */
   public FileWriter writer() {
-    return writer;
+    return content;
   }
 
   /**
@@ -40,7 +45,7 @@ public final class AtomicPut implements AutoCloseable {
    * commit.
    */
   public LeaseFsOutputStream outputStream() {
-    return new LeaseFsOutputStream(writer);
+    return new LeaseFsOutputStream(content);
   }
 
   /**
@@ -63,7 +68,7 @@ public final class AtomicPut implements AutoCloseable {
   /** Like {@link #commit(Optional)}, with a condition and extended attributes. */
   public synchronized FileStatus commit(Optional<Long> modifiedMillis, PublishOptions options) {
     try {
-      files.checkSupported(options);
+      masters.checkSupported(options);
       FileStatus status = writer.publish(new Publication(target, replace, modifiedMillis, options));
       ended = true;
       return status;
@@ -108,7 +113,11 @@ public final class AtomicPut implements AutoCloseable {
     ended = true;
     writer.abort();
     try {
-      files.delete(sibling, false, true);
+      Waits.change(
+          masters
+              .router()
+              .change(
+                  "delete " + sibling, (master, id) -> master.delete(id, sibling, false, true)));
     } catch (LeaseFsException unreachable) {
       // The master deletes the hidden file when the session ends.
     }

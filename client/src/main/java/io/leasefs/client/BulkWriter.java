@@ -1,6 +1,7 @@
 package io.leasefs.client;
 
 import io.leasefs.client.blocking.Callbacks;
+import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.AppendPermits;
 import io.leasefs.client.edge.Futures;
@@ -10,7 +11,6 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import java.nio.ByteBuffer;
@@ -38,6 +38,7 @@ public final class BulkWriter implements AutoCloseable {
       int length, CompletableFuture<Boolean> started, CompletableFuture<Boolean> finished) {}
 
   private final LeaseFs files;
+  private final MasterCalls masters;
   private final SmallFileClient smallFiles;
   private final MasterApi.Greeting cluster;
   private final Callbacks callbacks;
@@ -47,8 +48,13 @@ public final class BulkWriter implements AutoCloseable {
   private volatile boolean closed;
 
   BulkWriter(
-      LeaseFs files, SmallFileClient smallFiles, Callbacks callbacks, OpenWriters openWriters) {
+      LeaseFs files,
+      MasterCalls masters,
+      SmallFileClient smallFiles,
+      Callbacks callbacks,
+      OpenWriters openWriters) {
     this.files = files;
+    this.masters = masters;
     this.smallFiles = smallFiles;
     this.cluster = files.greeting();
     this.callbacks = callbacks;
@@ -114,7 +120,7 @@ public final class BulkWriter implements AutoCloseable {
       boolean replace,
       Optional<Long> modifiedMillis,
       PublishOptions publish) {
-    files.checkSupported(publish);
+    masters.checkSupported(publish);
     if (closed) {
       throw new LeaseFsException(ErrorCode.INVALID_ARGUMENT, path + ": the bulk writer is closed");
     }
@@ -131,8 +137,7 @@ public final class BulkWriter implements AutoCloseable {
       }
     }
     SmallFiles.Create file =
-        LeaseFs.batchedRequest(FilePath.parse(path), options)
-            .withDefaults(cluster.replication(), cluster.chunkBytes());
+        options.request(path).withDefaults(cluster.replication(), cluster.chunkBytes());
     return smallFiles.put(file, content, replace, modifiedMillis, publish);
   }
 

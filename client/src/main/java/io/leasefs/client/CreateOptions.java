@@ -1,6 +1,8 @@
 package io.leasefs.client;
 
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
+import io.leasefs.common.model.FilePath;
 
 /**
  * Options for a new file.
@@ -40,5 +42,13 @@ public record CreateOptions(
   /** Returns a copy with these permission bits. */
   public CreateOptions withMode(int bits) {
     return new CreateOptions(parents, replication, chunkBytes, durability, bits);
+  }
+
+  SmallFiles.Create request(String path) {
+    return request(FilePath.parse(path));
+  }
+
+  SmallFiles.Create request(FilePath path) {
+    return new SmallFiles.Create(path, parents, replication, chunkBytes, durability, mode);
   }
 }

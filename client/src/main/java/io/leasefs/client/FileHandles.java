@@ -7,6 +7,7 @@ import io.leasefs.client.file.Descriptor;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.file.OpenFile;
 import io.leasefs.client.file.OpenFileTable;
+import io.leasefs.client.write.Writers;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -28,13 +29,15 @@ public final class FileHandles {
   public record PendingWrites(long end, long writtenMillis) {}
 
   private final LeaseFs client;
+  private final Writers writers;
   private final StreamBuffers buffers;
   private final OpenFileTable table;
   private final List<BiConsumer<FileId, LeaseFsException>> lossListeners =
       new CopyOnWriteArrayList<>();
 
-  FileHandles(LeaseFs client, FileContext context, Consumer<FileId> onChange) {
+  FileHandles(LeaseFs client, Writers writers, FileContext context, Consumer<FileId> onChange) {
     this.client = client;
+    this.writers = writers;
     this.buffers = context.buffers();
     this.table =
         new OpenFileTable(
@@ -72,7 +75,7 @@ public final class FileHandles {
         return open(creator.status());
       }
     }
-    AsyncAppender creator = client.createExclusiveAppender(path, options);
+    AsyncAppender creator = writers.createInBatch(options.request(path).asExclusive(false));
     return handle(table.adopt(creator), creator.status());
   }
 

@@ -2,13 +2,10 @@ package io.leasefs.client;
 
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.BoundedBufferPool;
-import io.leasefs.client.buffer.BoundedBufferPool.Loan;
-import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.data.AsyncReader;
 import io.leasefs.client.data.DirectCursor;
 import io.leasefs.client.data.ReadCancellation;
-import io.leasefs.client.edge.Futures;
-import io.leasefs.common.api.Frame;
+import io.leasefs.client.read.ReadAhead;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
@@ -17,7 +14,6 @@ import io.leasefs.common.model.FileStatus;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ReadOnlyBufferException;
-import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
@@ -31,32 +27,15 @@ import java.util.concurrent.CompletableFuture;
  * instead.
  */
 public final class FileReader implements AutoCloseable {
-  private static final int PART = Frame.MAX_PAYLOAD;
-  private static final int MIN_TAIL_PART = 4 << 10;
-
   private final AsyncReader reader;
-  private final BoundedBufferPool pool;
-  private final int maxParts;
-  private final DirectCursor direct;
-
-  private final ArrayDeque<Part> ahead = new ArrayDeque<>();
+  private final ReadAhead sequential; // Guarded by this.
   private final byte[] oneByte = new byte[1];
-  private long position;
   private long knownLength;
-  private int wantedParts = 1;
   private volatile boolean closed;
-
-  /** How much to request beyond the sealed chunks, where the length is unknown. Grows with use. */
-  private int tailPartBytes = MIN_TAIL_PART;
-
-  /** A requested range. Its buffer is filled once the future completes. */
-  private record Part(long from, int bytes, Loan loan, CompletableFuture<Integer> filled) {}
 
   FileReader(AsyncReader reader, BoundedBufferPool pool, int readAheadParts) {
     this.reader = reader;
-    this.pool = pool;
-    this.maxParts = 1 + readAheadParts;
-    this.direct = reader.directCursor((long) readAheadParts * PART);
+    this.sequential = new ReadAhead(reader, pool, readAheadParts);
   }
 
   /** Returns the path the file was opened by. */
@@ -150,7 +129,7 @@ public final class FileReader implements AutoCloseable {
 
   /** Returns the offset of the next sequential read. */
   public synchronized long position() {
-    return position;
+    return sequential.position();
   }
 
   /** Sets the offset of the next sequential read. It may be past the end of the file. */
@@ -158,7 +137,7 @@ public final class FileReader implements AutoCloseable {
     if (to < 0) {
       throw new IllegalArgumentException("negative position: " + to);
     }
-    position = to;
+    sequential.seek(to);
   }
 
   /** Reads sequentially and returns the number of bytes read, or -1 at the end of the file. */
@@ -170,42 +149,7 @@ public final class FileReader implements AutoCloseable {
     if (target.isReadOnly()) {
       throw new ReadOnlyBufferException();
     }
-    dropAheadAfterSeek();
-    if (ahead.isEmpty()) {
-      int count = direct.read(position, Long.MAX_VALUE, target);
-      if (count > 0) {
-        position += count;
-        return count;
-      }
-      int bytes = partBytes(position, target.remaining());
-      if (!tryRequest(position, bytes)) {
-        request(position, StreamBuffers.MAX_UNPOOLED_BYTES);
-      }
-    }
-    askAhead();
-    Part part = ahead.getFirst();
-    int filled;
-    try {
-      filled = Waits.join(part.filled());
-    } catch (LeaseFsException failed) {
-      dropAhead();
-      throw failed;
-    }
-    int skip = (int) (position - part.from());
-    if (filled <= skip) {
-      dropAhead();
-      // A part fetched before a seek does not prove that the file still ends there.
-      return skip > 0 ? read(target) : -1;
-    }
-    int count = Math.min(target.remaining(), filled - skip);
-    ByteBuffer bytes = part.loan().buffer().duplicate();
-    bytes.position(skip).limit(skip + count);
-    target.put(bytes);
-    position += count;
-    if (skip + count == filled) {
-      consumed(part, filled);
-    }
-    return count;
+    return sequential.read(target);
   }
 
   /** Like {@link #read(ByteBuffer)}, into part of an array. */
@@ -222,92 +166,24 @@ public final class FileReader implements AutoCloseable {
   /** Moves forward without reading, at most to the end of the file. */
   synchronized long skip(long bytes) {
     long skipped = Math.max(0, Math.min(bytes, remaining(bytes)));
-    position += skipped;
+    sequential.seek(position() + skipped);
     return skipped;
   }
 
   /** Asks the cluster only if fewer than {@code wanted} bytes are known to remain. */
   private long remaining(long wanted) {
     checkOpen();
-    if (knownLength - position < wanted) {
+    if (knownLength - position() < wanted) {
       knownLength = reader.sealedEnd();
     }
-    if (knownLength - position < wanted) {
+    if (knownLength - position() < wanted) {
       knownLength = length();
     }
-    return Math.max(0, knownLength - position);
+    return Math.max(0, knownLength - position());
   }
 
   synchronized int readByte() {
     return read(oneByte, 0, 1) < 0 ? -1 : oneByte[0] & 0xff;
-  }
-
-  private void dropAheadAfterSeek() {
-    Part first = ahead.peekFirst();
-    if (first != null && (position < first.from() || position >= first.from() + first.bytes())) {
-      dropAhead();
-      wantedParts = 1;
-    }
-  }
-
-  private void askAhead() {
-    long sealedEnd = reader.sealedEnd();
-    while (ahead.size() < wantedParts) {
-      Part last = ahead.peekLast();
-      long from = last == null ? position : last.from() + last.bytes();
-      if (from >= sealedEnd || direct.canRead(from) || !tryRequest(from, partBytes(from, 0))) {
-        return;
-      }
-    }
-  }
-
-  private int partBytes(long from, int wanted) {
-    long sealedBytes = reader.sealedEnd() - from;
-    return (int) Math.min(PART, sealedBytes > 0 ? sealedBytes : Math.max(tailPartBytes, wanted));
-  }
-
-  /** Returns false if the part needs a shared buffer and none is free. */
-  private boolean tryRequest(long from, int bytes) {
-    if (bytes <= StreamBuffers.MAX_UNPOOLED_BYTES) {
-      request(from, bytes);
-      return true;
-    }
-    Loan loan = pool.tryTake();
-    if (loan != null) {
-      request(from, bytes, loan);
-    }
-    return loan != null;
-  }
-
-  private void request(long from, int bytes) {
-    request(from, bytes, Loan.unpooled(ByteBuffer.allocate(bytes)));
-  }
-
-  private void request(long from, int bytes, Loan loan) {
-    ahead.addLast(new Part(from, bytes, loan, reader.read(from, loan.buffer().limit(bytes))));
-  }
-
-  private void consumed(Part part, int filled) {
-    ahead.removeFirst();
-    part.loan().release();
-    if (part.from() >= reader.sealedEnd()) {
-      tailPartBytes = Math.max(MIN_TAIL_PART, Math.min(PART, 16 * filled));
-    }
-    if (filled < part.bytes()) {
-      // This part was short, so the parts after it would leave a gap.
-      dropAhead();
-    }
-    wantedParts = Math.min(maxParts, wantedParts * 2);
-    askAhead();
-  }
-
-  private void dropAhead() {
-    for (Part part : ahead) {
-      // The read may write to the buffer until it completes.
-      Futures.onDone(
-          part.filled(), count -> part.loan().release(), failure -> part.loan().discard());
-    }
-    ahead.clear();
   }
 
   /**
@@ -354,9 +230,7 @@ public final class FileReader implements AutoCloseable {
    * Releases the read-ahead buffers and the connection. The position stays, and reads still work.
    */
   public synchronized void unbuffer() {
-    direct.close();
-    dropAhead();
-    wantedParts = 1;
+    sequential.release();
   }
 
   @Override

@@ -2,14 +2,12 @@ package io.leasefs.client;
 
 import io.leasefs.client.blocking.Callbacks;
 import io.leasefs.client.blocking.IoExceptions;
+import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.client.blocking.ThreadScheduler;
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.buffer.StreamBuffers;
 import io.leasefs.client.data.AsyncAppender;
 import io.leasefs.client.data.AsyncEditor;
-import io.leasefs.client.data.AsyncReader;
-import io.leasefs.client.data.ChunkReads;
-import io.leasefs.client.data.FileSync;
 import io.leasefs.client.data.OpenFiles;
 import io.leasefs.client.data.WriteLimits;
 import io.leasefs.client.edge.ClientEdges;
@@ -19,37 +17,32 @@ import io.leasefs.client.edge.RemoteNetwork;
 import io.leasefs.client.file.FileContext;
 import io.leasefs.client.lock.LockClient;
 import io.leasefs.client.meta.ClientSession;
-import io.leasefs.client.meta.FileErrors;
-import io.leasefs.client.meta.LocationCache;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.meta.MetadataCache;
 import io.leasefs.client.meta.Patience;
 import io.leasefs.client.meta.RoutedAdmin;
-import io.leasefs.client.read.FileLengths;
-import io.leasefs.client.read.FileLengths.IfUnavailable;
+import io.leasefs.client.namespace.Lookups;
+import io.leasefs.client.read.Readers;
 import io.leasefs.client.retry.RetryPolicy;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.client.token.TokenNetwork;
-import io.leasefs.client.write.HiddenSibling;
 import io.leasefs.client.write.OpenWriters;
+import io.leasefs.client.write.Writers;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;
+import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Attributes;
-import io.leasefs.common.api.MasterApi.CreateFile;
 import io.leasefs.common.api.MasterApi.Greeting;
-import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.api.PathChange;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
-import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -63,16 +56,12 @@ import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.Xattrs;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -87,10 +76,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Paths are absolute and separated by {@code /}.
  */
 public final class LeaseFs implements AutoCloseable {
-  private static final int LIST_PAGE = 1000;
-  private static final long EXTEND_STEP_BYTES = 16L << 20;
+  /** The timeout of a single RPC, after which it is retried. */
+  private static final long CALL_TIMEOUT_NANOS = 10_000_000_000L;
+
   private static final long STREAM_AFTER_BYTES = 8L << 20;
-  private static final int CACHED_FILES = 10_000;
 
   private final LeaseFsConfig config;
   private final ThreadScheduler scheduler;
@@ -99,17 +88,17 @@ public final class LeaseFs implements AutoCloseable {
   private final ClientSession session;
   private final OpenFiles openFiles;
   private final SmallFileClient smallFiles;
-  private final ChunkReads chunkReads;
+  private final MasterCalls masters;
+  private final Readers readers;
+  private final Lookups lookups;
+  private final Writers writers;
   private final @Nullable MetadataCache metadata;
   private final LockClient locks;
-  private final LocationCache locations = new LocationCache(CACHED_FILES);
   private final StreamBuffers buffers;
   private final Callbacks callbacks = new Callbacks();
   private final OpenWriters openWriters = new OpenWriters();
-  private final FileLengths lengths;
   private final FileHandles handles;
   private final AtomicBoolean disconnected = new AtomicBoolean();
-  private volatile boolean greeted;
 
   private LeaseFs(
       LeaseFsConfig config, Network network, RandomSource random, StreamBuffers buffers) {
@@ -139,28 +128,25 @@ public final class LeaseFs implements AutoCloseable {
             .cache()
             .map(cache -> new MetadataCache(edges, router, cache.name(), cache.maxEntries()))
             .orElse(null);
-    this.chunkReads = new ChunkReads(edges, router);
-    // Changes are checked against these lengths, so they must not be stale.
-    this.lengths =
-        new FileLengths(timeout -> source(currentMode(), timeout), currentMode(), timeoutNanos);
+    this.masters = new MasterCalls(router, smallFiles, config.clusterId(), config.masters().get(0));
+    this.readers = new Readers(edges, masters, metadata, config.readMode(), timeoutNanos);
+    this.lookups = new Lookups(masters, readers.lengths(), readers.metadata(config.readMode()));
     FileContext files =
         new FileContext(
             openFiles,
             smallFiles,
-            this::uncachedSource,
-            currentMode(),
+            readers::uncachedSource,
+            readers.currentMode(),
             edges,
             router,
             buffers,
-            framesInFlight(),
+            (int) Math.min(Integer.MAX_VALUE, config.writeWindowBytes() / Frame.MAX_PAYLOAD),
             STREAM_AFTER_BYTES,
             timeoutNanos);
-    this.handles = new FileHandles(this, files, locations::forget);
+    this.writers = new Writers(files, masters, lookups, openWriters, config.shortLived());
+    this.handles = new FileHandles(this, writers, files, readers::forget);
     openWriters.add(handles, handles::flushAll);
   }
-
-  /** The timeout of a single RPC, after which it is retried. */
-  private static final long CALL_TIMEOUT_NANOS = 10_000_000_000L;
 
   /** Creates a client. It connects on the first call that needs the cluster. */
   public static LeaseFs connect(LeaseFsConfig config) {
@@ -194,39 +180,7 @@ public final class LeaseFs implements AutoCloseable {
    * Returns the cluster's id and defaults. Fails with WRONG_CLUSTER if another id is configured.
    */
   public Greeting greeting() {
-    Greeting greeting = Waits.join(router.greeting());
-    config
-        .clusterId()
-        .filter(id -> !id.equals(greeting.clusterId()))
-        .ifPresent(
-            id -> {
-              throw new LeaseFsException(
-                  ErrorCode.WRONG_CLUSTER,
-                  "the master at "
-                      + config.masters().get(0)
-                      + " belongs to cluster "
-                      + greeting.clusterId()
-                      + ", not "
-                      + id,
-                  "check the master address and the configured cluster id");
-            });
-    return greeting;
-  }
-
-  /** Verifies the configured cluster id, if any, once per client. */
-  private void checkCluster() {
-    if (!greeted && config.clusterId().isPresent()) {
-      Greeting unused = greeting();
-      greeted = true;
-    }
-  }
-
-  /**
-   * Also waits for deferred closes, so that this client never sees a file it has closed as open.
-   */
-  private void beforeRequest() {
-    checkCluster();
-    Waits.join(smallFiles.flushCloses());
+    return masters.greeting();
   }
 
   // writing ----------------------------------------------------------------------------------
@@ -241,20 +195,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Creates a file and opens it for writing. */
   public FileWriter create(String path, CreateOptions options) {
-    return create(FilePath.parse(path), options, config.shortLived());
-  }
-
-  private FileWriter create(FilePath path, CreateOptions options, boolean endsSession) {
-    if (!greeting().smallFiles()) {
-      return createWithChunk(path, options, endsSession);
-    }
-    return create(batchedRequest(path, options), endsSession);
-  }
-
-  private FileWriter create(SmallFiles.Create request, boolean endsSession) {
-    FileWriter writer = writer(opened(smallFiles.create(request)), true, endsSession);
-    writer.allowSmall(smallFiles);
-    return writer;
+    return new FileWriter(writers.create(options.request(path)));
   }
 
   /**
@@ -263,12 +204,7 @@ public final class LeaseFs implements AutoCloseable {
    * much more.
    */
   public FileWriter createWithChunk(String path, CreateOptions options) {
-    checkCluster();
-    return createWithChunk(FilePath.parse(path), options, config.shortLived());
-  }
-
-  private FileWriter createWithChunk(FilePath path, CreateOptions options, boolean endsSession) {
-    return writer(opened(openFiles.create(request(path, options, true))), true, endsSession);
+    return new FileWriter(writers.createWithChunk(options.request(path)));
   }
 
   /**
@@ -278,14 +214,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param overwrite whether an existing file is permanently deleted in the same step
    */
   public FileWriter createExclusive(String path, CreateOptions options, boolean overwrite) {
-    checkCluster();
-    return create(
-        batchedRequest(FilePath.parse(path), options).asExclusive(overwrite), config.shortLived());
-  }
-
-  AsyncAppender createExclusiveAppender(String path, CreateOptions options) {
-    return opened(
-        smallFiles.create(batchedRequest(FilePath.parse(path), options).asExclusive(false)));
+    return new FileWriter(writers.createExclusive(options.request(path), overwrite));
   }
 
   /** Returns the interface for open files with the semantics of local ones. */
@@ -298,16 +227,7 @@ public final class LeaseFs implements AutoCloseable {
    * FILE_IN_USE if the file has a writer.
    */
   public FileWriter appendExclusive(String path) {
-    beforeRequest();
-    FileWriter writer =
-        writer(opened(openFiles.openExclusive(FilePath.parse(path))), true, config.shortLived());
-    try {
-      writer.setStatus(lengths.complete(writer.status(), IfUnavailable.FAIL));
-      return writer;
-    } catch (LeaseFsException failure) {
-      writer.abort();
-      throw failure;
-    }
+    return new FileWriter(writers.appendExclusive(path));
   }
 
   /**
@@ -318,18 +238,12 @@ public final class LeaseFs implements AutoCloseable {
    * @return whether the file is closed; if not, poll {@link #isFileClosed}
    */
   public boolean recoverLease(String path) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    return Waits.change(
-        router.change(
-            "recover the lease of " + path, (master, id) -> master.recoverLease(id, parsed)));
+    return masters.change("recover the lease of", path, MasterApi::recoverLease);
   }
 
   /** Returns whether a file has no writer and its length is final. */
   public boolean isFileClosed(String path) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    return Waits.join(router.ask("state of " + path, master -> master.isFileClosed(parsed)));
+    return masters.ask("state of", path, MasterApi::isFileClosed);
   }
 
   /**
@@ -338,11 +252,9 @@ public final class LeaseFs implements AutoCloseable {
    * the target.
    */
   public FileStatus concat(String target, List<String> sources) {
-    beforeRequest();
     FilePath parsed = FilePath.parse(target);
     List<FilePath> parts = sources.stream().map(FilePath::parse).toList();
-    return Waits.change(
-        router.change("concat to " + target, (master, id) -> master.concat(id, parsed, parts)));
+    return masters.change("concat to " + target, (master, id) -> master.concat(id, parsed, parts));
   }
 
   /** Like {@link #clone(String, String, CloneMode)}, to a target that must not exist. */
@@ -355,44 +267,21 @@ public final class LeaseFs implements AutoCloseable {
    * belongs to the caller. A chunk is copied when either side first overwrites it.
    */
   public FileStatus clone(String source, String target, CloneMode mode) {
-    beforeRequest();
     FilePath from = FilePath.parse(source);
     FilePath to = FilePath.parse(target);
-    return Waits.change(
-        router.change("clone " + source, (master, id) -> master.cloneTree(id, from, to, mode)));
+    return masters.change("clone " + source, (master, id) -> master.cloneTree(id, from, to, mode));
   }
 
   /** Returns the interface for snapshots. */
   public Snapshots snapshots() {
-    return new Snapshots(router, this::beforeRequest);
+    return new Snapshots(masters);
   }
 
   /** Returns a writer for many small files. Closing this client closes it too. */
   public BulkWriter bulkWriter() {
-    BulkWriter writer = new BulkWriter(this, smallFiles, callbacks, openWriters);
+    BulkWriter writer = new BulkWriter(this, masters, smallFiles, callbacks, openWriters);
     openWriters.add(writer, writer::close);
     return writer;
-  }
-
-  static SmallFiles.Create batchedRequest(FilePath path, CreateOptions options) {
-    return new SmallFiles.Create(
-        path,
-        options.parents(),
-        options.replication(),
-        options.chunkBytes(),
-        options.durability(),
-        options.mode());
-  }
-
-  private static CreateFile request(FilePath path, CreateOptions options, boolean firstChunk) {
-    return new CreateFile(
-        path,
-        options.parents(),
-        options.replication(),
-        options.chunkBytes(),
-        options.durability(),
-        options.mode(),
-        firstChunk);
   }
 
   /** Opens an existing file for appending. */
@@ -407,34 +296,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param token 0 for none
    */
   public FileWriter append(String path, long token) {
-    beforeRequest();
-    AsyncAppender appender = opened(openFiles.openForWrite(FilePath.parse(path), token));
-    return writer(appender, appender.status().openWriters() <= 1, config.shortLived());
-  }
-
-  private FileWriter writer(AsyncAppender appender, boolean sealsAtClose, boolean endsSession) {
-    FileSync sync = new FileSync(edges, router, config.timeoutNanos(), appender);
-    FileWriter writer =
-        new FileWriter(
-            appender, sync, openWriters, buffers, framesInFlight(), sealsAtClose, endsSession);
-    openWriters.add(writer, writer::closeWithClient);
-    return writer;
-  }
-
-  private int framesInFlight() {
-    return (int) Math.min(Integer.MAX_VALUE, config.writeWindowBytes() / Frame.MAX_PAYLOAD);
-  }
-
-  /**
-   * Waits for a file to open. If the wait is interrupted, the file is closed once it has opened.
-   */
-  private static AsyncAppender opened(CompletableFuture<AsyncAppender> opening) {
-    try {
-      return Waits.change(opening);
-    } catch (LeaseFsException failure) {
-      Futures.ignore(opening.thenCompose(late -> late.close(Optional.empty(), false)));
-      throw failure;
-    }
+    return new FileWriter(writers.append(path, token));
   }
 
   /**
@@ -450,20 +312,12 @@ public final class LeaseFs implements AutoCloseable {
    */
   public LeaseFsOutputStream newOutputStream(String path, CreateOptions options)
       throws IOException {
-    try {
-      return new LeaseFsOutputStream(create(path, options));
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    return IoExceptions.call(() -> new LeaseFsOutputStream(create(path, options)));
   }
 
   /** Returns a stream that appends to an existing file. */
   public LeaseFsOutputStream newAppendStream(String path) throws IOException {
-    try {
-      return new LeaseFsOutputStream(append(path));
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    return IoExceptions.call(() -> new LeaseFsOutputStream(append(path)));
   }
 
   /** Opens an existing file for reading, writing at any offset up to its end, and truncating. */
@@ -473,11 +327,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Opens a channel with a fencing token; see {@link #append(String, long)}. */
   public LeaseFsChannel newByteChannel(String path, long token) throws IOException {
-    try {
-      return channel(path, token);
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    return IoExceptions.call(() -> channel(path, token));
   }
 
   /**
@@ -490,17 +340,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Truncates with a fencing token; see {@link #append(String, long)}. */
   public void truncate(String path, long length, long token) {
-    // Checked first because opening the file for writing can change its time and fencing token.
-    FileStatus file = lengths.complete(uncachedStatus(path), IfUnavailable.FAIL);
-    if (file.isDirectory()) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
-    }
-    if (length < 0 || (length > file.lengthBytes() && !file.lengthIncomplete())) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          path + ": cannot truncate to " + length + " bytes: the file has " + file.lengthBytes(),
-          "truncate only shortens a file");
-    }
+    writers.checkTruncate(path, length);
     try (LeaseFsChannel channel = channel(path, token)) {
       channel.truncateUnchecked(length);
     } catch (IOException closing) {
@@ -509,38 +349,16 @@ public final class LeaseFs implements AutoCloseable {
   }
 
   private LeaseFsChannel channel(String path, long token) {
-    beforeRequest();
-    long timeout = config.timeoutNanos();
-    CompletableFuture<AsyncEditor> opening =
-        AsyncEditor.open(edges, router.forSpareClient(), FilePath.parse(path), token, timeout);
-    AsyncEditor editor;
-    try {
-      editor = Waits.change(opening);
-    } catch (LeaseFsException failure) {
-      Futures.ignore(opening.thenCompose(AsyncEditor::close));
-      throw failure;
-    }
+    AsyncEditor editor = writers.openEditor(path, token);
     FileReader reader = uncachedReader(editor.file(), editor.path());
     LeaseFsChannel channel =
-        new LeaseFsChannel(editor, reader, openWriters, () -> locations.forget(editor.file()));
+        new LeaseFsChannel(editor, reader, openWriters, () -> readers.forget(editor.file()));
     openWriters.add(channel, channel::closeUnchecked);
     return channel;
   }
 
   FileReader uncachedReader(FileId file, FilePath path) {
-    return new FileReader(
-        new AsyncReader(file, path, uncachedSource(), currentMode()), buffers.reads(), 0);
-  }
-
-  private AsyncReader.Source uncachedSource() {
-    return new AsyncReader.Source(
-        edges,
-        router,
-        new LocationCache(1),
-        chunkReads,
-        RetryPolicy.DEFAULT,
-        0,
-        config.timeoutNanos());
+    return new FileReader(readers.uncached(file, path), buffers.reads(), 0);
   }
 
   /** Opens a file for record appends. */
@@ -550,8 +368,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Opens a file for record appends with a fencing token; see {@link #append(String, long)}. */
   public RecordAppender recordAppender(String path, long token) {
-    beforeRequest();
-    AsyncAppender appender = opened(openFiles.openForWrite(FilePath.parse(path), token));
+    AsyncAppender appender = writers.openAppender(path, token);
     long maxBytes = 2 * Math.min(config.writeWindowBytes(), Long.MAX_VALUE / 2);
     RecordAppender records =
         new RecordAppender(appender, callbacks, openWriters, maxBytes, config.shortLived());
@@ -561,11 +378,8 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Creates an empty file, or sets the time of an existing one to {@code modifiedMillis}. */
   public FileStatus touch(String path, CreateOptions options, long modifiedMillis) {
-    beforeRequest();
-    FilePath file = FilePath.parse(path);
     try {
-      AsyncAppender appender = opened(openFiles.create(request(file, options, false)));
-      return Waits.change(appender.close(Optional.empty(), config.shortLived()));
+      return writers.createEmpty(options.request(path));
     } catch (LeaseFsException failure) {
       if (failure.code() != ErrorCode.ALREADY_EXISTS) {
         throw failure;
@@ -592,31 +406,7 @@ public final class LeaseFs implements AutoCloseable {
    * @param token 0 for none
    */
   public AtomicPut put(String path, CreateOptions options, boolean replace, long token) {
-    FilePath named = FilePath.parse(path);
-    Optional<FileStatus> existing = ifFound(() -> uncachedStatus(path));
-    // A path that is only an id does not name the directory of the hidden file.
-    FilePath target =
-        named.parent().isRoot() ? existing.map(FileStatus::path).orElse(named) : named;
-    if (existing.isPresent() && existing.get().isDirectory()) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
-    }
-    if (existing.isPresent() && !replace) {
-      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, path + ": exists already");
-    }
-    FilePath sibling = HiddenSibling.of(target, edges.random().nextLong());
-    try {
-      FileWriter writer =
-          token == 0 ? create(sibling, options, false) : createFenced(sibling, options, token);
-      return new AtomicPut(this, target, sibling, replace, writer);
-    } catch (LeaseFsException failure) {
-      throw HiddenSibling.withTarget(failure, sibling, target);
-    }
-  }
-
-  private FileWriter createFenced(FilePath path, CreateOptions options, long token) {
-    Waits.change(
-        opened(openFiles.create(request(path, options, false))).close(Optional.empty(), false));
-    return writer(opened(openFiles.openForWrite(path, token)), true, false);
+    return new AtomicPut(masters, writers.put(path, options::request, replace, token), replace);
   }
 
   // reading ----------------------------------------------------------------------------------
@@ -626,11 +416,7 @@ public final class LeaseFs implements AutoCloseable {
    * exist.
    */
   public LeaseFsInputStream newInputStream(String path) throws IOException {
-    try {
-      return new LeaseFsInputStream(open(path));
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    return IoExceptions.call(() -> new LeaseFsInputStream(open(path)));
   }
 
   /** Opens a file for reading; fails with NOT_FOUND or IS_A_DIRECTORY. */
@@ -640,38 +426,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Opens a file for reading with the given consistency instead of the configured one. */
   public FileReader open(String path, ReadMode mode) {
-    beforeRequest();
-    return new FileReader(
-        Waits.join(AsyncReader.open(FilePath.parse(path), source(mode), mode)),
-        buffers.reads(),
-        config.readAheadParts());
-  }
-
-  private AsyncReader.Source source(ReadMode mode) {
-    return source(mode, config.timeoutNanos());
-  }
-
-  private AsyncReader.Source source(ReadMode mode, long timeoutNanos) {
-    long cachedNanos = mode == ReadMode.STRICT ? 0 : greeting().leaseTtlNanos();
-    return new AsyncReader.Source(
-        edges,
-        router,
-        locations,
-        chunkReads,
-        RetryPolicy.DEFAULT,
-        cachedNanos,
-        timeoutNanos,
-        metadata(mode));
-  }
-
-  /** The configured read mode, but never STALE_OK. */
-  private ReadMode currentMode() {
-    return config.readMode() == ReadMode.STRICT ? ReadMode.STRICT : ReadMode.DEFAULT;
-  }
-
-  /** Strict reads must not depend on clocks, and leases do. */
-  private @Nullable MetadataCache metadata(ReadMode mode) {
-    return mode == ReadMode.STRICT ? null : metadata;
+    return new FileReader(readers.open(path, mode), buffers.reads(), config.readAheadParts());
   }
 
   /** Returns the use of the metadata cache; all zero without {@link LeaseFsConfig#withCache}. */
@@ -695,9 +450,7 @@ public final class LeaseFs implements AutoCloseable {
    * that chunk's replicas do not answer within five seconds.
    */
   public FileStatus stat(String path) {
-    FileStatus logged = loggedStatus(path);
-    return lengths.complete(
-        logged, logged.openWriters() > 0 ? IfUnavailable.FAIL : IfUnavailable.SKIP);
+    return lookups.stat(path);
   }
 
   /**
@@ -706,65 +459,22 @@ public final class LeaseFs implements AutoCloseable {
    * file, or if the file no longer exists.
    */
   public FileStatus withFlushedLength(FileStatus status) {
-    return status.lengthIncomplete() ? lengths.complete(status, IfUnavailable.FAIL) : status;
+    return status.lengthIncomplete() ? lookups.withFlushedLength(status) : status;
   }
 
   /** Like {@link #withFlushedLength(FileStatus)}, for the result of {@link #usage}. */
   public Usage withFlushedLength(Usage usage) {
-    return lengths.complete(usage, IfUnavailable.FAIL);
-  }
-
-  private AsyncReader reader(FileStatus status) {
-    ReadMode mode = config.readMode();
-    return new AsyncReader(status.id(), status.path(), source(mode), mode);
-  }
-
-  /** The master's view, without the bytes appended to an open last chunk. */
-  private FileStatus loggedStatus(String path) {
-    MetadataCache cache = metadata(config.readMode());
-    if (cache == null) {
-      return uncachedStatus(path);
-    }
-    FileStatus cached = cache.cachedStatus(path);
-    if (cached != null) {
-      return cached;
-    }
-    beforeRequest();
-    return Waits.join(cache.stat(FilePath.parse(path)));
-  }
-
-  private FileStatus uncachedStatus(String path) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    return Waits.join(router.ask("stat " + path, master -> master.stat(parsed)));
+    return lookups.withFlushedLength(usage);
   }
 
   /** Returns whether a file or directory exists. Throws if the master cannot answer. */
   public boolean exists(String path) {
-    try {
-      return ifFound(() -> loggedStatus(path)).isPresent();
-    } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.NOT_A_DIRECTORY) {
-        return false;
-      }
-      throw failure;
-    }
+    return lookups.exists(path);
   }
 
   /** Like {@link #stat}, but returns empty if the path does not exist. */
   public Optional<FileStatus> find(String path) {
-    return ifFound(() -> stat(path));
-  }
-
-  private static Optional<FileStatus> ifFound(Supplier<FileStatus> lookup) {
-    try {
-      return Optional.of(lookup.get());
-    } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.NOT_FOUND) {
-        return Optional.empty();
-      }
-      throw failure;
-    }
+    return Lookups.ifFound(() -> stat(path));
   }
 
   /**
@@ -774,11 +484,7 @@ public final class LeaseFs implements AutoCloseable {
    * FileStatus#lengthIncomplete incomplete}.
    */
   public List<FileStatus> list(String path, String after, int limit) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    return lengths.completeAll(
-        Waits.join(router.ask("list " + path, master -> master.list(parsed, after, limit))),
-        IfUnavailable.SKIP);
+    return lookups.list(path, after, limit);
   }
 
   /**
@@ -786,40 +492,12 @@ public final class LeaseFs implements AutoCloseable {
    * page, so it fails if the directory is missing.
    */
   public Iterator<FileStatus> list(String path) {
-    return new Listing(path);
+    return lookups.list(path);
   }
 
   /** Like {@link #list(String)}, for a for-each loop. Each iteration lists the directory again. */
   public Iterable<FileStatus> entries(String path) {
     return () -> list(path);
-  }
-
-  private final class Listing implements Iterator<FileStatus> {
-    private final String path;
-    private List<FileStatus> page;
-    private int at;
-
-    Listing(String path) {
-      this.path = path;
-      this.page = list(path, "", LIST_PAGE);
-    }
-
-    @Override
-    public boolean hasNext() {
-      if (at == LIST_PAGE && page.size() == LIST_PAGE) {
-        page = list(path, page.get(at - 1).path().name(), LIST_PAGE);
-        at = 0;
-      }
-      return at < page.size();
-    }
-
-    @Override
-    public FileStatus next() {
-      if (!hasNext()) {
-        throw new NoSuchElementException();
-      }
-      return page.get(at++);
-    }
   }
 
   /** Creates a directory and any missing parents. An existing directory is not an error. */
@@ -839,10 +517,8 @@ public final class LeaseFs implements AutoCloseable {
    * @param mode permission bits; enforced in secure mode
    */
   public FileStatus mkdir(String path, boolean parents, int mode) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    return Waits.change(
-        router.change("mkdir " + path, (master, id) -> master.mkdir(id, parsed, parents, mode)));
+    return masters.change(
+        "mkdir", path, (master, id, parsed) -> master.mkdir(id, parsed, parents, mode));
   }
 
   /**
@@ -851,21 +527,17 @@ public final class LeaseFs implements AutoCloseable {
    * @param replace whether an existing target file is moved to the trash instead of failing
    */
   public FileStatus rename(String from, String to, boolean replace) {
-    beforeRequest();
     FilePath source = FilePath.parse(from);
     FilePath target = FilePath.parse(to);
-    return Waits.change(
-        router.change(
-            "rename " + from, (master, id) -> master.rename(id, source, target, replace)));
+    return masters.change(
+        "rename " + from, (master, id) -> master.rename(id, source, target, replace));
   }
 
   /** Moves a file or directory atomically, with one of HDFS's rules for an existing target. */
   public FileStatus rename(String from, String to, RenameMode mode) {
-    beforeRequest();
     FilePath source = FilePath.parse(from);
     FilePath target = FilePath.parse(to);
-    return Waits.change(
-        router.change("rename " + from, (master, id) -> master.move(id, source, target, mode)));
+    return masters.change("rename " + from, (master, id) -> master.move(id, source, target, mode));
   }
 
   /** Moves a file or an empty directory to the trash. */
@@ -880,14 +552,8 @@ public final class LeaseFs implements AutoCloseable {
    * @param skipTrash whether to delete permanently
    */
   public void delete(String path, boolean recursive, boolean skipTrash) {
-    beforeRequest();
-    delete(FilePath.parse(path), recursive, skipTrash);
-  }
-
-  void delete(FilePath path, boolean recursive, boolean skipTrash) {
-    Waits.change(
-        router.change(
-            "delete " + path, (master, id) -> master.delete(id, path, recursive, skipTrash)));
+    masters.change(
+        "delete", path, (master, id, parsed) -> master.delete(id, parsed, recursive, skipTrash));
   }
 
   /**
@@ -895,28 +561,20 @@ public final class LeaseFs implements AutoCloseable {
    * {@link PublishOptions#expendable}.
    */
   public void deleteExpendable(String path) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    Waits.change(
-        router.change("delete " + path, (master, id) -> master.deleteExpendable(id, parsed)));
+    masters.change("delete", path, MasterApi::deleteExpendable);
   }
 
   /** Restores the most recently deleted file or directory with this path from the trash. */
   public FileStatus restore(String path) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    return Waits.change(
-        router.change("restore " + path, (master, id) -> master.restore(id, parsed)));
+    return masters.change("restore", path, MasterApi::restore);
   }
 
   /** Changes the attributes that are present and leaves the others. */
   public FileStatus setAttributes(String path, Attributes attributes) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    return Waits.change(
-        router.change(
-            "set attributes of " + path,
-            (master, id) -> master.setAttributes(id, parsed, attributes)));
+    return masters.change(
+        "set attributes of",
+        path,
+        (master, id, parsed) -> master.setAttributes(id, parsed, attributes));
   }
 
   /** Sets the permission bits, including {@link FileMode#STICKY}. */
@@ -941,7 +599,8 @@ public final class LeaseFs implements AutoCloseable {
    */
   public FileStatus setXattr(
       String path, String name, byte[] value, boolean mayCreate, boolean mayReplace) {
-    return changePath(
+    return masters
+        .changePath(
             path, new PathChange.SetXattr(Xattrs.NONE.with(name, value), mayCreate, mayReplace))
         .status();
   }
@@ -951,7 +610,7 @@ public final class LeaseFs implements AutoCloseable {
    * none.
    */
   public FileStatus removeXattr(String path, String name) {
-    return changePath(path, new PathChange.RemoveXattr(name)).status();
+    return masters.changePath(path, new PathChange.RemoveXattr(name)).status();
   }
 
   /**
@@ -959,12 +618,14 @@ public final class LeaseFs implements AutoCloseable {
    * IS_A_SYMLINK.
    */
   public FileStatus createSymlink(String path, String target) {
-    return changePath(path, new PathChange.CreateSymlink(target)).status();
+    return masters.changePath(path, new PathChange.CreateSymlink(target)).status();
   }
 
   /** Renames a file, with a condition and extended attributes. */
   public FileStatus rename(String from, String to, boolean replace, PublishOptions options) {
-    return changePath(from, new PathChange.Publish(FilePath.parse(to), replace, options)).status();
+    return masters
+        .changePath(from, new PathChange.Publish(FilePath.parse(to), replace, options))
+        .status();
   }
 
   /**
@@ -973,7 +634,8 @@ public final class LeaseFs implements AutoCloseable {
    * above the file still deletes it.
    */
   public void hold(FileId file) {
-    changePath(FilePath.ofId(file).text(), new PathChange.Hold(true))
+    masters
+        .changePath(FilePath.ofId(file).text(), new PathChange.Hold(true))
         .session()
         .ifPresent(session::seen);
   }
@@ -981,31 +643,11 @@ public final class LeaseFs implements AutoCloseable {
   /** Ends this client's hold on a file, if it has one. */
   public void release(FileId file) {
     Optional<FileStatus> unused =
-        ifFound(() -> changePath(FilePath.ofId(file).text(), new PathChange.Hold(false)).status());
-  }
-
-  private PathChange.Result changePath(String path, PathChange change) {
-    beforeRequest();
-    requireFileDetails();
-    FilePath parsed = FilePath.parse(path);
-    return Waits.change(
-        router.change("change " + path, (master, id) -> master.changePath(id, parsed, change)));
-  }
-
-  /** An older master would ignore the options. */
-  void checkSupported(PublishOptions options) {
-    if (!options.isNone()) {
-      requireFileDetails();
-    }
-  }
-
-  private void requireFileDetails() {
-    if (!greeting().fileDetails()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "the master does not support extended attributes, symbolic links, holds or conditions",
-          "upgrade the masters");
-    }
+        Lookups.ifFound(
+            () ->
+                masters
+                    .changePath(FilePath.ofId(file).text(), new PathChange.Hold(false))
+                    .status());
   }
 
   /**
@@ -1018,25 +660,7 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Like {@link #extend(String, long)}, with a fencing token. */
   public void extend(String path, long length, long token) {
-    if (flushedLength(path) >= length) {
-      return;
-    }
-    try (FileWriter writer = append(path, token)) {
-      String file = greeting().fileDetails() ? FilePath.ofId(writer.file()).text() : path;
-      ByteBuffer zeros = ByteBuffer.allocate(Frame.PIECE);
-      for (long missing = length - flushedLength(file);
-          missing > 0;
-          missing = length - flushedLength(file)) {
-        for (long left = Math.min(missing, EXTEND_STEP_BYTES); left > 0; left -= zeros.limit()) {
-          writer.write(zeros.clear().limit((int) Math.min(left, zeros.capacity())));
-        }
-        writer.flush();
-      }
-    }
-  }
-
-  private long flushedLength(String path) {
-    return lengths.complete(uncachedStatus(path), IfUnavailable.FAIL).lengthBytes();
+    writers.extend(path, length, token);
   }
 
   /**
@@ -1044,14 +668,11 @@ public final class LeaseFs implements AutoCloseable {
    * may change the owner, and the owner may choose among their own groups.
    */
   public FileStatus setOwner(String path, @Nullable String owner, @Nullable String group) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    return Waits.change(
-        router.change(
-            "set owner of " + path,
-            (master, id) ->
-                master.setOwner(
-                    id, parsed, Optional.ofNullable(owner), Optional.ofNullable(group))));
+    return masters.change(
+        "set owner of",
+        path,
+        (master, id, parsed) ->
+            master.setOwner(id, parsed, Optional.ofNullable(owner), Optional.ofNullable(group)));
   }
 
   /**
@@ -1061,9 +682,7 @@ public final class LeaseFs implements AutoCloseable {
    *     FileMode#EXECUTE}
    */
   public void checkAccess(String path, int access) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    Waits.join(router.ask("check access to " + path, master -> master.checkAccess(parsed, access)));
+    masters.ask("check access to", path, (master, parsed) -> master.checkAccess(parsed, access));
   }
 
   /**
@@ -1071,9 +690,7 @@ public final class LeaseFs implements AutoCloseable {
    * if the tree has snapshots, or with NOT_FOUND. An older master checks only that the path exists.
    */
   public void checkDelete(String path) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    Waits.join(router.ask("check deletion of " + path, master -> master.checkDelete(parsed)));
+    masters.ask("check deletion of", path, MasterApi::checkDelete);
   }
 
   /**
@@ -1087,25 +704,18 @@ public final class LeaseFs implements AutoCloseable {
           path + ": the master cannot limit retained bytes",
           "upgrade the masters");
     }
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    Waits.change(
-        router.change("set quota of " + path, (master, id) -> master.setQuota(id, parsed, quota)));
+    masters.change(
+        "set quota of", path, (master, id, parsed) -> master.setQuota(id, parsed, quota));
   }
 
   /** Returns a directory's own quota and usage. Fails with NOT_A_DIRECTORY for a file. */
   public QuotaUsage quota(String path) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    return Waits.join(router.ask("quota of " + path, master -> master.quota(parsed)));
+    return masters.ask("quota of", path, MasterApi::quota);
   }
 
   /** Returns the totals of a file or directory tree, with the lengths that listings show. */
   public Usage usage(String path) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    Usage logged = Waits.join(router.ask("usage of " + path, master -> master.usage(parsed)));
-    return lengths.complete(logged, IfUnavailable.SKIP);
+    return lookups.usage(path);
   }
 
   /** Returns the entries in the trash, newest first. */
@@ -1115,47 +725,33 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Like {@link #trash}, but fetches one page at a time as the stream is consumed. */
   public Stream<Trashed> trashEntries() {
-    TrashPage end = new TrashPage(List.of(), 0);
-    return Stream.iterate(
-            trashPage(0),
-            page -> !page.equals(end),
-            page -> page.nextCursor() == 0 ? end : trashPage(page.nextCursor()))
-        .flatMap(page -> page.entries().stream());
-  }
-
-  private TrashPage trashPage(long cursor) {
-    beforeRequest();
-    return Waits.join(router.ask("list of the trash", master -> master.listTrash(cursor)));
+    return lookups.trashEntries();
   }
 
   /** Permanently deletes trash entries older than the given age and returns their number. */
   public int emptyTrash(long olderThanMillis) {
-    beforeRequest();
-    return Waits.change(
-        router.change("empty the trash", (master, id) -> master.emptyTrash(id, olderThanMillis)));
+    return masters.change(
+        "empty the trash", (master, id) -> master.emptyTrash(id, olderThanMillis));
   }
 
   /** Returns all chunks of a file with their locations. */
   public FileLayout layout(String path) {
-    beforeRequest();
-    FilePath parsed = FilePath.parse(path);
-    String what = "layout of " + path;
-    return wholeLayout(
-        what, Waits.join(router.ask(what, master -> master.layout(parsed, 0, LIST_PAGE))));
+    return lookups.layout(path);
   }
 
   /** Like {@link #layout(String)}, but also finds a file that is still being uploaded. */
   public FileLayout layoutById(FileId file) {
-    beforeRequest();
-    String what = "layout of file " + file;
-    return wholeLayout(
-        what, Waits.join(router.ask(what, master -> master.layout(file, 0, LIST_PAGE))));
+    return lookups.layout(file);
   }
 
   /** Returns the chunks that overlap a range of a file, including flushed bytes of an open one. */
   public List<ChunkLocation> locations(String path, long offset, long length) {
-    FileLayout layout = layout(path);
-    return new FileExtents(layout, reader(layout.status())).locations(offset, length);
+    return readers
+        .extents(layout(path))
+        .locations(
+            offset,
+            length,
+            (chunk, bytes) -> new ChunkLocation(chunk.fileOffset(), bytes, chunk.locations()));
   }
 
   /** Returns the CRC32C of a file's content, which equals HDFS's COMPOSITE_CRC32C. */
@@ -1168,36 +764,14 @@ public final class LeaseFs implements AutoCloseable {
    * partly covered are read.
    */
   public FileChecksum checksum(String path, long maxLength) {
-    FileLayout layout = layout(path);
-    return new FileExtents(layout, reader(layout.status())).checksum(maxLength);
-  }
-
-  private FileLayout wholeLayout(String what, FileLayout first) {
-    FileLayout page = first;
-    // Later pages are requested by id, because the path may name another file by then.
-    FileId file = page.file();
-    List<ChunkLayout> chunks = new ArrayList<>(page.chunks());
-    while (!page.complete() && !page.chunks().isEmpty()) {
-      int from = chunks.size();
-      page =
-          Waits.join(
-              FileErrors.withPath(
-                  first.status().path(),
-                  router.ask(what, master -> master.layout(file, from, LIST_PAGE))));
-      chunks.addAll(page.chunks());
-    }
-    return new FileLayout(
-        file,
-        page.status(),
-        chunks.stream().map(ChunkLayout::withoutPlaceholder).toList(),
-        page.complete());
+    return readers.extents(layout(path)).checksum(maxLength, FileChecksum::new);
   }
 
   // the cluster ------------------------------------------------------------------------------
 
   /** Returns the interface for locks and leader elections. */
   public Locks locks() {
-    checkCluster();
+    masters.checkCluster();
     return new Locks(locks, router, callbacks);
   }
 
@@ -1206,7 +780,7 @@ public final class LeaseFs implements AutoCloseable {
    * #join}.
    */
   public AdminApi admin() {
-    beforeRequest();
+    masters.beforeRequest();
     return new RoutedAdmin(router, callbacks);
   }
 

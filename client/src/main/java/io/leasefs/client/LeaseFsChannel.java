@@ -196,11 +196,7 @@ public final class LeaseFsChannel implements SeekableByteChannel {
     if (closed.get()) {
       throw new ClosedChannelException();
     }
-    try {
-      return call.get();
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    return IoExceptions.call(call);
   }
 
   private static void requireNotNegative(long value) {

@@ -1,20 +1,15 @@
 package io.leasefs.client;
 
-import io.leasefs.client.blocking.Waits;
-import io.leasefs.client.meta.MasterRouter;
-import io.leasefs.common.api.MasterApi;
+import io.leasefs.client.blocking.MasterCalls;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.DiffPage;
 import io.leasefs.common.api.SnapshotApi.Difference;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.common.model.RequestId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
@@ -24,12 +19,10 @@ import java.util.stream.Stream;
 public final class Snapshots {
   private static final int LIST_PAGE = 1000;
 
-  private final MasterRouter router;
-  private final Runnable beforeRequest;
+  private final MasterCalls masters;
 
-  Snapshots(MasterRouter router, Runnable beforeRequest) {
-    this.router = router;
-    this.beforeRequest = beforeRequest;
+  Snapshots(MasterCalls masters) {
+    this.masters = masters;
   }
 
   /**
@@ -41,19 +34,21 @@ public final class Snapshots {
    */
   public FileStatus create(String directory, String name) {
     FilePath path = parse(directory, name);
-    return change("snapshot " + path, (master, id) -> master.createSnapshot(id, path, name));
+    return masters.change(
+        "snapshot " + path, (master, id) -> master.createSnapshot(id, path, name));
   }
 
   /** Deletes a snapshot permanently. Chunks that nothing else refers to are freed. */
   public void delete(String directory, String name) {
     FilePath path = parse(directory, name);
-    change("delete a snapshot of " + path, (master, id) -> master.deleteSnapshot(id, path, name));
+    masters.change(
+        "delete a snapshot of " + path, (master, id) -> master.deleteSnapshot(id, path, name));
   }
 
   /** Renames a snapshot and returns the status of its root. */
   public FileStatus rename(String directory, String from, String to) {
     FilePath path = parse(directory, to);
-    return change(
+    return masters.change(
         "rename a snapshot of " + path, (master, id) -> master.renameSnapshot(id, path, from, to));
   }
 
@@ -64,7 +59,8 @@ public final class Snapshots {
    */
   public FileStatus restore(String directory, String name) {
     FilePath path = parse(directory, name);
-    return change("restore " + path, (master, id) -> master.restoreSnapshot(id, path, name));
+    return masters.change(
+        "restore " + path, (master, id) -> master.restoreSnapshot(id, path, name));
   }
 
   /** Returns the snapshots of a directory, ordered by name. */
@@ -91,15 +87,13 @@ public final class Snapshots {
   }
 
   private List<SnapshotStatus> list(FilePath directory, boolean recursive) {
-    beforeRequest.run();
     List<SnapshotStatus> all = new ArrayList<>();
     while (true) {
       String after = all.isEmpty() ? "" : all.get(all.size() - 1).path().text();
       List<SnapshotStatus> page =
-          Waits.join(
-              router.ask(
-                  "snapshots of " + directory,
-                  master -> master.listSnapshots(directory, recursive, after, LIST_PAGE)));
+          masters.ask(
+              "snapshots of " + directory,
+              master -> master.listSnapshots(directory, recursive, after, LIST_PAGE));
       all.addAll(page);
       if (page.size() < LIST_PAGE) {
         return List.copyOf(all);
@@ -119,16 +113,8 @@ public final class Snapshots {
 
   private DiffPage diffPage(
       FilePath directory, String from, Optional<String> to, Optional<String> cursor) {
-    beforeRequest.run();
-    return Waits.join(
-        router.ask(
-            "differences in " + directory,
-            master -> master.diffSnapshots(directory, from, to, cursor)));
-  }
-
-  private <T> T change(String what, BiFunction<MasterApi, RequestId, CompletableFuture<T>> change) {
-    beforeRequest.run();
-    return Waits.change(router.change(what, change));
+    return masters.ask(
+        "differences in " + directory, master -> master.diffSnapshots(directory, from, to, cursor));
   }
 
   /** Returns the directory, after checking the name as typed input too. */

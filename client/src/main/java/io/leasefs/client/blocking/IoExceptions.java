@@ -5,11 +5,20 @@ import io.leasefs.common.error.LeaseFsException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Translates the library's unchecked failures for the {@code java.io} streams. */
 public final class IoExceptions {
   private IoExceptions() {}
+
+  public static <T> T call(Supplier<T> call) throws IOException {
+    try {
+      return call.get();
+    } catch (LeaseFsException failure) {
+      throw of(failure);
+    }
+  }
 
   public static IOException of(LeaseFsException failure) {
     String message = failure.getMessage();

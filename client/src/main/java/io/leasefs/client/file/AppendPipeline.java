@@ -43,8 +43,7 @@ final class AppendPipeline {
   AppendPipeline(FileContext context, AsyncAppender appender, long length) {
     this.context = context;
     this.appender = appender;
-    this.fileSync =
-        new FileSync(context.edges(), context.router(), context.timeoutNanos(), appender);
+    this.fileSync = context.fileSync(appender);
     this.startNanos = context.now();
     this.end = length;
   }

@@ -1,12 +1,16 @@
 package io.leasefs.client.file;
 
 import io.leasefs.client.buffer.StreamBuffers;
+import io.leasefs.client.data.AsyncAppender;
+import io.leasefs.client.data.AsyncEditor;
 import io.leasefs.client.data.AsyncReader;
+import io.leasefs.client.data.FileSync;
 import io.leasefs.client.data.OpenFiles;
 import io.leasefs.client.edge.ClientEdges;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.SmallFileClient;
 import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.model.FilePath;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -28,6 +32,16 @@ public record FileContext(
     int framesInFlight,
     long streamAfterBytes,
     long timeoutNanos) {
+  /** Opens a file for overwrites, in a session of its own. */
+  public CompletableFuture<AsyncEditor> openEditor(FilePath path, long token) {
+    return AsyncEditor.open(edges, router.forSpareClient(), path, token, timeoutNanos);
+  }
+
+  /** Returns what makes the appender's file durable. */
+  public FileSync fileSync(AsyncAppender appender) {
+    return new FileSync(edges, router, timeoutNanos, appender);
+  }
+
   long now() {
     return edges.clock().nanos();
   }

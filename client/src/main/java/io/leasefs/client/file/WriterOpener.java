@@ -38,15 +38,7 @@ final class WriterOpener {
    * @param checked whether the application has already been allowed to open the file for writing
    */
   CompletableFuture<AsyncEditor> editor(boolean checked) {
-    return open(
-        () ->
-            AsyncEditor.open(
-                context.edges(),
-                context.router().forSpareClient(),
-                address,
-                0,
-                context.timeoutNanos()),
-        checked);
+    return open(() -> context.openEditor(address, 0), checked);
   }
 
   CompletableFuture<AsyncAppender> appender(boolean checked) {

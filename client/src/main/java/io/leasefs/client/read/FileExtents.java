@@ -1,4 +1,4 @@
-package io.leasefs.client;
+package io.leasefs.client.read;
 
 import io.leasefs.client.blocking.Waits;
 import io.leasefs.client.data.AsyncReader;
@@ -12,10 +12,11 @@ import io.leasefs.common.model.FileLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.zip.CRC32C;
 
 /** Derives locations and checksums from a whole layout, asking replicas only for what it lacks. */
-final class FileExtents {
+public final class FileExtents {
   private final List<ChunkLayout> chunks;
   private final AsyncReader reader;
 
@@ -24,23 +25,26 @@ final class FileExtents {
     this.reader = reader;
   }
 
-  List<ChunkLocation> locations(long offset, long length) {
+  /** Describes each chunk that overlaps the range, given its length. */
+  public <T> List<T> locations(
+      long offset, long length, BiFunction<ChunkLayout, Long, T> location) {
     checkNotNegative("offset", offset);
     checkNotNegative("length", length);
-    List<ChunkLocation> found = new ArrayList<>();
+    List<T> found = new ArrayList<>();
     for (ChunkLayout chunk : chunks) {
       if (chunk.fileOffset() - offset >= length) {
         break;
       }
       long bytes = lengthOf(chunk);
       if (bytes > 0 && chunk.fileOffset() + bytes > offset) {
-        found.add(new ChunkLocation(chunk.fileOffset(), bytes, chunk.locations()));
+        found.add(location.apply(chunk, bytes));
       }
     }
     return found;
   }
 
-  FileChecksum checksum(long maxLength) {
+  /** Passes the number of bytes covered and their CRC32C to {@code result}. */
+  public <T> T checksum(long maxLength, BiFunction<Long, Integer, T> result) {
     checkNotNegative("length", maxLength);
     long total = 0;
     int crc = 0;
@@ -58,7 +62,7 @@ final class FileExtents {
       crc = Crc32c.combine(crc, part, bytes);
       total += bytes;
     }
-    return new FileChecksum(total, crc);
+    return result.apply(total, crc);
   }
 
   private long lengthOf(ChunkLayout chunk) {

@@ -1,0 +1,120 @@
+package io.leasefs.client.blocking;
+
+import io.leasefs.client.meta.MasterRouter;
+import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.MasterApi.Greeting;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.model.ServerAddress;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/** Makes blocking requests to the masters. Thread-safe. */
+public final class MasterCalls {
+  /** A request that changes the file or directory at a path. */
+  public interface PathRequest<T> {
+    CompletableFuture<T> send(MasterApi master, RequestId id, FilePath path);
+  }
+
+  private final MasterRouter router;
+  private final SmallFileClient smallFiles;
+  private final Optional<String> clusterId;
+  private final ServerAddress firstMaster;
+  private volatile boolean clusterChecked;
+
+  public MasterCalls(
+      MasterRouter router,
+      SmallFileClient smallFiles,
+      Optional<String> clusterId,
+      ServerAddress firstMaster) {
+    this.router = router;
+    this.smallFiles = smallFiles;
+    this.clusterId = clusterId;
+    this.firstMaster = firstMaster;
+  }
+
+  /** Returns the router, for requests that need no {@link #beforeRequest}. */
+  public MasterRouter router() {
+    return router;
+  }
+
+  /** Fails with WRONG_CLUSTER if another cluster id is configured. */
+  public Greeting greeting() {
+    Greeting greeting = Waits.join(router.greeting());
+    if (clusterId.isPresent() && !clusterId.get().equals(greeting.clusterId())) {
+      throw new LeaseFsException(
+          ErrorCode.WRONG_CLUSTER,
+          "the master at %s belongs to cluster %s, not %s"
+              .formatted(firstMaster, greeting.clusterId(), clusterId.get()),
+          "check the master address and the configured cluster id");
+    }
+    return greeting;
+  }
+
+  /** Verifies the configured cluster id, if any, once per client. */
+  public void checkCluster() {
+    if (!clusterChecked && clusterId.isPresent()) {
+      Greeting unused = greeting();
+      clusterChecked = true;
+    }
+  }
+
+  /**
+   * Also waits for deferred closes, so that this client never sees a file it has closed as open.
+   */
+  public void beforeRequest() {
+    checkCluster();
+    Waits.join(smallFiles.flushCloses());
+  }
+
+  /** Sends a request that changes nothing. {@code what} names it in errors. */
+  public <T> T ask(String what, Function<MasterApi, CompletableFuture<T>> request) {
+    beforeRequest();
+    return Waits.join(router.ask(what, request));
+  }
+
+  public <T> T ask(
+      String what, String path, BiFunction<MasterApi, FilePath, CompletableFuture<T>> request) {
+    FilePath parsed = FilePath.parse(path);
+    return ask(what + " " + path, master -> request.apply(master, parsed));
+  }
+
+  /** Sends a change, which takes effect at most once. */
+  public <T> T change(String what, BiFunction<MasterApi, RequestId, CompletableFuture<T>> request) {
+    beforeRequest();
+    return Waits.change(router.change(what, request));
+  }
+
+  public <T> T change(String what, String path, PathRequest<T> request) {
+    FilePath parsed = FilePath.parse(path);
+    return change(what + " " + path, (master, id) -> request.send(master, id, parsed));
+  }
+
+  public PathChange.Result changePath(String path, PathChange change) {
+    requireFileDetails();
+    return change("change", path, (master, id, parsed) -> master.changePath(id, parsed, change));
+  }
+
+  /** An older master would ignore the options. */
+  public void checkSupported(PublishOptions options) {
+    if (!options.isNone()) {
+      requireFileDetails();
+    }
+  }
+
+  private void requireFileDetails() {
+    if (!greeting().fileDetails()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "the master does not support extended attributes, symbolic links, holds or conditions",
+          "upgrade the masters");
+    }
+  }
+}

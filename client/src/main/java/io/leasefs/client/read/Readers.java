@@ -1,0 +1,104 @@
+package io.leasefs.client.read;
+
+import io.leasefs.client.blocking.MasterCalls;
+import io.leasefs.client.blocking.Waits;
+import io.leasefs.client.data.AsyncReader;
+import io.leasefs.client.data.ChunkReads;
+import io.leasefs.client.edge.ClientEdges;
+import io.leasefs.client.meta.LocationCache;
+import io.leasefs.client.meta.MetadataCache;
+import io.leasefs.client.retry.RetryPolicy;
+import io.leasefs.common.api.ChunkApi.ReadMode;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the readers of one client, which share its caches. Thread-safe. */
+public final class Readers {
+  private static final int CACHED_FILES = 10_000;
+
+  private final ClientEdges edges;
+  private final MasterCalls masters;
+  private final @Nullable MetadataCache metadata;
+  private final ReadMode defaultMode;
+  private final long timeoutNanos;
+  private final ChunkReads chunkReads;
+  private final LocationCache locations = new LocationCache(CACHED_FILES);
+
+  public Readers(
+      ClientEdges edges,
+      MasterCalls masters,
+      @Nullable MetadataCache metadata,
+      ReadMode defaultMode,
+      long timeoutNanos) {
+    this.edges = edges;
+    this.masters = masters;
+    this.metadata = metadata;
+    this.defaultMode = defaultMode;
+    this.timeoutNanos = timeoutNanos;
+    this.chunkReads = new ChunkReads(edges, masters.router());
+  }
+
+  public AsyncReader open(String path, ReadMode mode) {
+    masters.beforeRequest();
+    return Waits.join(AsyncReader.open(FilePath.parse(path), source(mode, timeoutNanos), mode));
+  }
+
+  /** Returns a reader that asks the master for the layout in every call. */
+  public AsyncReader uncached(FileId file, FilePath path) {
+    return new AsyncReader(file, path, uncachedSource(), currentMode());
+  }
+
+  public FileExtents extents(FileLayout layout) {
+    FileStatus file = layout.status();
+    return new FileExtents(
+        layout,
+        new AsyncReader(file.id(), file.path(), source(defaultMode, timeoutNanos), defaultMode));
+  }
+
+  /** Changes are checked against these lengths, so they must not be stale. */
+  public FileLengths lengths() {
+    return new FileLengths(timeout -> source(currentMode(), timeout), currentMode(), timeoutNanos);
+  }
+
+  /** Drops the cached layout of a file that this client has changed. */
+  public void forget(FileId file) {
+    locations.forget(file);
+  }
+
+  /** The configured read mode, but never STALE_OK. */
+  public ReadMode currentMode() {
+    return defaultMode == ReadMode.STRICT ? ReadMode.STRICT : ReadMode.DEFAULT;
+  }
+
+  /** Strict reads must not depend on clocks, and leases do. */
+  public @Nullable MetadataCache metadata(ReadMode mode) {
+    return mode == ReadMode.STRICT ? null : metadata;
+  }
+
+  public AsyncReader.Source uncachedSource() {
+    return new AsyncReader.Source(
+        edges,
+        masters.router(),
+        new LocationCache(1),
+        chunkReads,
+        RetryPolicy.DEFAULT,
+        0,
+        timeoutNanos);
+  }
+
+  private AsyncReader.Source source(ReadMode mode, long timeoutNanos) {
+    long cachedNanos = mode == ReadMode.STRICT ? 0 : masters.greeting().leaseTtlNanos();
+    return new AsyncReader.Source(
+        edges,
+        masters.router(),
+        locations,
+        chunkReads,
+        RetryPolicy.DEFAULT,
+        cachedNanos,
+        timeoutNanos,
+        metadata(mode));
+  }
+}
