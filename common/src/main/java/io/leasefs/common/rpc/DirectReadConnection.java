@@ -4,12 +4,13 @@ import io.leasefs.common.api.DirectReads.AccessTokens;
 import io.leasefs.common.api.DirectReads.ChunkRange;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Crc32c;
+import io.leasefs.common.concurrent.BufferPool;
+import io.leasefs.common.rpc.channel.ConnectionPool;
 import io.leasefs.common.rpc.data.DirectReadFormat;
+import io.leasefs.common.rpc.data.FramedSocket;
 import io.leasefs.common.rpc.tls.TlsChannel;
-import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -26,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client's socket for direct reads. Read-ahead waits in the kernel's socket buffers. Used by one
- * thread at a time, except that any thread may close it.
+ * thread at a time, except that any thread may reclaim it.
  */
-public final class DirectReadConnection implements AutoCloseable {
+public final class DirectReadConnection implements ConnectionPool.Member {
   /** Small enough to stay in the CPU's cache between receiving, verifying and copying. */
   public static final int BUFFER_BYTES = 4 * Frame.PIECE + DirectReadFormat.HEADER_BYTES;
 
@@ -51,9 +52,12 @@ public final class DirectReadConnection implements AutoCloseable {
   private final SocketChannel socket;
   private final Selector selector;
   private final byte[] token;
+  private final BufferPool buffers;
   private final ByteBuffer buffer;
   private final ByteBuffer received;
   private final @Nullable TlsChannel tls;
+  private final FramedSocket frames;
+  private final FramedSocket.Wait readable = this::await;
   private final ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.SECURE_REQUEST_BYTES);
   private final int[] checksums = new int[DirectReadFormat.MAX_PIECES];
 
@@ -61,6 +65,7 @@ public final class DirectReadConnection implements AutoCloseable {
   private final ArrayDeque<Integer> awaited = new ArrayDeque<>();
 
   private long timeoutNanos;
+  private long deadline;
   private int nextPiece;
 
   // Offsets in the chunk. The first unread byte of the buffer is at position.
@@ -80,10 +85,11 @@ public final class DirectReadConnection implements AutoCloseable {
   }
 
   /** Uses TLS unless the engine is null. */
-  public DirectReadConnection(byte[] token, ByteBuffer buffer, @Nullable SSLEngine engine)
+  public DirectReadConnection(byte[] token, BufferPool buffers, @Nullable SSLEngine engine)
       throws IOException {
     this.token = token;
-    this.buffer = buffer;
+    this.buffers = buffers;
+    this.buffer = buffers.take();
     selector = Selector.open();
     try {
       socket = SocketChannel.open();
@@ -91,6 +97,7 @@ public final class DirectReadConnection implements AutoCloseable {
       selector.close();
       throw e;
     }
+    FramedSocket.Output output = FramedSocket.unbuffered(socket);
     if (engine == null) {
       received = buffer;
       tls = null;
@@ -100,14 +107,12 @@ public final class DirectReadConnection implements AutoCloseable {
       tls =
           new TlsChannel(
               socket,
+              output,
               engine,
               buffer.slice(incomingAt, BUFFER_BYTES - incomingAt),
               buffer.slice(DECRYPTED_BYTES, RECORD));
     }
-  }
-
-  ByteBuffer buffer() {
-    return buffer;
+    frames = new FramedSocket(socket, output, received, tls);
   }
 
   /** Prepares to read a range, connecting first if this is a new connection. */
@@ -135,11 +140,8 @@ public final class DirectReadConnection implements AutoCloseable {
     socket.configureBlocking(false).register(selector, SelectionKey.OP_READ);
     if (tls != null) {
       tls.beginHandshake();
-      received.clear().flip();
-      fill(1, Math.max(timeoutNanos, MIN_HANDSHAKE_NANOS));
-      if (received.get() != DirectReadFormat.ADMITTED) {
-        throw new ProtocolException("the server does not speak the direct-read protocol");
-      }
+      deadline = System.nanoTime() + Math.max(timeoutNanos, MIN_HANDSHAKE_NANOS);
+      frames.awaitAdmission(readable);
     }
   }
 
@@ -191,11 +193,8 @@ public final class DirectReadConnection implements AutoCloseable {
           request.clear(), token, new ChunkRange(range.chunk(), range.seal(), requestedTo, to));
       if (tls != null) {
         DirectReadFormat.putAccessToken(request, accessToken(tokens, range));
-        tls.write(request.flip());
-        tls.flush();
-      } else if (socket.write(request.flip()) < DirectReadFormat.REQUEST_BYTES) {
-        throw new IOException("the server does not read requests");
       }
+      frames.send(request.flip());
       awaited.add((int) (to - requestedTo));
       requestedTo = to;
     }
@@ -215,7 +214,7 @@ public final class DirectReadConnection implements AutoCloseable {
 
   private void receivePiece() throws IOException {
     if (position == replyEnd) {
-      fill(DirectReadFormat.HEADER_BYTES, timeoutNanos);
+      fill(DirectReadFormat.HEADER_BYTES);
       int length = DirectReadFormat.getHeader(received, checksums);
       if (length != awaited.remove()) {
         throw new RangeException("the server refused the read");
@@ -224,36 +223,27 @@ public final class DirectReadConnection implements AutoCloseable {
       nextPiece = 0;
     }
     int length = (int) Math.min(BLOCK, replyEnd - position);
-    fill(length, timeoutNanos);
+    fill(length);
     if (Crc32c.of(received.slice(received.position(), length)) != checksums[nextPiece++]) {
       throw new RangeException("checksum mismatch at " + position);
     }
     verifiedTo += length;
   }
 
-  private void fill(int bytes, long withinNanos) throws IOException {
-    if (received.remaining() >= bytes) {
-      return;
-    }
-    received.compact();
-    if (tls == null && position != replyEnd) {
+  private void fill(int bytes) throws IOException {
+    if (received.remaining() < bytes) {
       // Stop at the end of a piece, so that little has to be moved next time.
-      received.limit((int) Math.min(4L * BLOCK, replyEnd - position));
+      int maxBytes =
+          tls == null && position != replyEnd
+              ? (int) Math.min(4L * BLOCK, replyEnd - position)
+              : received.capacity();
+      deadline = System.nanoTime() + timeoutNanos;
+      frames.receive(bytes, maxBytes, readable);
     }
-    long deadline = System.nanoTime() + withinNanos;
-    while (received.position() < bytes) {
-      long left = deadline - System.nanoTime();
-      int count = tls == null ? socket.read(received) : tls.read(received);
-      if (count < 0) {
-        throw new EOFException("the server closed the connection");
-      } else if (count == 0) {
-        await(left);
-      }
-    }
-    received.flip();
   }
 
-  private void await(long nanos) throws IOException {
+  private void await() throws IOException {
+    long nanos = deadline - System.nanoTime();
     if (Thread.currentThread().isInterrupted()) {
       throw new RangeException("interrupted");
     }
@@ -273,13 +263,19 @@ public final class DirectReadConnection implements AutoCloseable {
 
   @Override
   public void close() {
+    reclaim();
+    buffers.give(buffer);
+  }
+
+  /** Leaves the buffer to the reader, which may still use it. */
+  @Override
+  public boolean reclaim() {
     try (socket) {
       selector.close();
     } catch (IOException ignored) {
       // No data is lost: the connection only reads.
     }
-    if (tls != null) {
-      tls.close();
-    }
+    frames.release();
+    return true;
   }
 }

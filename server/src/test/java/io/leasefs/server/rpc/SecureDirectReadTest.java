@@ -15,6 +15,7 @@ import io.leasefs.common.api.DirectReads.ChunkRange;
 import io.leasefs.common.api.DirectReads.RangeReader;
 import io.leasefs.common.api.Frame;
 import io.leasefs.common.checksum.Checksums;
+import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.model.ChunkHandle;
@@ -25,6 +26,7 @@ import io.leasefs.common.rpc.DirectReadConnection;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.channel.Channels;
 import io.leasefs.common.rpc.data.DirectReadFormat;
+import io.leasefs.common.rpc.data.FramedSocket;
 import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.common.security.Identity;
@@ -166,7 +168,7 @@ class SecureDirectReadTest {
     try (DirectReadConnection connection =
         new DirectReadConnection(
             offer.getToken().toByteArray(),
-            ByteBuffer.allocate(DirectReadConnection.BUFFER_BYTES),
+            new BufferPool(DirectReadConnection.BUFFER_BYTES, 0),
             engine)) {
       connection.begin(
           new InetSocketAddress(ANY.host(), offer.getPort()), range(0, LENGTH), PATIENT);
@@ -463,7 +465,7 @@ class SecureDirectReadTest {
 
   private SSLSocket admitted(Tls tls) throws IOException {
     SSLSocket socket = connect(tls.jdkContext());
-    assertThat(firstByte(socket)).isEqualTo(DirectReadFormat.ADMITTED);
+    assertThat(firstByte(socket)).isEqualTo(FramedSocket.ADMITTED);
     return socket;
   }
 

@@ -173,6 +173,9 @@ public final class Channels implements AutoCloseable {
       return;
     }
     closed = true;
+    if (data != null) {
+      data.close();
+    }
     // Iterates over a copy, because a failed call may open another connection on this thread.
     List.copyOf(channels.values()).forEach(Connection::close);
     if (ownsLoops) {

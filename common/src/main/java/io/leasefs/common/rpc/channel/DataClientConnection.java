@@ -10,7 +10,6 @@ import io.grpc.protobuf.StatusProto;
 import io.leasefs.common.rpc.codec.DataMessages;
 import io.leasefs.common.rpc.data.DataConnection;
 import io.leasefs.common.rpc.data.DataFormat.PacketType;
-import io.leasefs.common.rpc.data.DataLoop;
 import io.leasefs.common.rpc.data.PayloadPool;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -22,31 +21,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** The client's end of a data connection, which runs one gRPC-style call at a time. */
-final class DataClientConnection implements DataConnection.Listener {
-  /** Less than the server's limit, so that a call never starts on a connection that it closes. */
-  private static final int IDLE_TICKS = 10 * DataLoop.TICKS_PER_SECOND;
-
-  /** Keeps connections between calls. */
-  interface Pool {
-    void add(DataClientConnection idle);
-
-    /** Returns false if the connection has been taken for a call. */
-    boolean remove(DataClientConnection idle);
-
-    void closed(DataClientConnection connection);
-  }
-
+final class DataClientConnection implements DataConnection.Listener, ConnectionPool.Member {
   private final DataConnection connection;
-  private final Pool pool;
-  private int idleTicks; // Confined to the loop.
+  private final ConnectionPool<?, ?>.Slot slot;
 
   // Changed under this object's lock.
   private volatile @Nullable Call<?, ?> current;
   private volatile @Nullable Status closedWith;
 
-  DataClientConnection(DataConnection connection, Pool pool) {
+  DataClientConnection(DataConnection connection, ConnectionPool<?, ?>.Slot slot) {
     this.connection = connection;
-    this.pool = pool;
+    this.slot = slot;
   }
 
   /** Creates the next call. The caller must have the connection to itself. */
@@ -54,11 +39,22 @@ final class DataClientConnection implements DataConnection.Listener {
     return new Call<>(method, deadline);
   }
 
-  boolean isOpen() {
-    return closedWith == null;
+  /** Makes the connection available for another call, if it is still open. */
+  void giveBack() {
+    if (closedWith == null) {
+      slot.markUsed();
+      slot.giveBack();
+    }
   }
 
-  void close() {
+  /** A call may be silent for any time, and ends with its own deadline. */
+  @Override
+  public boolean reclaim() {
+    return false;
+  }
+
+  @Override
+  public void close() {
     connection.close(new ClosedChannelException());
   }
 
@@ -98,9 +94,8 @@ final class DataClientConnection implements DataConnection.Listener {
       current = null;
       reusable = closedWith == null && connection.isWritable();
     }
-    idleTicks = 0;
     if (reusable) {
-      pool.add(this);
+      giveBack();
     } else {
       close();
     }
@@ -120,8 +115,6 @@ final class DataClientConnection implements DataConnection.Listener {
     Call<?, ?> call = current;
     if (call != null && call.deadline != null && call.deadline.isExpired()) {
       call.abort(Status.DEADLINE_EXCEEDED);
-    } else if (call == null && ++idleTicks > IDLE_TICKS && pool.remove(this)) {
-      close();
     }
   }
 
@@ -140,7 +133,7 @@ final class DataClientConnection implements DataConnection.Listener {
       call = current;
       current = null;
     }
-    pool.closed(this);
+    slot.release();
     if (call != null) {
       call.listener().onClose(status, new Metadata());
     }

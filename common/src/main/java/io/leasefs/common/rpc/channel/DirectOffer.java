@@ -16,12 +16,15 @@ import io.leasefs.proto.v1.DirectReadOffer;
 import io.leasefs.proto.v1.DirectReadOfferRequest;
 import io.netty.buffer.ByteBufAllocator;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.security.cert.X509Certificate;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Where a chunkserver's direct port listens. The token identifies the process that made the offer.
@@ -29,6 +32,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record DirectOffer(
     InetSocketAddress address, ByteString token, String host, ExpectedPeer peer) {
+  private static final Logger log = LoggerFactory.getLogger(DirectOffer.class);
+
+  /** How long gRPC is used after a refused or broken connection. */
+  public static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** How long gRPC is used if there is no usable offer, or a firewall drops connections. */
+  public static final long UNAVAILABLE_NANOS = TimeUnit.SECONDS.toNanos(60);
+
   /** Called once, on a network thread. */
   public interface Callback {
     /** The offer is null if the call failed or this client cannot use the port. */
@@ -71,6 +82,19 @@ public record DirectOffer(
     call.request(2);
     call.sendMessage(DirectReadOfferRequest.getDefaultInstance());
     call.halfClose();
+  }
+
+  /** Returns how long to use gRPC after a request that ended with this status and no offer. */
+  public static long pauseNanos(Status status) {
+    return status.isOk() || status.getCode() == Status.Code.UNIMPLEMENTED
+        ? UNAVAILABLE_NANOS
+        : RETRY_NANOS;
+  }
+
+  /** Logs a failure to connect to the port, and returns how long to use gRPC instead. */
+  public long failed(Throwable cause) {
+    log.debug("cannot use the direct port address={} reason=\"{}\"", address, cause.toString());
+    return cause instanceof SocketTimeoutException ? UNAVAILABLE_NANOS : RETRY_NANOS;
   }
 
   /** Returns an engine for a connection to the port, or null without TLS. */

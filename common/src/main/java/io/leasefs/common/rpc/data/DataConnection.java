@@ -3,7 +3,6 @@ package io.leasefs.common.rpc.data;
 import io.leasefs.common.concurrent.BufferPool;
 import io.leasefs.common.rpc.data.DataFormat.PacketType;
 import io.leasefs.common.rpc.tls.TlsChannel;
-import java.io.EOFException;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.net.SocketTimeoutException;
@@ -11,7 +10,6 @@ import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
-import java.security.MessageDigest;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -56,10 +54,8 @@ public final class DataConnection {
   private final DataLoop loop;
   private final BufferPool memoryPool;
   private final ByteBuffer memory;
-  private final @Nullable TlsChannel tls;
   private final SocketOutput output;
-  private final PacketReader.Source input;
-  private final ByteBuffer received;
+  private final FramedSocket frames;
   private final PacketReader reader;
   private final AtomicBoolean paused = new AtomicBoolean();
   private final Runnable flushJob = this::flushNow;
@@ -93,23 +89,20 @@ public final class DataConnection {
     this.loop = loop;
     this.memoryPool = memoryPool;
     memory = memoryPool.take();
-    received = memory.slice(0, PacketReader.BUFFER_BYTES).limit(0);
+    ByteBuffer received = memory.slice(0, PacketReader.BUFFER_BYTES);
     gathered = memory.slice(PacketReader.BUFFER_BYTES, GATHER_BYTES);
     output = new SocketOutput(socket, payloads, () -> loop.execute(this::updateInterest));
-    if (engine == null) {
-      tls = null;
-      input = socket::read;
-    } else {
-      tls =
-          new TlsChannel(
-              socket,
-              output::write,
-              engine,
-              memory.slice(PLAIN_MEMORY_BYTES, TLS_BYTES),
-              memory.slice(PLAIN_MEMORY_BYTES + TLS_BYTES, TLS_BYTES));
-      input = tls::read;
-    }
-    reader = new PacketReader(input, tls == null, payloads, received);
+    TlsChannel tls =
+        engine == null
+            ? null
+            : new TlsChannel(
+                socket,
+                output,
+                engine,
+                memory.slice(PLAIN_MEMORY_BYTES, TLS_BYTES),
+                memory.slice(PLAIN_MEMORY_BYTES + TLS_BYTES, TLS_BYTES));
+    frames = new FramedSocket(socket, output, received, tls);
+    reader = new PacketReader(frames, tls == null, payloads, received);
   }
 
   /** Returns the direct memory that one connection needs. */
@@ -121,46 +114,17 @@ public final class DataConnection {
   public void introduce(byte[] token) throws IOException {
     socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
     socket.write(ByteBuffer.wrap(new byte[] {DataFormat.PREFACE}));
-    secure();
-    writeNow(token);
-    if (readFully(1)[0] != DataFormat.ADMITTED) {
-      throw new ProtocolException("the server does not speak the data protocol");
-    }
+    frames.handshake();
+    frames.send(ByteBuffer.wrap(token));
+    frames.awaitAdmission(FramedSocket.Wait.BLOCKING);
   }
 
   /** Performs the server's handshake, whose preface has been read. Blocks likewise. */
   public void admit(byte[] token) throws IOException {
     socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
-    secure();
-    if (!MessageDigest.isEqual(readFully(token.length), token)) {
-      throw new ProtocolException("wrong token");
-    }
-    writeNow(new byte[] {DataFormat.ADMITTED});
-  }
-
-  private void secure() throws IOException {
-    if (tls != null) {
-      tls.beginHandshake();
-      tls.finishHandshake(received.clear());
-      received.flip();
-    }
-  }
-
-  private synchronized void writeNow(byte[] bytes) throws IOException {
-    gathered.put(bytes);
-    write(EMPTY);
-  }
-
-  private byte[] readFully(int count) throws IOException {
-    while (received.remaining() < count) {
-      if (input.read(received.compact()) < 0) {
-        throw new EOFException("the peer closed the connection during the handshake");
-      }
-      received.flip();
-    }
-    byte[] bytes = new byte[count];
-    received.get(bytes);
-    return bytes;
+    frames.handshake();
+    FramedSocket.checkToken(frames.receive(token.length), token);
+    frames.admit();
   }
 
   /** Hands the connection to its loop after the handshake. */
@@ -246,16 +210,7 @@ public final class DataConnection {
 
   /** Writes the gathered bytes and then these. */
   private void write(ByteBuffer more) throws IOException {
-    gathered.flip();
-    if (tls != null) {
-      tls.write(gathered);
-      tls.write(more);
-      tls.flush();
-    } else if (more.hasRemaining()) {
-      output.write(gathered, more);
-    } else {
-      output.write(gathered);
-    }
+    frames.send(gathered.flip(), more);
     gathered.clear();
   }
 
@@ -386,9 +341,7 @@ public final class DataConnection {
     }
     output.close();
     reader.close();
-    if (tls != null) {
-      tls.close();
-    }
+    frames.release();
     memoryPool.give(memory);
     if (listener != null) {
       listener.onClosed(cause);

@@ -16,7 +16,6 @@ public final class DataFormat {
   /** Starts neither a TLS handshake nor a direct read. */
   public static final byte PREFACE = (byte) 0xD1;
 
-  static final byte ADMITTED = 1;
   static final int PREFIX_BYTES = 8;
 
   /** The limit on a packet's header and payload together. */

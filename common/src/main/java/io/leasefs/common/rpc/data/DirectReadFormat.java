@@ -8,7 +8,6 @@ import io.leasefs.common.model.ChunkSeal;
 import java.net.ProtocolException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
@@ -33,7 +32,6 @@ public final class DirectReadFormat {
   public static final int REQUEST_BYTES = TOKEN_BYTES + 40;
   public static final int MAX_ACCESS_TOKEN_BYTES = 255;
   public static final int SECURE_REQUEST_BYTES = REQUEST_BYTES + 1 + MAX_ACCESS_TOKEN_BYTES;
-  public static final byte ADMITTED = 1;
   public static final int MAX_PIECES = 16;
   public static final int MAX_LENGTH = MAX_PIECES * Frame.PIECE;
   public static final int HEADER_BYTES = Integer.BYTES * (1 + MAX_PIECES);
@@ -48,11 +46,7 @@ public final class DirectReadFormat {
   }
 
   public static ChunkRange getRequest(ByteBuffer from, byte[] token) throws ProtocolException {
-    byte[] given = new byte[TOKEN_BYTES];
-    from.get(given);
-    if (!MessageDigest.isEqual(given, token)) {
-      throw new ProtocolException("wrong token");
-    }
+    FramedSocket.checkToken(from, token);
     long chunk = from.getLong();
     ChunkSeal seal = new ChunkSeal(from.getLong(), from.getLong(), from.getInt());
     long offset = from.getLong();

@@ -11,7 +11,7 @@ import java.util.ArrayDeque;
  * Writes to a non-blocking socket on the caller's thread, and keeps a copy of what the socket does
  * not take. Callers bound that backlog by waiting while {@link #isBlocked}. Thread-safe.
  */
-final class SocketOutput {
+final class SocketOutput implements FramedSocket.Output {
   /** A short remainder is kept in pieces of this size, so that it occupies no large buffer. */
   private static final int PIECE_BYTES = 64 << 10;
 
@@ -37,7 +37,8 @@ final class SocketOutput {
   }
 
   /** Consumes a direct buffer. */
-  synchronized void write(ByteBuffer source) throws IOException {
+  @Override
+  public synchronized void write(ByteBuffer source) throws IOException {
     if (mayWrite()) {
       socket.write(source);
     }
@@ -45,7 +46,8 @@ final class SocketOutput {
   }
 
   /** Consumes a direct buffer and then any buffer, with one system call. */
-  synchronized void write(ByteBuffer first, ByteBuffer second) throws IOException {
+  @Override
+  public synchronized void write(ByteBuffer first, ByteBuffer second) throws IOException {
     if (!mayWrite()) {
       keep(first);
       keep(second);

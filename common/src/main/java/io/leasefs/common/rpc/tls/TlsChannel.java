@@ -36,15 +36,9 @@ public final class TlsChannel implements AutoCloseable {
   private boolean closed; // guarded by this
 
   /**
-   * Takes ownership of the engine. Both buffers hold encrypted bytes, and need at least {@link
-   * #RECORD_BYTES}.
+   * Reads from the socket, writes to {@code output}, and takes ownership of the engine. Both
+   * buffers hold encrypted bytes, and need at least {@link #RECORD_BYTES}.
    */
-  public TlsChannel(
-      SocketChannel socket, SSLEngine engine, ByteBuffer incoming, ByteBuffer outgoing) {
-    this(socket, records -> writeFully(socket, records), engine, incoming, outgoing);
-  }
-
-  /** Creates a channel that reads from the socket and writes to {@code output}. */
   public TlsChannel(
       SocketChannel socket,
       Output output,
@@ -69,16 +63,20 @@ public final class TlsChannel implements AutoCloseable {
   }
 
   /**
-   * Completes the handshake on a blocking socket, and returns the peer's verified certificate.
+   * Completes the handshake on a blocking socket.
    *
    * @param target as for {@link #read}; receives any data that arrives with the handshake
    */
-  public X509Certificate finishHandshake(ByteBuffer target) throws IOException {
+  public void finishHandshake(ByteBuffer target) throws IOException {
     while (engine.getHandshakeStatus() != HandshakeStatus.NOT_HANDSHAKING) {
       if (step(target) < 0) {
         throw new EOFException("the peer closed the connection during the handshake");
       }
     }
+  }
+
+  /** Returns the peer's verified certificate, after the handshake. */
+  public X509Certificate peerCertificate() throws SSLException {
     return (X509Certificate) engine.getSession().getPeerCertificates()[0];
   }
 
@@ -170,15 +168,6 @@ public final class TlsChannel implements AutoCloseable {
     synchronized (writeLock) {
       output.write(outgoing.flip());
       outgoing.clear();
-    }
-  }
-
-  /** Fails if a non-blocking socket cannot take everything. */
-  private static void writeFully(SocketChannel socket, ByteBuffer records) throws IOException {
-    while (records.hasRemaining()) {
-      if (socket.write(records) == 0) {
-        throw new IOException("the peer does not read");
-      }
     }
   }
 

@@ -269,9 +269,6 @@ public final class DirectPort implements AutoCloseable {
           idleSince = clock.getAsLong();
           serving = false;
           DirectReadTransport.Request request = transport.next();
-          if (request == null) {
-            return;
-          }
           serving = true;
           Reply reply = new Reply(transport, request.range());
           if (!request.allowed() || !provider.serve(request.range(), reply)) {

@@ -4,7 +4,6 @@ import io.leasefs.common.api.DirectReads.ChunkRange;
 import io.leasefs.common.edge.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
 
 /** The server's end of one direct-read connection. Used by one thread; blocks on the client. */
 interface DirectReadTransport extends AutoCloseable {
@@ -14,8 +13,11 @@ interface DirectReadTransport extends AutoCloseable {
   /** Continues a connection that began with this byte, and fails if the client is refused. */
   void open(byte first) throws IOException;
 
-  /** Waits for the next request, and returns null when the client has closed the connection. */
-  @Nullable Request next() throws IOException;
+  /**
+   * Waits for the next request. Throws {@code EOFException} when the client has closed the
+   * connection.
+   */
+  Request next() throws IOException;
 
   void send(ByteBuffer header, ByteBuffer bytes) throws IOException;
 

@@ -3,47 +3,38 @@ package io.leasefs.server.rpc.direct;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.edge.TransferTarget;
 import io.leasefs.common.rpc.data.DirectReadFormat;
+import io.leasefs.common.rpc.data.FramedSocket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
-import org.jspecify.annotations.Nullable;
 
 /** Direct reads without TLS. Files are sent with sendfile, and every valid request is allowed. */
 final class PlainReadTransport implements DirectReadTransport {
-  private final SocketChannel socket;
+  private final FramedSocket frames;
   private final TransferTarget out;
   private final byte[] token;
   private final ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.REQUEST_BYTES);
 
   PlainReadTransport(SocketChannel socket, byte[] token) {
-    this.socket = socket;
+    this.frames = new FramedSocket(socket, FramedSocket.unbuffered(socket), request, null);
     this.out = new TransferTarget(socket);
     this.token = token;
   }
 
   @Override
   public void open(byte first) {
-    request.put(first);
+    request.clear().put(first).flip();
   }
 
   @Override
-  public @Nullable Request next() throws IOException {
-    while (request.hasRemaining()) {
-      if (socket.read(request) < 0) {
-        return null;
-      }
-    }
-    Request next = new Request(DirectReadFormat.getRequest(request.flip(), token), true);
-    request.clear();
-    return next;
+  public Request next() throws IOException {
+    return new Request(
+        DirectReadFormat.getRequest(frames.receive(DirectReadFormat.REQUEST_BYTES), token), true);
   }
 
   @Override
   public void send(ByteBuffer header, ByteBuffer bytes) throws IOException {
-    ByteBuffer[] reply = {header, bytes};
-    while (header.hasRemaining() || bytes.hasRemaining()) {
-      socket.write(reply);
-    }
+    frames.send(header, bytes);
   }
 
   @Override

@@ -3,13 +3,13 @@ package io.leasefs.server.rpc.direct;
 import io.leasefs.common.api.DirectReads.ChunkRange;
 import io.leasefs.common.edge.DiskFile;
 import io.leasefs.common.rpc.data.DirectReadFormat;
+import io.leasefs.common.rpc.data.FramedSocket;
 import io.leasefs.common.rpc.tls.TlsChannel;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import javax.net.ssl.SSLEngine;
-import org.jspecify.annotations.Nullable;
 
 /** Direct reads over mutual TLS. A {@link DirectReadCaller} decides which requests are allowed. */
 final class SecureReadTransport implements DirectReadTransport {
@@ -22,9 +22,8 @@ final class SecureReadTransport implements DirectReadTransport {
   private final ByteBuffer memory;
   private final ByteBuffer plaintext;
   private final ByteBuffer outgoing;
-  private final ByteBuffer requests =
-      ByteBuffer.allocate(DirectReadFormat.SECURE_REQUEST_BYTES + RECORD);
   private final TlsChannel channel;
+  private final FramedSocket frames;
   private final DirectReadCaller caller;
   private final byte[] token;
 
@@ -40,28 +39,25 @@ final class SecureReadTransport implements DirectReadTransport {
     memory = buffers.takeSmall();
     plaintext = memory.slice(0, PLAINTEXT_BYTES);
     outgoing = memory.slice(2 * RECORD, SecureReadBuffers.SMALL_BYTES - 2 * RECORD);
-    channel = new TlsChannel(socket, engine, memory.slice(RECORD, RECORD), outgoing);
+    ByteBuffer requests = ByteBuffer.allocate(DirectReadFormat.SECURE_REQUEST_BYTES + RECORD);
+    FramedSocket.Output output = FramedSocket.unbuffered(socket);
+    channel = new TlsChannel(socket, output, engine, memory.slice(RECORD, RECORD), outgoing);
+    frames = new FramedSocket(socket, output, requests, channel);
   }
 
   @Override
   public void open(byte first) throws IOException {
     channel.unread(first);
-    channel.beginHandshake();
-    caller.admit(channel.finishHandshake(requests));
-    channel.write(plaintext.clear().put(DirectReadFormat.ADMITTED).flip());
-    channel.flush();
+    frames.handshake();
+    caller.admit(channel.peerCertificate());
+    frames.admit();
   }
 
   @Override
-  public @Nullable Request next() throws IOException {
-    while (requests.position() < DirectReadFormat.SECURE_REQUEST_BYTES) {
-      if (channel.read(requests) < 0) {
-        return null;
-      }
-    }
-    ChunkRange range = DirectReadFormat.getRequest(requests.flip(), token);
-    String accessToken = DirectReadFormat.getAccessToken(requests);
-    requests.compact();
+  public Request next() throws IOException {
+    ByteBuffer request = frames.receive(DirectReadFormat.SECURE_REQUEST_BYTES);
+    ChunkRange range = DirectReadFormat.getRequest(request, token);
+    String accessToken = DirectReadFormat.getAccessToken(request);
     return new Request(range, caller.mayRead(range, accessToken));
   }
 
@@ -112,7 +108,7 @@ final class SecureReadTransport implements DirectReadTransport {
   @Override
   public void close() {
     caller.release();
-    channel.close();
+    frames.release();
     buffers.giveSmall(memory);
   }
 }
