@@ -1,0 +1,119 @@
+package io.leasefs.cluster.loopback;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.leasefs.client.CacheOptions;
+import io.leasefs.client.LeaseFs;
+import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.fuse.fs.ClusterFileSystem;
+import io.leasefs.fuse.kernel.Errno;
+import io.leasefs.fuse.kernel.KernelCache;
+import io.leasefs.fuse.kernel.LocalAccounts;
+import io.leasefs.fuse.kernel.Operations;
+import io.leasefs.fuse.kernel.Operations.OpenFlags;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** Takes the kernel's place for one mount: makes its requests and records its invalidations. */
+final class KernelStandIn implements KernelCache, AutoCloseable {
+  static final Operations.Caller ME =
+      new Operations.Caller(LocalAccounts.USERS.ownId(), LocalAccounts.GROUPS.ownId());
+  static final OpenFlags READ = new OpenFlags(true, false, false, false, false);
+  static final OpenFlags READ_WRITE = new OpenFlags(true, true, false, false, false);
+  static final OpenFlags APPEND = new OpenFlags(false, true, true, false, false);
+  static final OpenFlags EXCLUSIVE = new OpenFlags(true, true, false, true, false);
+  static final OpenFlags TRUNCATE = new OpenFlags(true, true, false, false, true);
+
+  /** The lock owner of the process that opens and closes files. */
+  static final long PROCESS = 1;
+
+  record OpenFile(long inode, long handle) {}
+
+  final List<Long> invalidatedAttributes = new CopyOnWriteArrayList<>();
+  final List<Long> invalidatedContent = new CopyOnWriteArrayList<>();
+  final ClusterFileSystem fs;
+  private final LeaseFs client;
+
+  KernelStandIn(InProcessCluster cluster) {
+    client =
+        LeaseFs.connect(
+            LeaseFsConfig.of(List.of(cluster.masterAddress()))
+                .withCache(CacheOptions.named("mount")));
+    fs = new ClusterFileSystem(client, client.stat("/"), Optional.empty(), this);
+  }
+
+  @Override
+  public void invalidateAttributes(long inode) {
+    invalidatedAttributes.add(inode);
+  }
+
+  @Override
+  public void invalidateContent(long inode) {
+    invalidatedContent.add(inode);
+  }
+
+  OpenFile create(long directory, String name, OpenFlags flags) {
+    Operations.Created created = fs.create(ME, directory, name, 0644, flags);
+    return new OpenFile(created.stat().inode(), created.opened().handle());
+  }
+
+  OpenFile open(long directory, String name, OpenFlags flags) {
+    long inode = fs.lookUp(directory, name).inode();
+    return new OpenFile(inode, fs.open(inode, flags).handle());
+  }
+
+  /** Creates and closes a file, and returns its inode. */
+  long put(long directory, String name, String content) {
+    OpenFile file = create(directory, name, EXCLUSIVE);
+    write(file, 0, content);
+    close(file);
+    return file.inode();
+  }
+
+  /** Opens, reads and closes a file. */
+  String get(long directory, String name) {
+    OpenFile file = open(directory, name, READ);
+    String content = read(file);
+    close(file);
+    return content;
+  }
+
+  void write(OpenFile file, long offset, String text) {
+    fs.write(file.handle(), offset, UTF_8.encode(text), new Operations.WriteCall(false, false, 0));
+  }
+
+  /** Writes as with O_APPEND, at the offset where the kernel believes the file to end. */
+  void append(OpenFile file, long offset, String text) {
+    fs.write(file.handle(), offset, UTF_8.encode(text), new Operations.WriteCall(true, false, 0));
+  }
+
+  String read(OpenFile file) {
+    ByteBuffer target = ByteBuffer.allocate(1 << 20);
+    fs.read(file.handle(), 0, target);
+    return UTF_8.decode(target.flip()).toString();
+  }
+
+  void close(OpenFile file) {
+    fs.flush(file.handle(), PROCESS);
+    fs.release(file.handle());
+  }
+
+  /** Returns the error number of a request that must fail. */
+  Errno errno(Runnable request) {
+    try {
+      request.run();
+    } catch (RuntimeException failure) {
+      return fs.errnoOf(failure);
+    }
+    throw new AssertionError("the request succeeded");
+  }
+
+  @Override
+  public void close() {
+    try (client) {
+      fs.close();
+    }
+  }
+}
