@@ -401,7 +401,10 @@ public interface MasterApi extends LockApi, SnapshotApi {
         new LeaseFsException(ErrorCode.INTERNAL, "this master does not support " + method));
   }
 
-  /** Creates, closes and puts files with one log entry. */
+  /**
+   * Applies a batch of changes in order, with one log entry. A batch with a {@link PathChange} or a
+   * {@link ChangeGroup} fails as a whole, with INVALID_ARGUMENT, until all masters support those.
+   */
   default CompletableFuture<SmallFiles.BatchResult> writeFiles(
       RequestId id, SmallFiles.Batch batch) {
     return SmallFiles.unsupported();
@@ -476,7 +479,10 @@ public interface MasterApi extends LockApi, SnapshotApi {
     return checkAccess(path, 0);
   }
 
-  /** Applies a change to the file or directory at a path. */
+  /**
+   * Changes an extended attribute, creates a link, holds or publishes a file. The other kinds of
+   * change need {@link #writeFiles}.
+   */
   default CompletableFuture<PathChange.Result> changePath(
       RequestId id, FilePath path, PathChange change) {
     return unsupported("changePath");

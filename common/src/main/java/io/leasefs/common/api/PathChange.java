@@ -4,15 +4,103 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.Quota;
+import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
 import java.util.Optional;
 
-/** A change to the file or directory at one path; see {@link MasterApi#changePath}. */
+/** A change to the file or directory at one path. {@link #at} makes it a part of a batch. */
 public sealed interface PathChange {
+  /** Returns this change at a path, for {@link MasterApi#writeFiles}. */
+  default At at(FilePath path) {
+    return new At(path, this);
+  }
+
+  /** The length of the paths and extended attributes that it carries. */
+  default int pathChars() {
+    return 0;
+  }
+
+  /** A change with its path. */
+  record At(FilePath path, PathChange change) implements SmallFiles.Change {
+    @Override
+    public int pathChars() {
+      return path.text().length() + change.pathChars();
+    }
+  }
+
+  /**
+   * A precondition in a {@link ChangeGroup}. Fails with NOT_FOUND if the path does not exist, and
+   * with ALREADY_EXISTS and the reason CONDITION_FAILED if something else is there.
+   *
+   * @param contentVersion if present, the file must have this version and no writer
+   * @param xattrs if present, all the extended attributes that it must have; needs read permission
+   */
+  record Require(FileId file, Optional<Long> contentVersion, Optional<Xattrs> xattrs)
+      implements PathChange {
+    @Override
+    public int pathChars() {
+      return xattrs.map(Xattrs::sizeBytes).orElse(0);
+    }
+  }
+
+  /** Creates a directory. With {@code parents}, also its ancestors, and it may exist already. */
+  record Mkdir(boolean parents, int mode) implements PathChange {}
+
+  /** Moves a file or directory. */
+  record Rename(FilePath target, Mode mode) implements PathChange {
+    /** What happens if the target exists. */
+    public enum Mode {
+      /** The rename fails. */
+      NO_REPLACE,
+      /** A file replaces a file, which moves to the trash. */
+      REPLACE,
+      /** As {@link RenameMode#OVERWRITE}. */
+      OVERWRITE,
+      /** As {@link RenameMode#INTO_DIRECTORY}. */
+      INTO_DIRECTORY
+    }
+
+    public Rename(FilePath target, boolean replace) {
+      this(target, replace ? Mode.REPLACE : Mode.NO_REPLACE);
+    }
+
+    public Rename(FilePath target, RenameMode mode) {
+      this(target, mode == RenameMode.OVERWRITE ? Mode.OVERWRITE : Mode.INTO_DIRECTORY);
+    }
+
+    @Override
+    public int pathChars() {
+      return target.text().length();
+    }
+  }
+
+  /**
+   * Moves a path to the trash, or with {@code skipTrash} deletes it permanently.
+   *
+   * @param expendable whether it may be removed from the trash early
+   */
+  record Delete(boolean recursive, boolean skipTrash, boolean expendable) implements PathChange {}
+
+  /** Restores the file or directory that was most recently deleted at the path. */
+  record Restore() implements PathChange {}
+
+  /** Changes the attributes that are present. */
+  record SetAttributes(
+      Optional<Integer> replication, Optional<Integer> mode, Optional<Long> modifiedMillis)
+      implements PathChange {}
+
+  /** Changes the owner and the group, where present. */
+  record SetOwner(Optional<String> owner, Optional<String> group) implements PathChange {}
+
+  /** Replaces a directory's quota, even if it already holds more. */
+  record SetQuota(Quota quota) implements PathChange {}
+
   /**
    * Sets an extended attribute.
    *
@@ -26,12 +114,22 @@ public sealed interface PathChange {
         throw new IllegalArgumentException("not one attribute: " + xattr);
       }
     }
+
+    @Override
+    public int pathChars() {
+      return xattr.sizeBytes();
+    }
   }
 
   /** Removes an extended attribute. Fails with NOT_FOUND unless it exists. */
   record RemoveXattr(String name) implements PathChange {
     public RemoveXattr {
       Xattrs.checkName(name);
+    }
+
+    @Override
+    public int pathChars() {
+      return name.length();
     }
   }
 
@@ -48,6 +146,11 @@ public sealed interface PathChange {
             "the target of a symbolic link is 1 to 4095 bytes of UTF-8 without NUL");
       }
     }
+
+    @Override
+    public int pathChars() {
+      return target.length();
+    }
   }
 
   /**
@@ -57,7 +160,12 @@ public sealed interface PathChange {
   record Hold(boolean held) implements PathChange {}
 
   /** Renames a file with options. */
-  record Publish(FilePath target, boolean replace, PublishOptions options) implements PathChange {}
+  record Publish(FilePath target, boolean replace, PublishOptions options) implements PathChange {
+    @Override
+    public int pathChars() {
+      return target.text().length() + options.xattrs().sizeBytes();
+    }
+  }
 
   /**
    * The reply to a change.

@@ -87,16 +87,21 @@ public final class SmallFiles {
   }
 
   /**
-   * A change to one file. It fails with STALE_VERSION if its content must be stored again under a
-   * new reservation.
+   * A change to the namespace. It fails with STALE_VERSION if its content must be stored again
+   * under a new reservation.
    */
-  public sealed interface Change {
+  public sealed interface Change permits Create, Close, Put, PathChange.At, ChangeGroup {
     /** The length of the path and the extended attributes that it carries. */
     int pathChars();
 
     /** The chunk that it commits. */
     default Optional<Content> content() {
       return Optional.empty();
+    }
+
+    /** The members of a group, or else this change alone. */
+    default List<Change> members() {
+      return List.of(this);
     }
   }
 
@@ -221,13 +226,18 @@ public final class SmallFiles {
       changes = List.copyOf(changes);
       released = List.copyOf(released);
     }
+
+    /** The changes, with each group replaced by its members. */
+    public List<Change> members() {
+      return changes.stream().flatMap(change -> change.members().stream()).toList();
+    }
   }
 
   /**
    * The answer to a batch.
    *
    * @param openNumber identifies the opening of each file that the batch created
-   * @param outcomes one per change, in order
+   * @param outcomes one for each of {@link Batch#members}, in order
    */
   public record BatchResult(SessionId session, long openNumber, List<Outcome> outcomes) {
     public BatchResult {
@@ -270,7 +280,7 @@ public final class SmallFiles {
 
   /** Throws INVALID_ARGUMENT if the batch exceeds a limit. */
   public static void verify(Batch batch) {
-    requireRange("changes in a batch", batch.changes().size(), 0, MAX_BATCH);
+    requireRange("changes in a batch", batch.members().size(), 0, MAX_BATCH);
     requireRange("released reservations", batch.released().size(), 0, MAX_BATCH);
     requireRange(
         "total path length of a batch",

@@ -1,13 +1,13 @@
 package io.leasefs.master.cache;
 
-import io.leasefs.common.api.PathChange;
-import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.lease.CacheLeaseTable.Scope;
 import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.ChangeRules;
 import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.namespace.Touch;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -39,33 +39,10 @@ final class WriteSet {
   /** The switch has no default, so that every new operation must be classified. */
   WriteSet(Operation operation, StateView view) {
     switch (operation) {
-      case Operation.CreateFile o -> creates(view, o.path());
-      case Operation.Mkdir o -> creates(view, o.path());
-      case Operation.Restore o -> creates(view, o.path());
-      case Operation.Delete o -> replaces(view, o.path());
-      case Operation.Rename o -> {
-        replaces(view, o.from());
-        replaces(view, o.to());
-      }
-      case Operation.Move o -> {
-        replaces(view, o.from());
-        replaces(view, o.to());
-      }
-      case Operation.Concat o -> {
-        modifies(view, o.target());
-        o.sources().forEach(source -> replaces(view, source));
-      }
-      case Operation.OpenExclusive o -> modifies(view, o.path());
-      case Operation.OpenForWrite o -> modifies(view, o.path());
-      case Operation.SetAttributes o when o.mode().isPresent() ->
-          changesAccess(view, o.call(), o.path());
-      case Operation.SetAttributes o -> modifies(view, o.path());
-      case Operation.ChangePath o -> add(view, o.path(), o.change());
-      case Operation.SetOwner o -> changesAccess(view, o.call(), o.path());
-      case Operation.CloseFile o ->
-          o.publication().ifPresent(to -> publishes(view, o.file(), to.target()));
-      case Operation.WriteFiles o -> o.batch().changes().forEach(change -> add(view, change));
-      case Operation.Truncate o -> modifies(view, o.file());
+      case Operation.FileOperation o ->
+          ChangeRules.touches(o).forEach(touch -> add(view, o.call(), touch));
+      case Operation.WriteFiles o ->
+          ChangeRules.touches(o).forEach(touch -> add(view, o.call(), touch));
       case Operation.ReplaceChunk o -> modifies(view, o.file());
       case Operation.CopyTree o -> replaces(view, o.target());
       case Operation.DeleteSnapshot o -> replaces(view, o.snapshot().parent());
@@ -77,9 +54,7 @@ final class WriteSet {
       case Operation.Activate o -> mayReopen(view, o.chunk());
       case Operation.SealChunk o -> mayReopen(view, o.chunk());
       // These affect only files that are being written, which are never leased.
-      case Operation.AddChunk _,
-          Operation.RecoverLease _,
-          Operation.EndSessions _,
+      case Operation.EndSessions _,
           Operation.AbandonChange _,
           Operation.RevokeLease _,
           Operation.EndLeases _,
@@ -104,7 +79,6 @@ final class WriteSet {
           Operation.AbandonCopy _,
           Operation.EmptyTrash _,
           Operation.EvictVersions _,
-          Operation.SetQuota _,
           Operation.PurgeFiles _,
           Operation.OpenCacheSession _,
           Operation.EndCacheSessions _,
@@ -115,30 +89,15 @@ final class WriteSet {
     }
   }
 
-  private void add(StateView view, SmallFiles.Change change) {
-    switch (change) {
-      case SmallFiles.Create create when create.overwrite() -> replaces(view, create.path());
-      case SmallFiles.Create create -> creates(view, create.path());
-      case SmallFiles.Put put -> replaces(view, put.file().path());
-      case SmallFiles.Close close -> {
-        if (close.content().isPresent()) {
-          // The file may be leased, because the content is accepted after its opening has expired.
-          modifies(view, close.file());
-        }
-        close.publication().ifPresent(to -> publishes(view, close.file(), to.target()));
-      }
-    }
-  }
-
-  private void add(StateView view, FilePath path, PathChange change) {
-    switch (change) {
-      case PathChange.SetXattr _, PathChange.RemoveXattr _ -> modifies(view, path);
-      case PathChange.CreateSymlink _ -> creates(view, path);
-      case PathChange.Hold _ -> {}
-      case PathChange.Publish publish -> {
-        replaces(view, path);
-        replaces(view, publish.target());
-      }
+  private void add(StateView view, Operation.ClientCall call, Touch touch) {
+    switch (touch) {
+      case Touch.Creates it -> creates(view, it.path());
+      case Touch.Replaces it -> replaces(view, it.path());
+      case Touch.Modifies it -> modifies(view, it.path());
+      case Touch.ChangesAccess it -> changesAccess(view, call, it.path());
+      case Touch.Writes it -> modifies(view, it.file());
+      case Touch.Moves it -> moves(view, it.file());
+      case Touch.Limits _, Touch.Extends _ -> {}
     }
   }
 
@@ -172,10 +131,9 @@ final class WriteSet {
     scopes.add(new Scope(ancestor, false));
   }
 
-  private void publishes(StateView view, FileId file, FilePath target) {
+  private void moves(StateView view, FileId file) {
     moved.add(file);
     view.path(file).ifPresent(path -> replaces(view, path));
-    replaces(view, target);
   }
 
   /** In secure mode, a directory's permissions decide who may look up anything below it. */

@@ -2,6 +2,7 @@ package io.leasefs.master.leader;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -14,9 +15,9 @@ import io.leasefs.master.gc.OrphanCollector;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.CopyTree;
-import io.leasefs.master.log.Operation.SetAttributes;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.log.OperationResult.Added;
+import io.leasefs.master.log.OperationResult.FilesWritten;
 import io.leasefs.master.log.OperationResult.Opened;
 import io.leasefs.master.reconfig.ChunkCloser;
 import io.leasefs.master.reconfig.FileEdits;
@@ -199,8 +200,12 @@ final class ClientMutations {
   }
 
   private void propagate(Operation operation, OperationResult.Value value) {
-    if (operation instanceof Operation.WriteFiles write) {
-      write.batch().changes().forEach(this::propagate);
+    if (operation instanceof Operation.WriteFiles write && value instanceof FilesWritten written) {
+      List<SmallFiles.Change> members = write.batch().members();
+      // A repeated request id has the results of its first batch.
+      for (int i = 0; i < Math.min(members.size(), written.results().size()); i++) {
+        propagate(write, members.get(i), written.results().get(i));
+      }
     } else if (value instanceof Opened opened) {
       opened.chunk().ifPresent(changes::sync);
     } else if (value instanceof Added added) {
@@ -222,10 +227,15 @@ final class ClientMutations {
     }
   }
 
-  private void propagate(SmallFiles.Change change) {
+  private void propagate(
+      Operation.WriteFiles write, SmallFiles.Change change, OperationResult result) {
     Optional<SmallFiles.Content> content = change.content();
     if (content.isPresent()) {
       context.chunkChanged(content.get().chunk());
+    } else if (change instanceof PathChange.At at && result.isApplied()) {
+      propagate(
+          new Operation.ChangePath(write.call(), at.path(), at.change(), write.wallMillis()),
+          result.valueOrThrow());
     } else if (change instanceof SmallFiles.Close close) {
       // Another writer may have left an open chunk behind.
       context
@@ -246,7 +256,9 @@ final class ClientMutations {
       // The entries just before it may have sealed these chunks, and found their files gone.
       chunks.forEach(changes::syncIfTracked);
     } else if ((operation instanceof CopyTree copy && copy.kind() == CopyTree.Kind.CLONE_INTO_EMPTY)
-        || (operation instanceof SetAttributes set && set.replication().isPresent())) {
+        || (operation instanceof Operation.ChangePath one
+            && one.change() instanceof PathChange.SetAttributes set
+            && set.replication().isPresent())) {
       chunks.forEach(context::chunkChanged);
     }
   }

@@ -1,6 +1,8 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.FilePath;
 import java.util.Optional;
@@ -30,14 +32,7 @@ final class ExtendedOperations {
       case Operation.OpenForWrite o -> byId(o.path());
       case Operation.OpenExclusive o -> byId(o.path());
       case Operation.RecoverLease o -> byId(o.path());
-      case Operation.Mkdir o -> byId(o.path());
-      case Operation.Delete o -> byId(o.path());
-      case Operation.Restore o -> byId(o.path());
-      case Operation.SetAttributes o -> byId(o.path());
-      case Operation.SetOwner o -> byId(o.path());
-      case Operation.SetQuota o -> byId(o.path());
-      case Operation.Rename o -> byId(o.from()) || byId(o.to());
-      case Operation.Move o -> byId(o.from()) || byId(o.to());
+      case Operation.ChangePath o -> isExtended(o.path(), o.change());
       case Operation.Concat o ->
           byId(o.target()) || o.sources().stream().anyMatch(ExtendedOperations::byId);
       case Operation.CloseFile o -> isExtended(o.publication());
@@ -64,6 +59,23 @@ final class ExtendedOperations {
       case SmallFiles.Create create -> byId(create.path());
       case SmallFiles.Put put -> byId(put.file().path()) || !put.options().isNone();
       case SmallFiles.Close close -> isExtended(close.publication());
+      // An older master stops at these in any case.
+      case PathChange.At _, ChangeGroup _ -> false;
+    };
+  }
+
+  /** Every master that knows the tag of the other kinds also knows paths by id. */
+  private static boolean isExtended(FilePath path, PathChange change) {
+    return switch (change) {
+      case PathChange.Rename rename -> byId(path) || byId(rename.target());
+      case PathChange.Mkdir _,
+          PathChange.Delete _,
+          PathChange.Restore _,
+          PathChange.SetAttributes _,
+          PathChange.SetOwner _,
+          PathChange.SetQuota _ ->
+          byId(path);
+      default -> false;
     };
   }
 

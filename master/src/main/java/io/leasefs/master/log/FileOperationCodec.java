@@ -6,7 +6,6 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.SealedChunk;
-import io.leasefs.common.rpc.codec.DetailsCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.proto.v1.OperationProto;
@@ -159,100 +158,6 @@ final class FileOperationCodec {
         from.getTerm());
   }
 
-  static OperationProto.Mkdir toProto(Operation.Mkdir o) {
-    return OperationProto.Mkdir.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
-        .setPath(o.path().text())
-        .setParents(o.parents())
-        .setMode(o.mode())
-        .setWallMillis(o.wallMillis())
-        .build();
-  }
-
-  static Operation toModel(OperationProto.Mkdir from) {
-    return new Operation.Mkdir(
-        OperationCodec.toModel(from.getCall()),
-        new FilePath(from.getPath()),
-        from.getParents(),
-        from.getMode(),
-        from.getWallMillis());
-  }
-
-  static OperationProto.Rename toProto(Operation.Rename o) {
-    return OperationProto.Rename.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
-        .setFrom(o.from().text())
-        .setTo(o.to().text())
-        .setReplace(o.replace())
-        .setWallMillis(o.wallMillis())
-        .build();
-  }
-
-  static Operation toModel(OperationProto.Rename from) {
-    return new Operation.Rename(
-        OperationCodec.toModel(from.getCall()),
-        new FilePath(from.getFrom()),
-        new FilePath(from.getTo()),
-        from.getReplace(),
-        from.getWallMillis());
-  }
-
-  static OperationProto.Delete toProto(Operation.Delete o) {
-    return OperationProto.Delete.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
-        .setPath(o.path().text())
-        .setRecursive(o.recursive())
-        .setSkipTrash(o.skipTrash())
-        .setExpendable(o.expendable())
-        .setWallMillis(o.wallMillis())
-        .build();
-  }
-
-  static Operation toModel(OperationProto.Delete from) {
-    return new Operation.Delete(
-        OperationCodec.toModel(from.getCall()),
-        new FilePath(from.getPath()),
-        from.getRecursive(),
-        from.getSkipTrash(),
-        from.getWallMillis(),
-        from.getExpendable());
-  }
-
-  static OperationProto.Restore toProto(Operation.Restore o) {
-    return OperationProto.Restore.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
-        .setPath(o.path().text())
-        .setWallMillis(o.wallMillis())
-        .build();
-  }
-
-  static Operation toModel(OperationProto.Restore from) {
-    return new Operation.Restore(
-        OperationCodec.toModel(from.getCall()), new FilePath(from.getPath()), from.getWallMillis());
-  }
-
-  static OperationProto.SetAttributes toProto(Operation.SetAttributes o) {
-    OperationProto.SetAttributes.Builder to =
-        OperationProto.SetAttributes.newBuilder()
-            .setCall(OperationCodec.toProto(o.call()))
-            .setPath(o.path().text())
-            .setWallMillis(o.wallMillis());
-    o.replication().ifPresent(to::setReplication);
-    o.mode().ifPresent(to::setMode);
-    o.modifiedMillis().ifPresent(to::setModifiedMillis);
-    return to.build();
-  }
-
-  static Operation toModel(OperationProto.SetAttributes from) {
-    return new Operation.SetAttributes(
-        OperationCodec.toModel(from.getCall()),
-        new FilePath(from.getPath()),
-        from.hasReplication() ? Optional.of(from.getReplication()) : Optional.empty(),
-        from.hasMode() ? Optional.of(from.getMode()) : Optional.empty(),
-        from.hasModifiedMillis() ? Optional.of(from.getModifiedMillis()) : Optional.empty(),
-        from.getWallMillis());
-  }
-
   static OperationProto.Truncate toProto(Operation.Truncate o) {
     return OperationProto.Truncate.newBuilder()
         .setCall(OperationCodec.toProto(o.call()))
@@ -310,76 +215,6 @@ final class FileOperationCodec {
         from.getSourcesList().stream().map(FilePath::new).toList(),
         from.getWallMillis(),
         countsMoves);
-  }
-
-  static OperationProto.Move toProto(Operation.Move o) {
-    return OperationProto.Move.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
-        .setFrom(o.from().text())
-        .setTo(o.to().text())
-        .setMode(ProtoCodec.toProto(o.mode()))
-        .setWallMillis(o.wallMillis())
-        .build();
-  }
-
-  static Operation toModel(OperationProto.Move from) {
-    return new Operation.Move(
-        OperationCodec.toModel(from.getCall()),
-        new FilePath(from.getFrom()),
-        new FilePath(from.getTo()),
-        ProtoCodec.toModel(from.getMode()),
-        from.getWallMillis());
-  }
-
-  static OperationProto.SetOwner toProto(Operation.SetOwner o) {
-    OperationProto.SetOwner.Builder to =
-        OperationProto.SetOwner.newBuilder()
-            .setCall(OperationCodec.toProto(o.call()))
-            .setPath(o.path().text());
-    o.owner().ifPresent(to::setOwner);
-    o.group().ifPresent(to::setGroup);
-    return to.setWallMillis(o.wallMillis()).build();
-  }
-
-  static Operation toModel(OperationProto.SetOwner from) {
-    return new Operation.SetOwner(
-        OperationCodec.toModel(from.getCall()),
-        new FilePath(from.getPath()),
-        from.hasOwner() ? Optional.of(from.getOwner()) : Optional.empty(),
-        from.hasGroup() ? Optional.of(from.getGroup()) : Optional.empty(),
-        from.getWallMillis());
-  }
-
-  static OperationProto.ChangePath toProto(Operation.ChangePath o) {
-    return OperationProto.ChangePath.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
-        .setPath(o.path().text())
-        .setChange(DetailsCodec.toProto(o.change()))
-        .setWallMillis(o.wallMillis())
-        .build();
-  }
-
-  static Operation toModel(OperationProto.ChangePath from) {
-    return new Operation.ChangePath(
-        OperationCodec.toModel(from.getCall()),
-        new FilePath(from.getPath()),
-        DetailsCodec.toModel(from.getChange()),
-        from.getWallMillis());
-  }
-
-  static OperationProto.SetQuota toProto(Operation.SetQuota o) {
-    return OperationProto.SetQuota.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
-        .setPath(o.path().text())
-        .setQuota(ProtoCodec.toProto(o.quota()))
-        .build();
-  }
-
-  static Operation toModel(OperationProto.SetQuota from) {
-    return new Operation.SetQuota(
-        OperationCodec.toModel(from.getCall()),
-        new FilePath(from.getPath()),
-        ProtoCodec.toModel(from.getQuota()));
   }
 
   static OperationProto.EmptyTrash toProto(Operation.EmptyTrash o) {

@@ -13,8 +13,6 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Lineage;
 import io.leasefs.common.model.Member;
-import io.leasefs.common.model.Quota;
-import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.ReplicaId;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SealedChunk;
@@ -37,8 +35,12 @@ public sealed interface Operation {
     ClientCall call();
   }
 
-  /** A change to files and directories; {@code FileChanges} applies it. */
+  /** A change to files and directories, as {@code ChangeRules} defines it. */
   sealed interface FileOperation extends NamespaceOperation {
+    /** The leader's time; 0 if the operation sets no time. */
+    default long wallMillis() {
+      return 0;
+    }
 
     /** The existing file whose content the operation changes, or allows its client to change. */
     default Optional<FilePath> writtenFile() {
@@ -264,6 +266,11 @@ public sealed interface Operation {
     public CreateFile {
       firstChunk = List.copyOf(firstChunk);
     }
+
+    /** The change that it makes, apart from the first chunk. */
+    public SmallFiles.Create change() {
+      return new SmallFiles.Create(path, parents, replication, chunkBytes, durability, mode);
+    }
   }
 
   /**
@@ -349,7 +356,7 @@ public sealed interface Operation {
   }
 
   /**
-   * Creates, closes and puts files; each change succeeds or fails on its own.
+   * A batch of changes. Each change, or group of changes, succeeds or fails on its own.
    *
    * @param batch with the cluster's defaults filled in
    * @param noSpace if not empty, new files are refused with this message; closes still apply
@@ -358,35 +365,6 @@ public sealed interface Operation {
   record WriteFiles(
       ClientCall call, SmallFiles.Batch batch, String noSpace, long wallMillis, long term)
       implements Operation {}
-
-  record Mkdir(ClientCall call, FilePath path, boolean parents, int mode, long wallMillis)
-      implements FileOperation {}
-
-  /** With {@code replace}, a file at the target goes into the trash. */
-  record Rename(ClientCall call, FilePath from, FilePath to, boolean replace, long wallMillis)
-      implements FileOperation {}
-
-  /**
-   * Moves a path to the trash, or with {@code skipTrash} marks it for purging.
-   *
-   * @param expendable whether {@link EvictVersions} may remove the trash entry
-   */
-  record Delete(
-      ClientCall call,
-      FilePath path,
-      boolean recursive,
-      boolean skipTrash,
-      long wallMillis,
-      boolean expendable)
-      implements FileOperation {
-    public Delete(
-        ClientCall call, FilePath path, boolean recursive, boolean skipTrash, long wallMillis) {
-      this(call, path, recursive, skipTrash, wallMillis, false);
-    }
-  }
-
-  /** Restores the file or directory that was most recently deleted at this path. */
-  record Restore(ClientCall call, FilePath path, long wallMillis) implements FileOperation {}
 
   /** Opens a file that has no writer, and keeps others out. BUSY until its length is final. */
   record OpenExclusive(ClientCall call, FilePath path) implements FileOperation {}
@@ -415,46 +393,13 @@ public sealed interface Operation {
     }
   }
 
-  /** A rename with a rule for an existing target. */
-  record Move(ClientCall call, FilePath from, FilePath to, RenameMode mode, long wallMillis)
-      implements FileOperation {}
-
   /** Shortens a file that the client has open. BUSY while an affected chunk is in use. */
   record Truncate(ClientCall call, FileId file, long lengthBytes, long wallMillis)
       implements FileOperation {}
 
-  /** Changes the attributes that are present. */
-  record SetAttributes(
-      ClientCall call,
-      FilePath path,
-      Optional<Integer> replication,
-      Optional<Integer> mode,
-      Optional<Long> modifiedMillis,
-      long wallMillis)
-      implements FileOperation {}
-
-  /** Changes the owner and the group, where present. */
-  record SetOwner(
-      ClientCall call,
-      FilePath path,
-      Optional<String> owner,
-      Optional<String> group,
-      long wallMillis)
-      implements FileOperation {
-    public SetOwner(
-        ClientCall call, FilePath path, Optional<String> owner, Optional<String> group) {
-      this(call, path, owner, group, 0);
-    }
-  }
-
-  /**
-   * Changes an extended attribute, creates a symbolic link, holds a file or renames with options.
-   */
+  /** A single change, from an RPC that predates batches. */
   record ChangePath(ClientCall call, FilePath path, PathChange change, long wallMillis)
       implements FileOperation {}
-
-  /** Replaces a directory's quota, even if it already holds more. */
-  record SetQuota(ClientCall call, FilePath path, Quota quota) implements FileOperation {}
 
   /**
    * Marks the trash entries deleted before this wall time for purging. {@code call} is empty if the

@@ -50,7 +50,7 @@ public final class ClientService implements MasterApi {
   private final SmallFileService smallFiles;
   private final EditService edits;
   private final ExclusiveWriterService exclusiveWriters;
-  private final DeleteService deletes;
+  private final ChangeService changes;
   private final Ownership ownership;
   private final OpenFileService openFiles;
   private final LayoutService chunks;
@@ -79,9 +79,9 @@ public final class ClientService implements MasterApi {
     Layouts layouts = new Layouts(side);
     this.cacheLookups = new CacheLookups(loop, layouts);
     this.exclusiveWriters = new ExclusiveWriterService(loop, layouts);
-    this.deletes = new DeleteService(loop);
+    this.changes = new ChangeService(loop, wallMillis);
     this.edits = new EditService(loop, layouts);
-    this.smallFiles = new SmallFileService(loop, settings, layouts);
+    this.smallFiles = new SmallFileService(loop, settings, layouts, changes);
     this.requests = new Requests(loop, state, staleOk);
     this.snapshots = new SnapshotService(loop, requests);
     this.openFiles =
@@ -131,7 +131,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<SmallFiles.BatchResult> writeFiles(
       RequestId id, SmallFiles.Batch batch) {
-    for (SmallFiles.Change change : batch.changes()) {
+    for (SmallFiles.Change change : batch.members()) {
       if (change instanceof SmallFiles.Close close) {
         ownership.checkOpening(close.file(), close.openNumber());
       }
@@ -214,7 +214,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<FileStatus> move(
       RequestId id, FilePath from, FilePath to, RenameMode mode) {
-    return names.move(id, from, to, mode);
+    return changes.change(id, from, new PathChange.Rename(to, mode));
   }
 
   @Override
@@ -354,35 +354,40 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<FileStatus> mkdir(
       RequestId id, FilePath path, boolean parents, int mode) {
-    return names.mkdir(id, path, parents, mode);
+    return changes.change(id, path, new PathChange.Mkdir(parents, mode));
   }
 
   @Override
   public CompletableFuture<FileStatus> rename(
       RequestId id, FilePath from, FilePath to, boolean replace) {
-    return names.rename(id, from, to, replace);
+    return changes.change(id, from, new PathChange.Rename(to, replace));
   }
 
   @Override
   public CompletableFuture<Void> delete(
       RequestId id, FilePath path, boolean recursive, boolean skipTrash) {
-    return deletes.delete(id, path, recursive, skipTrash);
+    return changes.changeWithoutStatus(
+        id, path, new PathChange.Delete(recursive, skipTrash, false));
   }
 
   @Override
   public CompletableFuture<Void> deleteExpendable(RequestId id, FilePath path) {
-    return deletes.deleteExpendable(id, path);
+    return changes.changeWithoutStatus(id, path, new PathChange.Delete(false, false, true));
   }
 
   @Override
   public CompletableFuture<FileStatus> restore(RequestId id, FilePath path) {
-    return names.restore(id, path);
+    return changes.change(id, path, new PathChange.Restore());
   }
 
   @Override
   public CompletableFuture<FileStatus> setAttributes(
       RequestId id, FilePath path, Attributes attributes) {
-    return names.setAttributes(id, path, attributes);
+    return changes.change(
+        id,
+        path,
+        new PathChange.SetAttributes(
+            attributes.replication(), attributes.mode(), attributes.modifiedMillis()));
   }
 
   @Override
@@ -408,7 +413,7 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<FileStatus> setOwner(
       RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
-    return names.setOwner(id, path, owner, group);
+    return changes.change(id, path, new PathChange.SetOwner(owner, group));
   }
 
   @Override
@@ -424,12 +429,12 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<PathChange.Result> changePath(
       RequestId id, FilePath path, PathChange change) {
-    return names.changePath(id, path, change);
+    return changes.changePath(id, path, change);
   }
 
   @Override
   public CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
-    return names.setQuota(id, path, quota);
+    return changes.changeWithoutStatus(id, path, new PathChange.SetQuota(quota));
   }
 
   @Override

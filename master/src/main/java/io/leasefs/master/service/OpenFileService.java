@@ -279,7 +279,7 @@ final class OpenFileService {
     return requests.mutateFile(
         id,
         (leader, call) -> {
-          DeleteService.checkNotDeleted(leader, file);
+          ChangeService.checkNotDeleted(leader, file);
           return new CloseFile(
               call,
               file,

@@ -1,5 +1,7 @@
 package io.leasefs.master.service;
 
+import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.api.SmallFiles.Batch;
 import io.leasefs.common.api.SmallFiles.BatchResult;
@@ -44,11 +46,14 @@ final class SmallFileService {
   private final ControlLoop loop;
   private final ControlSettings settings;
   private final Layouts layouts;
+  private final ChangeService changes;
 
-  SmallFileService(ControlLoop loop, ControlSettings settings, Layouts layouts) {
+  SmallFileService(
+      ControlLoop loop, ControlSettings settings, Layouts layouts, ChangeService changes) {
     this.loop = loop;
     this.settings = settings;
     this.layouts = layouts;
+    this.changes = changes;
   }
 
   CompletableFuture<Reservation> reserve(
@@ -61,20 +66,32 @@ final class SmallFileService {
   }
 
   CompletableFuture<BatchResult> write(RequestId id, Batch batch) {
-    return loop.mutate(
+    return changes.submit(
         id,
+        batch.members(),
         (leader, call) -> {
           SmallFiles.verify(batch);
           LeaderContext context = leader.context();
-          List<Change> changes = batch.changes().stream().map(this::withDefaults).toList();
+          if (!call.upgradesRules() && !context.read(StateView::hasCurrentRules)) {
+            batch.changes().forEach(SmallFileService::checkKnownToOlderMasters);
+          }
           return new Operation.WriteFiles(
               call,
-              new Batch(changes, batch.released(), batch.endSession()),
+              new Batch(withDefaults(batch.changes()), batch.released(), batch.endSession()),
               noSpace(context),
               context.clock.wallMillis(),
               context.role().term());
         },
-        (leader, value) -> leader.context().read(view -> reply(view, (FilesWritten) value)));
+        (view, value) -> reply(view, (FilesWritten) value));
+  }
+
+  private static void checkKnownToOlderMasters(Change change) {
+    if (change instanceof PathChange.At || change instanceof ChangeGroup) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "not every master is known to support this batch",
+          "upgrade and start all masters");
+    }
   }
 
   private static List<Placement> place(
@@ -82,6 +99,10 @@ final class SmallFileService {
     Set<ServerId> without = Set.copyOf(avoid);
     boolean enough = placer.candidates(without).size() >= ControlSettings.minReplicas(replication);
     return placer.places(replication, SmallFiles.MAX_BATCH_BYTES, enough ? without : Set.of());
+  }
+
+  private List<Change> withDefaults(List<Change> all) {
+    return all.stream().map(this::withDefaults).toList();
   }
 
   private Change withDefaults(Change change) {
@@ -94,7 +115,8 @@ final class SmallFileService {
               put.replace(),
               put.modifiedMillis(),
               put.options());
-      case Close close -> close;
+      case ChangeGroup group -> new ChangeGroup(withDefaults(group.members()));
+      case Close _, PathChange.At _ -> change;
     };
   }
 

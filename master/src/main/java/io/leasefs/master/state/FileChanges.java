@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles.Create;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -15,15 +16,10 @@ import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AddChunk;
 import io.leasefs.master.log.Operation.CloseFile;
 import io.leasefs.master.log.Operation.CreateFile;
-import io.leasefs.master.log.Operation.Delete;
 import io.leasefs.master.log.Operation.EmptyTrash;
-import io.leasefs.master.log.Operation.FileOperation;
-import io.leasefs.master.log.Operation.Mkdir;
 import io.leasefs.master.log.Operation.OpenForWrite;
+import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.Operation.PurgeFiles;
-import io.leasefs.master.log.Operation.Rename;
-import io.leasefs.master.log.Operation.Restore;
-import io.leasefs.master.log.Operation.SetAttributes;
 import io.leasefs.master.log.OperationResult.Added;
 import io.leasefs.master.log.OperationResult.Counted;
 import io.leasefs.master.log.OperationResult.Done;
@@ -40,14 +36,16 @@ import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.WriterTable;
+import java.util.List;
 import java.util.Optional;
 
 /**
- * Applies the operations on files and directories (protocol, section 8). Each method validates
+ * Applies the operations that write and purge files (protocol, section 8). Each method validates
  * before it modifies, so a thrown {@link LeaseFsException} is a rejection that has changed nothing.
  */
 final class FileChanges {
-  private static final int MAX_REPLICATION = 64;
+  /** The limit in logged entries. New requests have a lower one. */
+  static final int MAX_REPLICATION = 64;
 
   /** Stands for the last chunk in a close of format 1. */
   private static final ChunkHandle UNNAMED = new ChunkHandle(0);
@@ -70,36 +68,8 @@ final class FileChanges {
     this.chunkChanges = chunkChanges;
     this.sessionChanges = sessionChanges;
     this.reads = new FileReads(namespace, chunks);
-    this.pathChanges = new PathChanges(namespace, reads);
+    this.pathChanges = new PathChanges(namespace, chunks);
     this.times = new ModificationTimes(namespace, chunks);
-  }
-
-  Value apply(FileOperation operation, SessionId session, long ordinal, long term) {
-    return switch (operation) {
-      case CreateFile o -> create(o, session, ordinal, term);
-      case OpenForWrite o -> open(o, session, ordinal);
-      case AddChunk o -> addChunk(o, session, ordinal);
-      case CloseFile o -> close(o, session, ordinal);
-      case Mkdir o -> mkdir(o, ordinal);
-      case Rename o -> rename(o, ordinal);
-      case Delete o -> delete(o, ordinal);
-      case Restore o -> restore(o);
-      case SetAttributes o -> setAttributes(o);
-      case Operation.SetOwner o -> setOwner(o);
-      case Operation.ChangePath o -> touched(pathChanges.apply(o, session, ordinal));
-      case Operation.SetQuota o -> setQuota(o);
-      case Operation.Truncate o -> truncate(o, session, ordinal);
-      case Operation.OpenExclusive o -> openExclusive(o, session, ordinal);
-      case Operation.RecoverLease o -> recoverLease(o);
-      case Operation.Concat o -> {
-        Inode.File target = Concatenation.apply(namespace, chunks, o);
-        namespace.newContentVersion(target, ordinal);
-        yield touched(target);
-      }
-      case Operation.Move o ->
-          touched(
-              namespace.move(o.from(), o.to(), o.mode(), o.call().user(), ordinal, o.wallMillis()));
-    };
   }
 
   /** Decides the reply now, because a later operation may move or remove the inode. */
@@ -110,47 +80,68 @@ final class FileChanges {
 
   // ---------------------------------------------------------------- writing
 
-  Value create(CreateFile operation, SessionId session, long ordinal, long entryTerm) {
-    SessionChanges.checkTerm(operation.term(), entryTerm);
-    Namespace.Slot slot = namespace.slotFor(operation.path(), operation.parents());
-    checkReplication(operation.replication());
-    if (operation.chunkBytes() < ChunkSpec.MIN_CAPACITY
-        || operation.chunkBytes() > ChunkSpec.MAX_CAPACITY) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "chunk size " + operation.chunkBytes() + ": must be 1 MiB to 1 GiB");
+  Value create(CreateFile operation, ChangeContext in) {
+    SessionChanges.checkTerm(operation.term(), in.term());
+    Inode.File file = create(operation.change(), operation.firstChunk(), MAX_REPLICATION, in);
+    Optional<ChunkHandle> chunk = lastChunk(file);
+    return new Opened(
+        new FileId(file.id),
+        in.session(),
+        in.ordinal(),
+        chunk,
+        chunk.isPresent(),
+        touched(file).status());
+  }
+
+  /** Creates and opens a file, with a first chunk if there are placements and room for it. */
+  Inode.File create(
+      Create create, List<Placement> firstChunk, int maxReplication, ChangeContext in) {
+    checkNewFile(create, maxReplication, in);
+    boolean replaces = create.overwrite() && namespace.findOrNull(create.path()) != null;
+    if (replaces) {
+      namespace.deleteForOverwrite(create.path(), in.wallMillis());
     }
-    chunkChanges.checkPlacements(operation.firstChunk());
-    namespace.checkQuota(slot, 0);
+    Namespace.Slot slot = namespace.slotFor(create.path(), create.parents());
+    chunkChanges.checkPlacements(firstChunk);
+    if (!replaces) {
+      namespace.checkQuota(slot, 0);
+    }
     // Without room to spare, the first write asks for a chunk that fits.
     boolean withChunk =
-        !operation.firstChunk().isEmpty()
+        !firstChunk.isEmpty()
             && (!namespace.hasCurrentRules()
                 || ChunkSizing.mayReserve(
-                    operation.chunkBytes(), namespace.quotas().room(slot.existing())));
+                    create.chunkBytes(), namespace.quotas().room(slot.existing())));
     if (withChunk) {
-      namespace.quotas().checkOpenChunk(slot.existing(), operation.chunkBytes());
+      namespace.quotas().checkOpenChunk(slot.existing(), create.chunkBytes());
     }
     Inode.File file =
-        namespace.createFile(
-            slot,
-            operation.mode(),
-            operation.replication(),
-            operation.durability(),
-            operation.chunkBytes(),
-            session,
-            operation.call().user(),
-            ordinal,
-            operation.wallMillis());
-    namespace.writers().open(file, new Opening(session, ordinal, 0));
-    Optional<ChunkHandle> chunk = Optional.empty();
+        namespace.createFile(slot, create, in.session(), in.user(), in.ordinal(), in.wallMillis());
+    namespace.writers().open(file, new Opening(in.session(), in.ordinal(), 0, create.exclusive()));
     if (withChunk) {
-      chunk =
-          Optional.of(
-              chunkChanges.create(file, file.chunkBytes(), operation.firstChunk(), ordinal));
+      var _ = chunkChanges.create(file, file.chunkBytes(), firstChunk, in.ordinal());
     }
-    return new Opened(
-        new FileId(file.id), session, ordinal, chunk, chunk.isPresent(), touched(file).status());
+    return file;
+  }
+
+  static void checkNewFile(Create create, int maxReplication, ChangeContext in) {
+    checkReplication(create.replication(), maxReplication);
+    if (create.chunkBytes() < ChunkSpec.MIN_CAPACITY
+        || create.chunkBytes() > ChunkSpec.MAX_CAPACITY) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "chunk size " + create.chunkBytes() + ": must be 1 MiB to 1 GiB");
+    }
+    if (!in.noSpace().isEmpty()) {
+      throw new LeaseFsException(ErrorCode.NO_SPACE, in.noSpace());
+    }
+  }
+
+  static void checkReplication(int goal, int max) {
+    if (goal < 1 || goal > max) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT, "replication is 1 to " + max + ", not " + goal);
+    }
   }
 
   Value open(OpenForWrite operation, SessionId session, long ordinal) {
@@ -169,7 +160,7 @@ final class FileChanges {
     return new Opened(id, session, ordinal, lastChunk(file));
   }
 
-  private Value openExclusive(Operation.OpenExclusive operation, SessionId session, long ordinal) {
+  Value openExclusive(Operation.OpenExclusive operation, SessionId session, long ordinal) {
     Inode.File file = namespace.requireRegularFile(operation.path());
     FileId id = new FileId(file.id);
     checkToken(file, 0);
@@ -183,7 +174,7 @@ final class FileChanges {
     return new Opened(id, session, ordinal, lastChunk(file));
   }
 
-  private Value recoverLease(Operation.RecoverLease operation) {
+  Value recoverLease(Operation.RecoverLease operation) {
     Inode.File file = namespace.requireFile(operation.path());
     FileId id = new FileId(file.id);
     WriterTable writers = namespace.writers();
@@ -284,7 +275,7 @@ final class FileChanges {
     }
   }
 
-  private Value truncate(Operation.Truncate operation, SessionId session, long ordinal) {
+  Value truncate(Operation.Truncate operation, SessionId session, long ordinal) {
     Inode.File file = requireOpen(operation.file(), session);
     if (namespace.placeOf(file) == Place.DELETING) {
       throw new LeaseFsException(
@@ -292,6 +283,12 @@ final class FileChanges {
     }
     Truncation.apply(namespace, chunks, file, operation, ordinal);
     return Done.DONE;
+  }
+
+  Value concat(Operation.Concat operation, long ordinal) {
+    Inode.File target = Concatenation.apply(namespace, chunks, operation);
+    namespace.newContentVersion(target, ordinal);
+    return touched(target);
   }
 
   Value close(CloseFile operation, SessionId session, long ordinal) {
@@ -352,7 +349,7 @@ final class FileChanges {
     }
     var to =
         new PathChange.Publish(publication.target(), publication.replace(), publication.options());
-    var _ = pathChanges.publish(file, from, to, user, ordinal, wallMillis);
+    var _ = pathChanges.publish(from, to, user, ordinal, wallMillis);
   }
 
   private static boolean isOf(ChunkEntry last, Optional<SealedChunk> sealed) {
@@ -392,91 +389,7 @@ final class FileChanges {
         : Optional.of(new ChunkHandle(file.chunks[file.chunks.length - 1]));
   }
 
-  // ---------------------------------------------------------------- the tree
-
-  Value mkdir(Mkdir operation, long ordinal) {
-    if (operation.parents()
-        && namespace.findOrNull(operation.path()) instanceof Inode.Directory existing) {
-      return touched(existing);
-    }
-    Namespace.Slot slot = namespace.slotFor(operation.path(), operation.parents());
-    Inode.Directory directory =
-        namespace.createDirectory(
-            slot, operation.mode(), operation.call().user(), ordinal, operation.wallMillis());
-    return touched(directory);
-  }
-
-  Value rename(Rename operation, long ordinal) {
-    Inode moved =
-        namespace.rename(
-            operation.from(),
-            operation.to(),
-            operation.replace(),
-            operation.call().user(),
-            ordinal,
-            operation.wallMillis());
-    return touched(moved);
-  }
-
-  Value delete(Delete operation, long ordinal) {
-    namespace.delete(
-        operation.path(),
-        operation.recursive(),
-        Namespace.IfExists.removal(operation.skipTrash(), operation.expendable()),
-        operation.call().user(),
-        ordinal,
-        operation.wallMillis());
-    return Done.DONE;
-  }
-
-  Value restore(Restore operation) {
-    Inode inode =
-        namespace.restore(
-            operation.path(),
-            FileAccess.trashOwner(operation.call().caller()),
-            operation.wallMillis());
-    return touched(inode);
-  }
-
-  Value setAttributes(SetAttributes operation) {
-    Inode inode = namespace.require(operation.path());
-    if (operation.replication().isPresent()) {
-      checkReplication(operation.replication().get());
-      if (!(inode instanceof Inode.File)) {
-        throw new LeaseFsException(
-            ErrorCode.IS_A_DIRECTORY, operation.path() + ": a directory has no replication factor");
-      }
-    }
-    if (inode instanceof Inode.File file) {
-      operation.replication().ifPresent(goal -> namespace.setReplication(file, goal));
-    }
-    operation.mode().ifPresent(mode -> namespace.setMode(inode, mode));
-    operation.modifiedMillis().ifPresent(modified -> times.set(inode, modified));
-    namespace.edit(inode).changedMillis = operation.wallMillis();
-    return touched(inode);
-  }
-
-  private Value setOwner(Operation.SetOwner operation) {
-    Inode inode = namespace.require(operation.path());
-    namespace.setOwner(
-        inode,
-        operation.owner().orElse(inode.attributes.owner()),
-        operation.group().orElse(inode.attributes.group()));
-    inode.changedMillis = Math.max(inode.changedMillis, operation.wallMillis());
-    return touched(inode);
-  }
-
-  private Value setQuota(Operation.SetQuota operation) {
-    namespace.setQuota(namespace.requireDirectory(operation.path()), operation.quota());
-    return Done.DONE;
-  }
-
-  private static void checkReplication(int goal) {
-    if (goal < 1 || goal > MAX_REPLICATION) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "replication " + goal + ": must be 1 to " + MAX_REPLICATION);
-    }
-  }
+  // ---------------------------------------------------------------- purging
 
   Value emptyTrash(EmptyTrash operation) {
     return new Counted(
@@ -484,8 +397,6 @@ final class FileChanges {
             operation.deletedBeforeMillis(),
             FileAccess.trashOwner(operation.call().flatMap(Operation.ClientCall::caller))));
   }
-
-  // ---------------------------------------------------------------- purging
 
   Value purge(PurgeFiles operation) {
     long purged = 0;

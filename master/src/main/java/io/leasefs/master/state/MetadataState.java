@@ -61,7 +61,6 @@ import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.OperationPermissions;
 import io.leasefs.master.state.namespace.SnapshotChanges;
 import io.leasefs.master.state.namespace.SnapshotGuard;
 import io.leasefs.master.state.namespace.SnapshotReads;
@@ -98,6 +97,7 @@ public final class MetadataState implements StateView {
   private final SessionChanges sessionChanges;
   private final FileChanges fileChanges;
   private final SmallFileChanges smallFiles;
+  private final ChangeApplier changes;
   private final RestoreChanges restoreChanges;
   private final FileReads files;
   private final SnapshotChanges snapshotChanges;
@@ -145,6 +145,8 @@ public final class MetadataState implements StateView {
             fileChanges,
             sessionChanges,
             this::reserveOrdinals);
+    changes =
+        new ChangeApplier(namespace, chunks, fileChanges, smallFiles, () -> reserveOrdinals(1));
   }
 
   // ---------------------------------------------------------------- changing
@@ -220,10 +222,7 @@ public final class MetadataState implements StateView {
               o.call(),
               at,
               term,
-              session -> {
-                guard.checkNotFrozen(o);
-                return smallFiles.write(o, permissions(o.call()), session, at, term);
-              });
+              session -> changes.apply(o, access(o.call().caller()), session, at, term));
       case EmptyTrash o -> emptyTrash(o, at, term);
       case Operation.EvictVersions o ->
           applied(new OperationResult.Counted(namespace.evict(o.deletions())));
@@ -233,12 +232,9 @@ public final class MetadataState implements StateView {
               o.call(),
               at,
               term,
-              session -> {
-                permissions(o.call()).check(o);
-                guard.checkWritable(o);
-                guard.checkNotFrozen(o);
-                return restoreChanges.track(o, () -> fileChanges.apply(o, session, at, term));
-              });
+              session ->
+                  restoreChanges.track(
+                      o, () -> changes.apply(o, access(o.call().caller()), session, at, term)));
       case ChunkOperation o -> applied(chunkChanges.apply(o, at, term));
       case Operation.OpenCacheSession o -> applied(cacheSessions.open(o, at, term));
       case Operation.EndCacheSessions o -> applied(cacheSessions.end(o));
@@ -288,10 +284,6 @@ public final class MetadataState implements StateView {
       SessionChanges.checkTerm(call.term(), entryTerm);
     }
     return sessionChanges.once(call, forgotten, ordinal, body);
-  }
-
-  private OperationPermissions permissions(ClientCall call) {
-    return new OperationPermissions(namespace, access(call.caller()));
   }
 
   private OperationResult emptyTrash(EmptyTrash operation, long ordinal, long entryTerm) {

@@ -6,43 +6,113 @@ import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
+import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
-import io.leasefs.master.log.Operation;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.Namespace.IfExists;
+import java.util.Optional;
 
-/** Applies {@link PathChange}s and {@link PublishOptions}. A rejection has changed nothing. */
+/** The effects of {@link PathChange}s. Each returns its inode. A rejection has changed nothing. */
 final class PathChanges {
   private final Namespace namespace;
   private final FileReads reads;
+  private final ModificationTimes times;
 
-  PathChanges(Namespace namespace, FileReads reads) {
+  PathChanges(Namespace namespace, ChunkTable chunks) {
     this.namespace = namespace;
-    this.reads = reads;
+    this.reads = new FileReads(namespace, chunks);
+    this.times = new ModificationTimes(namespace, chunks);
   }
 
-  /** Returns the inode that was changed. */
-  Inode apply(Operation.ChangePath operation, SessionId session, long ordinal) {
-    FilePath path = operation.path();
-    String user = operation.call().user();
-    long now = operation.wallMillis();
-    return switch (operation.change()) {
-      case PathChange.SetXattr set -> setXattr(path, set, now);
-      case PathChange.RemoveXattr remove -> removeXattr(path, remove.name(), now);
-      case PathChange.CreateSymlink link ->
-          namespace.createSymlink(path, link.target(), user, ordinal, now);
-      case PathChange.Hold hold -> hold(path, hold.held(), session);
-      case PathChange.Publish to ->
-          publish(namespace.requireFile(path), path, to, user, ordinal, now);
-    };
+  Inode require(FilePath path, PathChange.Require condition) {
+    Inode inode = namespace.require(path);
+    long version = reads.status(path, inode).details().contentVersion();
+    if (inode.id != condition.file().value()
+        || !condition
+            .contentVersion()
+            .map(it -> it == version && it != FileDetails.UNSETTLED)
+            .orElse(true)
+        || !condition.xattrs().map(inode.xattrs()::equals).orElse(true)) {
+      throw new LeaseFsException(
+          ErrorCode.ALREADY_EXISTS,
+          ErrorReason.CONDITION_FAILED,
+          path + ErrorReason.CONDITION_FAILED.text());
+    }
+    return inode;
   }
 
-  private Inode setXattr(FilePath path, PathChange.SetXattr set, long now) {
+  Inode mkdir(FilePath path, PathChange.Mkdir mkdir, ChangeContext in) {
+    if (mkdir.parents() && namespace.findOrNull(path) instanceof Inode.Directory existing) {
+      return existing;
+    }
+    Namespace.Slot slot = namespace.slotFor(path, mkdir.parents());
+    return namespace.createDirectory(slot, mkdir.mode(), in.user(), in.ordinal(), in.wallMillis());
+  }
+
+  Inode symlink(FilePath path, PathChange.CreateSymlink link, ChangeContext in) {
+    return namespace.createSymlink(path, link.target(), in.user(), in.ordinal(), in.wallMillis());
+  }
+
+  Inode rename(FilePath from, PathChange.Rename rename, ChangeContext in) {
+    IfExists ifExists =
+        switch (rename.mode()) {
+          case NO_REPLACE, INTO_DIRECTORY -> IfExists.FAIL;
+          case REPLACE -> IfExists.TRASH;
+          case OVERWRITE -> IfExists.DELETE;
+        };
+    FilePath to = namespace.renameTarget(from, rename);
+    return namespace.rename(from, to, ifExists, in.user(), in.trashOrdinal(), in.wallMillis());
+  }
+
+  Inode delete(FilePath path, PathChange.Delete delete, ChangeContext in) {
+    IfExists removal = IfExists.removal(delete.skipTrash(), delete.expendable());
+    return namespace.delete(
+        path, delete.recursive(), removal, in.user(), in.trashOrdinal(), in.wallMillis());
+  }
+
+  Inode restore(FilePath path, ChangeContext in) {
+    return namespace.restore(path, FileAccess.trashOwner(in.call().caller()), in.wallMillis());
+  }
+
+  Inode setAttributes(FilePath path, PathChange.SetAttributes set, ChangeContext in) {
+    Inode inode = namespace.require(path);
+    if (set.replication().isPresent()) {
+      FileChanges.checkReplication(set.replication().get(), FileChanges.MAX_REPLICATION);
+      if (!(inode instanceof Inode.File file)) {
+        throw new LeaseFsException(
+            ErrorCode.IS_A_DIRECTORY, path + ": a directory has no replication factor");
+      }
+      namespace.setReplication(file, set.replication().get());
+    }
+    set.mode().ifPresent(mode -> namespace.setMode(inode, mode));
+    set.modifiedMillis().ifPresent(modified -> times.set(inode, modified));
+    namespace.edit(inode).changedMillis = in.wallMillis();
+    return inode;
+  }
+
+  Inode setOwner(FilePath path, PathChange.SetOwner set, ChangeContext in) {
+    Inode inode = namespace.require(path);
+    namespace.setOwner(
+        inode,
+        set.owner().orElse(inode.attributes.owner()),
+        set.group().orElse(inode.attributes.group()));
+    inode.changedMillis = Math.max(inode.changedMillis, in.wallMillis());
+    return inode;
+  }
+
+  Inode setQuota(FilePath path, Quota quota) {
+    Inode.Directory directory = namespace.requireDirectory(path);
+    namespace.setQuota(directory, quota);
+    return directory;
+  }
+
+  Inode setXattr(FilePath path, PathChange.SetXattr set, long now) {
     Inode inode = namespace.require(path);
     boolean exists = inode.xattrs().names().contains(set.xattr().names().first());
     if (exists && !set.mayReplace()) {
@@ -55,7 +125,7 @@ final class PathChanges {
     return store(inode, inode.xattrs().withAll(set.xattr()), now);
   }
 
-  private Inode removeXattr(FilePath path, String name, long now) {
+  Inode removeXattr(FilePath path, String name, long now) {
     Inode inode = namespace.require(path);
     if (!inode.xattrs().names().contains(name)) {
       throw noSuchXattr(path);
@@ -69,7 +139,7 @@ final class PathChanges {
     return inode;
   }
 
-  private Inode hold(FilePath path, boolean held, SessionId session) {
+  Inode hold(FilePath path, boolean held, SessionId session) {
     Inode.File file = namespace.requireFile(path);
     if (held) {
       namespace.hold(file, session);
@@ -81,8 +151,8 @@ final class PathChanges {
   }
 
   /** Renames a file, and applies the options in the same step. */
-  Inode publish(
-      Inode.File file, FilePath from, PathChange.Publish to, String user, long ordinal, long now) {
+  Inode publish(FilePath from, PathChange.Publish to, String user, long ordinal, long now) {
+    Inode.File file = namespace.requireFile(from);
     IfExists ifExists = check(to.target(), to.replace(), to.options());
     Xattrs xattrs = file.xattrs().withAll(to.options().xattrs());
     var _ = namespace.rename(from, to.target(), ifExists, user, ordinal, now);
@@ -91,21 +161,15 @@ final class PathChanges {
 
   /** Checks the condition on the target, and returns what happens to a file that is there. */
   IfExists check(FilePath target, boolean replace, PublishOptions options) {
-    options
-        .expected()
-        .ifPresent(
-            expected -> {
-              FileStatus found = reads.status(target, namespace.requireFile(target));
-              long version = found.details().contentVersion();
-              if (!found.id().equals(expected.file())
-                  || version != expected.contentVersion()
-                  || version == FileDetails.UNSETTLED) {
-                throw new LeaseFsException(
-                    ErrorCode.ALREADY_EXISTS,
-                    ErrorReason.CONDITION_FAILED,
-                    target + ErrorReason.CONDITION_FAILED.text());
-              }
-            });
+    if (options.expected().isPresent()) {
+      PublishOptions.Expected expected = options.expected().get();
+      var _ = namespace.requireFile(target);
+      var _ =
+          require(
+              target,
+              new PathChange.Require(
+                  expected.file(), Optional.of(expected.contentVersion()), Optional.empty()));
+    }
     return replace ? IfExists.removal(options.skipTrash(), options.expendable()) : IfExists.FAIL;
   }
 

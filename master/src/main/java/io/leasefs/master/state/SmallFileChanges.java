@@ -2,7 +2,6 @@ package io.leasefs.master.state;
 
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.SmallFiles;
-import io.leasefs.common.api.SmallFiles.Change;
 import io.leasefs.common.api.SmallFiles.Close;
 import io.leasefs.common.api.SmallFiles.Content;
 import io.leasefs.common.api.SmallFiles.Create;
@@ -18,21 +17,14 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.master.log.Operation.CloseFile;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.master.log.Operation.ReserveChunks;
-import io.leasefs.master.log.Operation.WriteFiles;
-import io.leasefs.master.log.OperationResult;
-import io.leasefs.master.log.OperationResult.Applied;
-import io.leasefs.master.log.OperationResult.FilesWritten;
 import io.leasefs.master.log.OperationResult.Reserved;
 import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.FileEntry.Opening;
 import io.leasefs.master.state.namespace.FileEntry.Place;
-import io.leasefs.master.state.namespace.FileReads;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
-import io.leasefs.master.state.namespace.OperationPermissions;
-import io.leasefs.master.state.namespace.SnapshotGuard;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionTable;
 import java.util.ArrayList;
@@ -77,7 +69,7 @@ final class SmallFileChanges {
     this.fileChanges = fileChanges;
     this.sessionChanges = sessionChanges;
     this.ordinals = ordinals;
-    this.pathChanges = new PathChanges(namespace, new FileReads(namespace, chunks));
+    this.pathChanges = new PathChanges(namespace, chunks);
   }
 
   Value reserve(ReserveChunks operation, SessionId session, long ordinal) {
@@ -98,61 +90,22 @@ final class SmallFileChanges {
     return reservation;
   }
 
-  Value write(
-      WriteFiles operation,
-      OperationPermissions permissions,
-      SessionId session,
-      long ordinal,
-      long entryTerm) {
-    SessionChanges.checkTerm(operation.term(), entryTerm);
-    List<OperationResult> results = new ArrayList<>();
-    for (Change change : operation.batch().changes()) {
-      try {
-        permissions.check(change);
-        new SnapshotGuard(namespace, chunks).checkWritable(change);
-        Inode.File file =
-            switch (change) {
-              case Create create -> create(create, operation, session, ordinal);
-              case Close close -> close(close, operation, session);
-              case Put put -> put(put, operation, session);
-            };
-        results.add(new Applied(fileChanges.touched(file)));
-      } catch (LeaseFsException e) {
-        results.add(MetadataState.rejected(e));
-      }
+  /** Releases reservations and ends the session, after the changes of a batch. */
+  void finish(SmallFiles.Batch batch, ChangeContext in) {
+    for (ChunkHandle first : batch.released()) {
+      sessions.reservations().release(in.session(), first.value());
     }
-    for (ChunkHandle first : operation.batch().released()) {
-      sessions.reservations().release(session, first.value());
+    if (batch.endSession() && namespace.writers().openFiles(in.session()).isEmpty()) {
+      sessionChanges.end(in.session(), in.ordinal(), in.wallMillis());
     }
-    if (operation.batch().endSession() && namespace.writers().openFiles(session).isEmpty()) {
-      sessionChanges.end(session, ordinal, operation.wallMillis());
-    }
-    return new FilesWritten(session, ordinal, results);
   }
 
-  private Inode.File create(Create create, WriteFiles operation, SessionId session, long ordinal) {
-    checkNewFile(create, operation);
-    if (namespace.findOrNull(create.path()) == null) {
-      namespace.checkQuota(namespace.slotFor(create.path(), create.parents()), 0);
-    } else if (create.overwrite()) {
-      namespace.deleteForOverwrite(create.path(), operation.wallMillis());
-    }
-    Inode.File file =
-        namespace.createFile(
-            namespace.slotFor(create.path(), create.parents()),
-            create.mode(),
-            create.replication(),
-            create.durability(),
-            create.chunkBytes(),
-            session,
-            operation.call().user(),
-            ordinal,
-            operation.wallMillis());
-    namespace.writers().open(file, new Opening(session, ordinal, 0, create.exclusive()));
-    return file;
+  Inode create(Create create, ChangeContext in) {
+    return fileChanges.create(create, List.of(), MAX_REPLICATION, in);
   }
 
-  private Inode.File close(Close close, WriteFiles operation, SessionId session) {
+  Inode.File close(Close close, ChangeContext in) {
+    SessionId session = in.session();
     Inode.File file = namespace.requireFile(close.file());
     Reserved reservation = null;
     if (close.content().isPresent()) {
@@ -160,27 +113,26 @@ final class SmallFileChanges {
       reservation = checkContent(close.content().get(), file.replication(), session);
       checkQuota(file, close.content().get().lengthBytes(), close.publication());
     }
-    // A replaced file needs an ordinal of its own as its key in the trash.
     var _ =
         fileChanges.close(
             new CloseFile(
-                operation.call(),
+                in.call(),
                 close.file(),
                 close.openNumber(),
                 Optional.empty(),
                 close.publication(),
                 false,
-                operation.wallMillis(),
+                in.wallMillis(),
                 close.writtenMillis()),
             session,
-            ordinals.applyAsLong(1));
+            in.trashOrdinal());
     if (reservation != null) {
       attach(file, close.content().orElseThrow(), reservation);
     }
     if (reservation != null && close.writtenMillis().isEmpty()) {
-      file.changedMillis = operation.wallMillis();
+      file.changedMillis = in.wallMillis();
       namespace.edit(file).modifiedMillis =
-          close.publication().flatMap(Publication::modifiedMillis).orElse(operation.wallMillis());
+          close.publication().flatMap(Publication::modifiedMillis).orElse(in.wallMillis());
     }
     return file;
   }
@@ -197,12 +149,12 @@ final class SmallFileChanges {
     }
   }
 
-  private Inode.File put(Put put, WriteFiles operation, SessionId session) {
+  Inode.File put(Put put, ChangeContext in) {
     Create create = put.file();
-    checkNewFile(create, operation);
-    long ordinal = ordinals.applyAsLong(1);
+    FileChanges.checkNewFile(create, MAX_REPLICATION, in);
+    long ordinal = in.trashOrdinal();
     Optional<Reserved> reservation =
-        put.content().map(content -> checkContent(content, create.replication(), session));
+        put.content().map(content -> checkContent(content, create.replication(), in.session()));
     long id =
         reservation.isPresent()
             ? fileId(reservation.get(), put.content().orElseThrow())
@@ -210,19 +162,14 @@ final class SmallFileChanges {
     Inode.File file =
         namespace.putFile(
             id,
-            create.path(),
-            create.parents(),
+            create,
             pathChanges.check(create.path(), put.replace(), put.options()),
-            create.mode(),
-            create.replication(),
-            create.durability(),
-            create.chunkBytes(),
             put.content().map(Content::lengthBytes).orElse(0),
-            operation.call().user(),
+            in.user(),
             ordinal,
-            operation.wallMillis());
+            in.wallMillis());
     reservation.ifPresent(reserved -> attach(file, put.content().orElseThrow(), reserved));
-    namespace.edit(file).modifiedMillis = put.modifiedMillis().orElse(operation.wallMillis());
+    namespace.edit(file).modifiedMillis = put.modifiedMillis().orElse(in.wallMillis());
     if (!put.options().xattrs().isEmpty()) {
       namespace.setXattrs(file, put.options().xattrs());
     }
@@ -247,19 +194,6 @@ final class SmallFileChanges {
             members,
             content.seal()));
     namespace.edit(file).addChunk(content.chunk().value());
-  }
-
-  private static void checkNewFile(Create create, WriteFiles operation) {
-    if (create.replication() < 1 || create.replication() > MAX_REPLICATION) {
-      throw invalid("replication is 1 to " + MAX_REPLICATION + ", not " + create.replication());
-    }
-    if (create.chunkBytes() < ChunkSpec.MIN_CAPACITY
-        || create.chunkBytes() > ChunkSpec.MAX_CAPACITY) {
-      throw invalid("chunk size " + create.chunkBytes() + ": must be 1 MiB to 1 GiB");
-    }
-    if (!operation.noSpace().isEmpty()) {
-      throw new LeaseFsException(ErrorCode.NO_SPACE, operation.noSpace());
-    }
   }
 
   /** Concurrent writers and fencing tokens need a primary to order the writes. */

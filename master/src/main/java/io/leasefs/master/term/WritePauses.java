@@ -4,7 +4,7 @@ import com.google.common.collect.LinkedHashMultiset;
 import com.google.common.collect.Multiset;
 import io.leasefs.common.model.FileId;
 import io.leasefs.master.log.Operation;
-import io.leasefs.master.log.Operation.CopyTree;
+import io.leasefs.master.state.ChangeRules;
 import io.leasefs.master.state.namespace.SnapshotReads;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -87,8 +87,7 @@ public final class WritePauses {
 
   /** Whether the operation should wait. Copies do not, or two could wait for each other. */
   public boolean delays(Operation operation) {
-    return !(operation instanceof CopyTree)
-        && delaysAt((snapshots, tree) -> snapshots.changes(operation, tree));
+    return delaysAt((snapshots, tree) -> snapshots.changes(ChangeRules.touches(operation), tree));
   }
 
   /** Calls back once: with true when some pause ends, or with false after a while. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Attributes;
 import io.leasefs.common.api.MasterApi.OpenFile;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.ChunkHandle;
@@ -142,7 +143,8 @@ class AppliedChangeTest {
     world.log.loseQuorum();
     CompletableFuture<FileStatus> first = close.get();
     world.settle();
-    world.log.follow(new Operation.Delete(otherClient(), NEXT, true, true, 0));
+    world.log.follow(
+        new Operation.ChangePath(otherClient(), NEXT, new PathChange.Delete(true, true, false), 0));
     CompletableFuture<FileStatus> retry = close.get();
     world.settle();
     world.log.regainQuorum();
@@ -202,7 +204,8 @@ class AppliedChangeTest {
   }
 
   private void purge(FileId file) {
-    world.log.follow(new Operation.Delete(otherClient(), NEXT, true, true, 0));
+    world.log.follow(
+        new Operation.ChangePath(otherClient(), NEXT, new PathChange.Delete(true, true, false), 0));
     world.log.follow(new Operation.PurgeFiles(List.of(file)));
     assertThat(world.state.stat(file)).isEmpty();
   }

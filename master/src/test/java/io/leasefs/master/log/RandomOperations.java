@@ -1,5 +1,6 @@
 package io.leasefs.master.log;
 
+import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.LockApi.ClaimId;
 import io.leasefs.common.api.LockApi.LockRequest;
 import io.leasefs.common.api.LockApi.RangeRequest;
@@ -114,18 +115,23 @@ public final class RandomOperations {
               wall % 8 == 0 ? Optional.of(new FileId(wall)) : Optional.empty());
       case 9, 10 -> addChunk();
       case 11, 12 -> close();
-      case 13, 14 -> new Operation.Mkdir(call(), path(), random.nextBoolean(), 0755, wall);
+      case 13, 14 ->
+          new Operation.ChangePath(
+              call(), path(), new PathChange.Mkdir(random.nextBoolean(), 0755), wall);
       case 15 -> hdfsOperation();
-      case 16 -> new Operation.Rename(call(), path(), path(), random.nextBoolean(), wall);
+      case 16 ->
+          new Operation.ChangePath(
+              call(), path(), new PathChange.Rename(path(), random.nextBoolean()), wall);
       case 17, 18 ->
-          new Operation.Delete(
+          new Operation.ChangePath(
               call(),
               path(),
-              random.nextInt(3) > 0,
-              random.nextBoolean(),
-              wall,
-              state.hasCurrentRules() && wall % 2 == 0);
-      case 19 -> new Operation.Restore(call(), trashedPath(), wall);
+              new PathChange.Delete(
+                  random.nextInt(3) > 0,
+                  random.nextBoolean(),
+                  state.hasCurrentRules() && wall % 2 == 0),
+              wall);
+      case 19 -> new Operation.ChangePath(call(), trashedPath(), new PathChange.Restore(), wall);
       case 20 -> random.nextBoolean() ? setAttributes() : truncate();
       case 21 ->
           wall % 3 == 0
@@ -404,19 +410,21 @@ public final class RandomOperations {
   private Operation ownerOrQuota() {
     FilePath path = FilePath.ROOT.child(NAMES[random.nextInt(3)]);
     return random.nextBoolean()
-        ? new Operation.SetOwner(
+        ? new Operation.ChangePath(
             call(),
             path,
-            Optional.of("etl"),
-            random.nextBoolean() ? Optional.of("data") : Optional.empty(),
+            new PathChange.SetOwner(
+                Optional.of("etl"), random.nextBoolean() ? Optional.of("data") : Optional.empty()),
             wall)
-        : new Operation.SetQuota(
+        : new Operation.ChangePath(
             call(),
             path,
-            new Quota(
-                (1L << random.nextInt(36)) - 2,
-                random.nextInt(12) - 1,
-                wall % 3 == 0 ? 1L << (wall % 28) : Quota.UNLIMITED));
+            new PathChange.SetQuota(
+                new Quota(
+                    (1L << random.nextInt(36)) - 2,
+                    random.nextInt(12) - 1,
+                    wall % 3 == 0 ? 1L << (wall % 28) : Quota.UNLIMITED)),
+            0);
   }
 
   private FilePath trashedPath() {
@@ -475,7 +483,7 @@ public final class RandomOperations {
   private Operation writeFiles() {
     List<SmallFiles.Change> changes = new ArrayList<>();
     for (int left = random.nextInt(5); left > 0; left--) {
-      changes.add(smallChange());
+      changes.add(random.nextInt(3) == 0 ? group() : member());
     }
     List<ChunkHandle> released =
         random.nextInt(5) == 0 ? List.of(new ChunkHandle(firstReserved)) : List.of();
@@ -485,6 +493,52 @@ public final class RandomOperations {
         random.nextInt(20) == 0 ? "full" : "",
         wall,
         term());
+  }
+
+  /** A group whose changes are mostly at one path, so that they depend on each other. */
+  private ChangeGroup group() {
+    FilePath path = FilePath.ROOT.child(NAMES[random.nextInt(NAMES.length)]);
+    List<SmallFiles.Change> members = new ArrayList<>();
+    for (int left = 1 + random.nextInt(3); left > 0; left--) {
+      SmallFiles.Change member = member();
+      members.add(
+          member instanceof PathChange.At at && random.nextBoolean()
+              ? at.change().at(path)
+              : member);
+    }
+    return new ChangeGroup(members);
+  }
+
+  private SmallFiles.Change member() {
+    FilePath path = path();
+    return switch (random.nextInt(20)) {
+      case 0, 1 -> new PathChange.Mkdir(random.nextInt(4) == 0, 0750).at(path);
+      case 2 ->
+          new PathChange.Rename(
+                  path(), List.of(PathChange.Rename.Mode.values()).get(random.nextInt(4)))
+              .at(path);
+      case 3 ->
+          new PathChange.Delete(random.nextBoolean(), random.nextBoolean(), random.nextBoolean())
+              .at(path);
+      case 4 -> new PathChange.Restore().at(trashedPath());
+      case 5 -> require(path).at(path);
+      case 6 -> inBatch(setAttributes());
+      case 7 -> inBatch(ownerOrQuota());
+      case 8, 9 -> inBatch(changePath());
+      default -> smallChange();
+    };
+  }
+
+  private PathChange require(FilePath path) {
+    return new PathChange.Require(
+        state.exists(path) ? state.lookUp(path) : new FileId(3),
+        Optional.of(wall).filter(_ -> random.nextInt(4) == 0),
+        Optional.of(Xattrs.NONE.with("user.0", new byte[1])).filter(_ -> random.nextInt(4) == 0));
+  }
+
+  private static SmallFiles.Change inBatch(Operation single) {
+    var operation = (Operation.ChangePath) single;
+    return operation.change().at(operation.path());
   }
 
   private SmallFiles.Change smallChange() {
@@ -589,11 +643,11 @@ public final class RandomOperations {
       case 1 -> new Operation.RecoverLease(call(), writtenPath());
       case 2, 3 -> new Operation.Concat(call(), writtenPath(), List.of(writtenPath()), wall);
       default ->
-          new Operation.Move(
+          new Operation.ChangePath(
               call(),
               path(),
-              path(),
-              random.nextBoolean() ? RenameMode.OVERWRITE : RenameMode.INTO_DIRECTORY,
+              new PathChange.Rename(
+                  path(), random.nextBoolean() ? RenameMode.OVERWRITE : RenameMode.INTO_DIRECTORY),
               wall);
     };
   }
@@ -608,12 +662,13 @@ public final class RandomOperations {
   }
 
   private Operation setAttributes() {
-    return new Operation.SetAttributes(
+    return new Operation.ChangePath(
         call(),
         path(),
-        random.nextBoolean() ? Optional.of(random.nextInt(5)) : Optional.empty(),
-        random.nextBoolean() ? Optional.of(0600) : Optional.empty(),
-        random.nextBoolean() ? Optional.of(wall - 5) : Optional.empty(),
+        new PathChange.SetAttributes(
+            random.nextBoolean() ? Optional.of(random.nextInt(5)) : Optional.empty(),
+            random.nextBoolean() ? Optional.of(0600) : Optional.empty(),
+            random.nextBoolean() ? Optional.of(wall - 5) : Optional.empty()),
         wall);
   }
 

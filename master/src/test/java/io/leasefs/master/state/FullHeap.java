@@ -89,11 +89,10 @@ final class FullHeap {
   /** Collects after each batch, whose size is chosen to fill a part of the heap that is left. */
   private void fill(Kind kind) {
     apply(
-        new Operation.Mkdir(
+        new Operation.ChangePath(
             new Operation.ClientCall(load.call().id(), 1, 0, Optional.empty(), false, true),
             path("/d"),
-            true,
-            0755,
+            new PathChange.Mkdir(true, 0755),
             0));
     HeapLimit limit = HeapLimit.ofThisJvm(() -> 0);
     long empty = liveBytes();
@@ -117,8 +116,12 @@ final class FullHeap {
       case LONG_NAMES -> close(create(name + LONG));
       case MOVED_FILES -> {
         close(create("/file"));
-        apply(new Operation.Mkdir(load.call(), path(name), false, 0755, 0));
-        apply(new Operation.Rename(load.call(), path("/file"), path(name + "/f"), false, 0));
+        apply(
+            new Operation.ChangePath(
+                load.call(), path(name), new PathChange.Mkdir(false, 0755), 0));
+        apply(
+            new Operation.ChangePath(
+                load.call(), path("/file"), new PathChange.Rename(path(name + "/f"), false), 0));
       }
       case CHUNKS -> close(addChunks(create(name), 50));
       case OPEN_FILES -> addChunks(create(name), 1);
@@ -126,8 +129,11 @@ final class FullHeap {
         close(create(name));
         setXattr(name, "user." + number, 500);
         apply(
-            new Operation.SetOwner(
-                load.call(), path(name), Optional.of("u" + number), Optional.empty()));
+            new Operation.ChangePath(
+                load.call(),
+                path(name),
+                new PathChange.SetOwner(Optional.of("u" + number), Optional.empty()),
+                0));
       }
       case LINKS -> change(name, new PathChange.CreateSymlink(number + LONG));
       case SNAPSHOTS -> copy(CopyTree.Kind.SNAPSHOT, template(), "/t/.snapshot/" + number);
@@ -139,12 +145,18 @@ final class FullHeap {
       case TRASH -> {
         close(create(name + LONG));
         apply(
-            new Operation.Delete(load.call(), path(name + LONG), false, false, 0, number % 2 == 0));
+            new Operation.ChangePath(
+                load.call(),
+                path(name + LONG),
+                new PathChange.Delete(false, false, number % 2 == 0),
+                0));
       }
       case HOLDS -> {
         close(create(name + LONG));
         change(name + LONG, new PathChange.Hold(true));
-        apply(new Operation.Delete(load.call(), path(name + LONG), false, true, 0));
+        apply(
+            new Operation.ChangePath(
+                load.call(), path(name + LONG), new PathChange.Delete(false, true, false), 0));
       }
       case LOCKS -> lock(number);
     }

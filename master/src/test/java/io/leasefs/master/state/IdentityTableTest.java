@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.IdentityApi;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
@@ -41,7 +42,8 @@ class IdentityTableTest {
   private OperationResult request(long client, Optional<Identity> caller) {
     var call =
         new Operation.ClientCall(new RequestId(new ClientId(0, client), 1, 1, 0), TTL, 1, caller);
-    return apply(new Operation.Mkdir(call, FilePath.ROOT, true, 0755, 0));
+    return apply(
+        new Operation.ChangePath(call, FilePath.ROOT, new PathChange.Mkdir(true, 0755), 0));
   }
 
   private SessionId open(SessionKind kind) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.master.log.Operation;
@@ -72,9 +73,14 @@ class LargeStateTest {
         load.fill(10);
         for (int file = 2 * round; file < 10_000; file += 200) {
           load.apply(
-              new Operation.Rename(
-                  load.call(), path(file), new FilePath("/d20/" + file), false, 9));
-          load.apply(new Operation.Delete(load.call(), path(file + 1), false, true, 9));
+              new Operation.ChangePath(
+                  load.call(),
+                  path(file),
+                  new PathChange.Rename(new FilePath("/d20/" + file), false),
+                  9));
+          load.apply(
+              new Operation.ChangePath(
+                  load.call(), path(file + 1), new PathChange.Delete(false, true, false), 9));
         }
         load.apply(new Operation.PurgeFiles(state.purgeable(40)));
       }
@@ -95,9 +101,12 @@ class LargeStateTest {
   @Test
   void totalsFollowADirectoryIntoTheTrashAndBack() {
     load.fill(1000);
-    load.apply(new Operation.Delete(load.call(), new FilePath("/d0"), true, false, 1));
+    load.apply(
+        new Operation.ChangePath(
+            load.call(), new FilePath("/d0"), new PathChange.Delete(true, false, false), 1));
     assertThat(state.usage(FilePath.ROOT)).isEqualTo(new Usage(500, 2, 2_048_000, 6_144_000, 500));
-    load.apply(new Operation.Restore(load.call(), new FilePath("/d0"), 2));
+    load.apply(
+        new Operation.ChangePath(load.call(), new FilePath("/d0"), new PathChange.Restore(), 2));
     assertThat(state.usage(FilePath.ROOT))
         .isEqualTo(new Usage(1000, 3, 4_096_000, 12_288_000, 1000));
   }
@@ -107,7 +116,9 @@ class LargeStateTest {
     load.fill(5000);
     List<FilePath> deleted = new ArrayList<>();
     for (int file = 0; file < 5000; file++) {
-      load.apply(new Operation.Delete(load.call(), path(file), false, false, 9000 - file));
+      load.apply(
+          new Operation.ChangePath(
+              load.call(), path(file), new PathChange.Delete(false, false, false), 9000 - file));
       deleted.add(path(file));
     }
     assertThat(state.oldestTrashMillis()).hasValue(4001);
@@ -117,7 +128,8 @@ class LargeStateTest {
       TrashPage page = state.trash(cursor, Optional.empty());
       assertThat(page.entries()).hasSizeBetween(1, 2000);
       page.entries().forEach(entry -> listed.add(entry.path()));
-      load.apply(new Operation.Restore(load.call(), listed.getLast(), 1));
+      load.apply(
+          new Operation.ChangePath(load.call(), listed.getLast(), new PathChange.Restore(), 1));
       cursor = page.nextCursor();
     } while (cursor != 0);
     assertThat(listed).isEqualTo(deleted.reversed());

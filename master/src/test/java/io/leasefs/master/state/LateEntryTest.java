@@ -2,6 +2,7 @@ package io.leasefs.master.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
@@ -25,7 +26,12 @@ class LateEntryTest {
             new RequestId(new ClientId(1, 1), 1, 1, 0), 1_000, 4, Optional.empty(), onlyInTerm);
 
     assertThat(
-            state.apply(1, entryTerm, new Operation.Mkdir(call, path, false, 0755, 0)).isApplied())
+            state
+                .apply(
+                    1,
+                    entryTerm,
+                    new Operation.ChangePath(call, path, new PathChange.Mkdir(false, 0755), 0))
+                .isApplied())
         .isEqualTo(applied);
     assertThat(state.exists(path)).isEqualTo(applied);
   }

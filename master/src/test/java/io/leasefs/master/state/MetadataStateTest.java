@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.MasterApi.Publication;
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
@@ -345,7 +346,9 @@ class MetadataStateTest {
   void aRepeatedRequestGetsTheSameResultAndIsNotRepeated() {
     ClientCall call = call(WRITER);
     OperationResult first = apply(creation(call, FILE, A, B, C));
-    done(new Operation.Rename(call(OTHER), FILE, new FilePath("/elsewhere"), false, 0));
+    done(
+        new Operation.ChangePath(
+            call(OTHER), FILE, new PathChange.Rename(new FilePath("/elsewhere"), false), 0));
     assertThat(apply(creation(call, FILE, A, B, C))).isEqualTo(first);
     assertThat(names("/")).containsExactly("elsewhere");
   }
@@ -379,7 +382,7 @@ class MetadataStateTest {
     create(FILE, A, B, C);
     ClientCall call = call(WRITER);
     refused(ErrorCode.ALREADY_EXISTS, creation(call, FILE, A, B, C));
-    done(new Operation.Delete(call(OTHER), FILE, false, true, 0));
+    done(new Operation.ChangePath(call(OTHER), FILE, new PathChange.Delete(false, true, false), 0));
     refused(ErrorCode.ALREADY_EXISTS, creation(call, FILE, A, B, C));
   }
 
@@ -394,14 +397,18 @@ class MetadataStateTest {
     done(new Operation.ForgetClients(TERM, state.lastApplied()));
     assertThat(state.client(WRITER)).isEmpty();
     refused(ErrorCode.UNKNOWN_SESSION, creation(call, FILE, A, B, C));
-    done(new Operation.Mkdir(call(OTHER), new FilePath("/new"), false, 0755, 0));
+    done(
+        new Operation.ChangePath(
+            call(OTHER), new FilePath("/new"), new PathChange.Mkdir(false, 0755), 0));
   }
 
   @Test
   void belowTheFloorNothingIsKnownAndNothingIsDone() {
     ClientCall call = call(WRITER);
     done(creation(call, FILE, A, B, C));
-    done(new Operation.Mkdir(call(WRITER), new FilePath("/next"), false, 0755, 0));
+    done(
+        new Operation.ChangePath(
+            call(WRITER), new FilePath("/next"), new PathChange.Mkdir(false, 0755), 0));
     refused(ErrorCode.OUTCOME_UNKNOWN, creation(call, FILE, A, B, C));
   }
 
@@ -715,7 +722,7 @@ class MetadataStateTest {
     done(recovery(chunk, A, B, C));
     refused(ErrorCode.STALE_VERSION, new Operation.AbandonChange(chunk, 2));
 
-    done(new Operation.Delete(call(OTHER), FILE, false, true, 0));
+    done(new Operation.ChangePath(call(OTHER), FILE, new PathChange.Delete(false, true, false), 0));
     done(new Operation.AbandonChange(chunk, 2));
 
     assertThat(chunk(chunk).pending()).isEmpty();
@@ -938,15 +945,20 @@ class MetadataStateTest {
   @Test
   void parentsAreMadeOnDemandOnly() {
     FilePath deep = new FilePath("/a/b/c");
-    refused(ErrorCode.NOT_FOUND, new Operation.Mkdir(call(WRITER), deep, false, 0755, 0));
-    done(new Operation.Mkdir(call(WRITER), deep, true, 0755, 0));
-    done(new Operation.Mkdir(call(WRITER), deep, true, 0755, 0));
-    refused(ErrorCode.ALREADY_EXISTS, new Operation.Mkdir(call(WRITER), deep, false, 0755, 0));
+    refused(
+        ErrorCode.NOT_FOUND,
+        new Operation.ChangePath(call(WRITER), deep, new PathChange.Mkdir(false, 0755), 0));
+    done(new Operation.ChangePath(call(WRITER), deep, new PathChange.Mkdir(true, 0755), 0));
+    done(new Operation.ChangePath(call(WRITER), deep, new PathChange.Mkdir(true, 0755), 0));
+    refused(
+        ErrorCode.ALREADY_EXISTS,
+        new Operation.ChangePath(call(WRITER), deep, new PathChange.Mkdir(false, 0755), 0));
     assertThat(state.directoryCount()).isEqualTo(3);
     create(FILE, A);
     refused(
         ErrorCode.NOT_A_DIRECTORY,
-        new Operation.Mkdir(call(WRITER), new FilePath("/file/x"), true, 0755, 0));
+        new Operation.ChangePath(
+            call(WRITER), new FilePath("/file/x"), new PathChange.Mkdir(true, 0755), 0));
   }
 
   @Test
@@ -1053,8 +1065,11 @@ class MetadataStateTest {
 
   private void setTime(FilePath path, long millis) {
     done(
-        new Operation.SetAttributes(
-            call(WRITER), path, Optional.empty(), Optional.empty(), Optional.of(millis), 0));
+        new Operation.ChangePath(
+            call(WRITER),
+            path,
+            new PathChange.SetAttributes(Optional.empty(), Optional.empty(), Optional.of(millis)),
+            0));
   }
 
   private void closeWithoutSeal(Opened opened, Optional<Publication> publication) {
@@ -1078,11 +1093,16 @@ class MetadataStateTest {
   void namesOfUnfinishedPutsAreReserved() {
     FilePath reserved = new FilePath("/" + FilePath.HIDDEN_PREFIX + "mine");
     create(FILE, A, B, C);
-    refused(ErrorCode.INVALID_PATH, new Operation.Rename(call(WRITER), FILE, reserved, false, 0));
-    refused(ErrorCode.INVALID_PATH, new Operation.Mkdir(call(WRITER), reserved, false, 0755, 0));
     refused(
         ErrorCode.INVALID_PATH,
-        new Operation.Mkdir(call(WRITER), reserved.child("below"), true, 0755, 0));
+        new Operation.ChangePath(call(WRITER), FILE, new PathChange.Rename(reserved, false), 0));
+    refused(
+        ErrorCode.INVALID_PATH,
+        new Operation.ChangePath(call(WRITER), reserved, new PathChange.Mkdir(false, 0755), 0));
+    refused(
+        ErrorCode.INVALID_PATH,
+        new Operation.ChangePath(
+            call(WRITER), reserved.child("below"), new PathChange.Mkdir(true, 0755), 0));
     assertThat(names("/")).containsExactly(FILE.name());
   }
 
@@ -1091,8 +1111,10 @@ class MetadataStateTest {
     create(FILE, A, B, C);
     FilePath put = new FilePath("/" + FilePath.HIDDEN_PREFIX + "7");
     Opened opened = create(put, A, B, C);
-    refused(ErrorCode.ALREADY_EXISTS, new Operation.Rename(call(WRITER), put, FILE, false, 0));
-    done(new Operation.Rename(call(WRITER), put, FILE, true, 0));
+    refused(
+        ErrorCode.ALREADY_EXISTS,
+        new Operation.ChangePath(call(WRITER), put, new PathChange.Rename(FILE, false), 0));
+    done(new Operation.ChangePath(call(WRITER), put, new PathChange.Rename(FILE, true), 0));
     done(new Operation.EndSessions(TERM, List.of(opened.session()), 0));
     assertThat(state.lookUp(FILE)).isEqualTo(opened.file());
     assertThat(state.trash(Optional.empty())).hasSize(1);
@@ -1100,11 +1122,22 @@ class MetadataStateTest {
 
   @Test
   void directoryIsNotMovedIntoItself() {
-    done(new Operation.Mkdir(call(WRITER), new FilePath("/a/b"), true, 0755, 0));
+    done(
+        new Operation.ChangePath(
+            call(WRITER), new FilePath("/a/b"), new PathChange.Mkdir(true, 0755), 0));
     refused(
         ErrorCode.INVALID_ARGUMENT,
-        new Operation.Rename(call(WRITER), new FilePath("/a"), new FilePath("/a/b/a"), false, 0));
-    done(new Operation.Rename(call(WRITER), new FilePath("/a"), new FilePath("/ab"), false, 0));
+        new Operation.ChangePath(
+            call(WRITER),
+            new FilePath("/a"),
+            new PathChange.Rename(new FilePath("/a/b/a"), false),
+            0));
+    done(
+        new Operation.ChangePath(
+            call(WRITER),
+            new FilePath("/a"),
+            new PathChange.Rename(new FilePath("/ab"), false),
+            0));
     assertThat(names("/ab")).containsExactly("b");
   }
 
@@ -1115,29 +1148,39 @@ class MetadataStateTest {
       deep = deep.child("n".repeat(255));
     }
     deep = deep.child("end");
-    done(new Operation.Mkdir(call(WRITER), deep, true, 0755, 0));
+    done(new Operation.ChangePath(call(WRITER), deep, new PathChange.Mkdir(true, 0755), 0));
     refused(
         ErrorCode.INVALID_PATH,
-        new Operation.Rename(
-            call(WRITER), new FilePath("/x"), new FilePath("/" + "y".repeat(255)), false, 0));
+        new Operation.ChangePath(
+            call(WRITER),
+            new FilePath("/x"),
+            new PathChange.Rename(new FilePath("/" + "y".repeat(255)), false),
+            0));
   }
 
   @Test
   void restoreBringsBackTheNewestAndTheOlderStays() {
     Opened first = create(FILE, A, B, C);
-    done(new Operation.Delete(call(WRITER), FILE, false, false, 100));
+    done(
+        new Operation.ChangePath(
+            call(WRITER), FILE, new PathChange.Delete(false, false, false), 100));
     Opened second = create(FILE, A, B, C);
-    done(new Operation.Delete(call(WRITER), FILE, false, false, 200));
-    done(new Operation.Restore(call(WRITER), FILE, 0));
+    done(
+        new Operation.ChangePath(
+            call(WRITER), FILE, new PathChange.Delete(false, false, false), 200));
+    done(new Operation.ChangePath(call(WRITER), FILE, new PathChange.Restore(), 0));
     assertThat(state.lookUp(FILE)).isEqualTo(second.file());
     assertThat(state.trash(Optional.empty())).extracting(t -> t.id()).containsExactly(first.file());
-    refused(ErrorCode.ALREADY_EXISTS, new Operation.Restore(call(WRITER), FILE, 0));
+    refused(
+        ErrorCode.ALREADY_EXISTS,
+        new Operation.ChangePath(call(WRITER), FILE, new PathChange.Restore(), 0));
   }
 
   @Test
   void aWriterIsNotDisturbedByAMoveToTheTrash() {
     Opened opened = create(FILE, A, B, C);
-    done(new Operation.Delete(call(OTHER), FILE, false, false, 0));
+    done(
+        new Operation.ChangePath(call(OTHER), FILE, new PathChange.Delete(false, false, false), 0));
     done(adding(opened.file(), 0, Optional.of(seal(5, 50))));
   }
 
@@ -1145,7 +1188,7 @@ class MetadataStateTest {
   void deletedFileIsPurgedOnceSealedAndUnleased() {
     Opened opened = create(FILE, A, B, C);
     ChunkHandle chunk = opened.chunk().orElseThrow();
-    done(new Operation.Delete(call(OTHER), FILE, false, true, 0));
+    done(new Operation.ChangePath(call(OTHER), FILE, new PathChange.Delete(false, true, false), 0));
     assertThat(state.purgeable(10)).isEmpty();
     assertThat(state.deletedChunksInUse(10)).containsExactly(chunk);
     refused(ErrorCode.NOT_FOUND, adding(opened.file(), 0, Optional.of(seal(5, 50))));
@@ -1163,11 +1206,16 @@ class MetadataStateTest {
 
   @Test
   void deletedDirectoryIsPurgedChildrenFirst() {
-    done(new Operation.Mkdir(call(WRITER), new FilePath("/a/b/c"), true, 0755, 0));
+    done(
+        new Operation.ChangePath(
+            call(WRITER), new FilePath("/a/b/c"), new PathChange.Mkdir(true, 0755), 0));
     refused(
         ErrorCode.NOT_EMPTY,
-        new Operation.Delete(call(WRITER), new FilePath("/a"), false, true, 0));
-    done(new Operation.Delete(call(WRITER), new FilePath("/a"), true, true, 0));
+        new Operation.ChangePath(
+            call(WRITER), new FilePath("/a"), new PathChange.Delete(false, true, false), 0));
+    done(
+        new Operation.ChangePath(
+            call(WRITER), new FilePath("/a"), new PathChange.Delete(true, true, false), 0));
     int rounds = 0;
     while (!state.purgeable(10).isEmpty()) {
       done(new Operation.PurgeFiles(state.purgeable(10)));
@@ -1181,7 +1229,7 @@ class MetadataStateTest {
   void listsPageByName() {
     for (int i = 0; i < 1000; i++) {
       FilePath path = new FilePath("/d" + (i * 7919) % 1000);
-      done(new Operation.Mkdir(call(WRITER), path, false, 0755, 0));
+      done(new Operation.ChangePath(call(WRITER), path, new PathChange.Mkdir(false, 0755), 0));
     }
     List<String> all = new ArrayList<>();
     String after = "";
@@ -1198,7 +1246,9 @@ class MetadataStateTest {
 
   @Test
   void usageCountsWhatLiesBelow() {
-    done(new Operation.Mkdir(call(WRITER), new FilePath("/a"), true, 0755, 0));
+    done(
+        new Operation.ChangePath(
+            call(WRITER), new FilePath("/a"), new PathChange.Mkdir(true, 0755), 0));
     Opened opened = create(new FilePath("/a/f"), A, B, C);
     done(closing(opened, Optional.of(seal(5, 500))));
     assertThat(state.usage(new FilePath("/a"))).isEqualTo(new Usage(1, 1, 500, 1500, 1));

@@ -128,7 +128,10 @@ class PathChangesTest {
     ok(
         change(etl, file, new PathChange.Hold(true)),
         change(guest, file, new PathChange.Hold(true)),
-        etl.run(call -> new Operation.Delete(call, path("/open/f"), false, true, 0)),
+        etl.run(
+            call ->
+                new Operation.ChangePath(
+                    call, path("/open/f"), new PathChange.Delete(false, true, false), 0)),
         change(etl, file, new PathChange.Hold(false)));
     assertThat(state.purgeable(9)).isEmpty();
     assertThat(guest.access().mayRead(id)).isTrue();
@@ -158,7 +161,9 @@ class PathChangesTest {
   @Test
   void olderMastersDoNotRecognizeAnOperationWithAPathById() throws Exception {
     var call = new Operation.ClientCall(new RequestId(new ClientId(1, 1), 1, 1, 0), 1);
-    Operation delete = new Operation.Delete(call, path(byId("/open")), true, true, 0);
+    Operation delete =
+        new Operation.ChangePath(
+            call, path(byId("/open")), new PathChange.Delete(true, true, false), 0);
     byte[] logged = OperationCodec.encode(delete);
     assertThat(OperationProto.parseFrom(logged).hasDelete()).isFalse();
     assertThat(OperationCodec.decode(logged)).isEqualTo(delete);

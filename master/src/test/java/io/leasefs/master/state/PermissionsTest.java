@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
@@ -68,8 +69,11 @@ class PermissionsTest {
         guest.delete("/etl/none"),
         guest.run(
             call ->
-                new Operation.Move(
-                    call, path("/open/g"), path("/etl/f/x"), RenameMode.INTO_DIRECTORY, 0)));
+                new Operation.ChangePath(
+                    call,
+                    path("/open/g"),
+                    new PathChange.Rename(path("/etl/f/x"), RenameMode.INTO_DIRECTORY),
+                    0)));
     assertThat(analyst.open("/etl/none")).isEqualTo("NOT_FOUND");
   }
 
@@ -174,7 +178,11 @@ class PermissionsTest {
     assertThat(guest.access().mayRead(file)).isFalse();
     assertThat(guest.access().mayOpenForWrite(file)).isFalse();
 
-    ok(admin.run(call -> new Operation.Delete(call, path("/open"), false, true, 0)));
+    ok(
+        admin.run(
+            call ->
+                new Operation.ChangePath(
+                    call, path("/open"), new PathChange.Delete(false, true, false), 0)));
     FileId directory = admin.state.purgeable(1, _ -> false).getFirst();
     admin.state.apply(admin.state.nextOrdinal(0), 1, new Operation.PurgeFiles(List.of(directory)));
     assertThat(admin.state.stat(directory)).isEmpty();

@@ -139,15 +139,22 @@ class RetainedBytesTest {
 
   private String limit(long bytes, long retained) {
     Quota quota = new Quota(bytes, Quota.UNLIMITED, retained);
-    return client.run(call -> new Operation.SetQuota(call, path("/q"), quota));
+    return client.run(
+        call -> new Operation.ChangePath(call, path("/q"), new PathChange.SetQuota(quota), 0));
   }
 
   private String remove(String path) {
-    return client.run(call -> new Operation.Delete(call, path(path), true, true, 0));
+    return client.run(
+        call ->
+            new Operation.ChangePath(
+                call, path(path), new PathChange.Delete(true, true, false), 0));
   }
 
   private String expend(String path) {
-    return client.run(call -> new Operation.Delete(call, path(path), false, false, 0, true));
+    return client.run(
+        call ->
+            new Operation.ChangePath(
+                call, path(path), new PathChange.Delete(false, false, true), 0));
   }
 
   private String deleteSnapshot(String name) {

@@ -5,6 +5,7 @@ import static io.leasefs.master.state.StateClient.path;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.api.SnapshotApi.DiffPage;
 import io.leasefs.common.api.SnapshotApi.SnapshotStatus;
@@ -118,7 +119,8 @@ class SnapshotStateTest {
     old.apply(
             old.nextOrdinal(1),
             1,
-            new Operation.Mkdir(call, path("/old/.snapshot/s/new"), false, 0755, 0))
+            new Operation.ChangePath(
+                call, path("/old/.snapshot/s/new"), new PathChange.Mkdir(false, 0755), 0))
         .valueOrThrow();
     old.invariant();
     assertThat(old.list(path("/old"), "", 10))
@@ -262,7 +264,9 @@ class SnapshotStateTest {
         new CopyTree(load.call(), Kind.SNAPSHOT, FilePath.ROOT, path("/.snapshot/s"), 100_000, 0));
     List<String> deleted = new ArrayList<>();
     for (int file = 0; file < 6000; file += 3) {
-      load.apply(new Operation.Delete(load.call(), SmallFileLoad.path(file), false, true, 0));
+      load.apply(
+          new Operation.ChangePath(
+              load.call(), SmallFileLoad.path(file), new PathChange.Delete(false, true, false), 0));
       deleted.add(SmallFileLoad.path(file).text().substring(1));
     }
     load.apply(new Operation.PurgeFiles(large.purgeable(10_000)));

@@ -37,6 +37,10 @@ final class StateClient {
   final MetadataState state;
   final List<Placement> places;
   final Optional<Identity> identity;
+
+  /** The time of its batches. */
+  long wallMillis;
+
   private long sequence;
 
   private StateClient(MetadataState state, List<Placement> places, Identity identity) {
@@ -83,7 +87,8 @@ final class StateClient {
   }
 
   String mkdir(String path, int mode) {
-    return run(call -> new Operation.Mkdir(call, path(path), true, mode, 0));
+    return run(
+        call -> new Operation.ChangePath(call, path(path), new PathChange.Mkdir(true, mode), 0));
   }
 
   String create(String path, int mode, boolean withChunk) {
@@ -120,7 +125,9 @@ final class StateClient {
   }
 
   String rename(String from, String to) {
-    return run(call -> new Operation.Rename(call, path(from), path(to), true, 0));
+    return run(
+        call ->
+            new Operation.ChangePath(call, path(from), new PathChange.Rename(path(to), true), 0));
   }
 
   String concat(String target, String source) {
@@ -128,27 +135,41 @@ final class StateClient {
   }
 
   String delete(String path) {
-    return run(call -> new Operation.Delete(call, path(path), true, false, 0));
+    return run(
+        call ->
+            new Operation.ChangePath(
+                call, path(path), new PathChange.Delete(true, false, false), 0));
   }
 
   String restore(String path) {
-    return run(call -> new Operation.Restore(call, path(path), 0));
+    return run(call -> new Operation.ChangePath(call, path(path), new PathChange.Restore(), 0));
   }
 
   String chmod(String path, int mode) {
     return run(
         call ->
-            new Operation.SetAttributes(
-                call, path(path), Optional.empty(), Optional.of(mode), Optional.empty(), 0));
+            new Operation.ChangePath(
+                call,
+                path(path),
+                new PathChange.SetAttributes(Optional.empty(), Optional.of(mode), Optional.empty()),
+                0));
   }
 
   String chown(String path, String owner, String group) {
     return run(
-        call -> new Operation.SetOwner(call, path(path), Optional.of(owner), Optional.of(group)));
+        call ->
+            new Operation.ChangePath(
+                call,
+                path(path),
+                new PathChange.SetOwner(Optional.of(owner), Optional.of(group)),
+                0));
   }
 
   String setQuota(String path, long bytes, long files) {
-    return run(call -> new Operation.SetQuota(call, path(path), new Quota(bytes, files)));
+    return run(
+        call ->
+            new Operation.ChangePath(
+                call, path(path), new PathChange.SetQuota(new Quota(bytes, files)), 0));
   }
 
   /** Logs the call with which a leader of this release upgrades the rules. */
@@ -156,11 +177,10 @@ final class StateClient {
     ok(
         run(
             call ->
-                new Operation.Mkdir(
+                new Operation.ChangePath(
                     new ClientCall(call.id(), 1_000, TERM, identity, true, true),
                     FilePath.ROOT,
-                    true,
-                    0755,
+                    new PathChange.Mkdir(true, 0755),
                     0)));
     return this;
   }
@@ -200,11 +220,17 @@ final class StateClient {
   }
 
   private String write(SmallFiles.Change change) {
-    var batch = new SmallFiles.Batch(List.of(change), List.of(), false);
+    return batch(change).getFirst();
+  }
+
+  /** Returns the outcome of each change, and of each member of a group. */
+  List<String> batch(SmallFiles.Change... changes) {
+    var batch = new SmallFiles.Batch(List.of(changes), List.of(), false);
     var written =
         (OperationResult.FilesWritten)
-            apply(call -> new Operation.WriteFiles(call, batch, "", 0, TERM)).valueOrThrow();
-    return code(written.results().getFirst());
+            apply(call -> new Operation.WriteFiles(call, batch, "", wallMillis, TERM))
+                .valueOrThrow();
+    return written.results().stream().map(StateClient::code).toList();
   }
 
   private OperationResult apply(Function<ClientCall, Operation> operation) {

@@ -2,12 +2,13 @@ package io.leasefs.master.term;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.ClientCall;
-import io.leasefs.master.log.Operation.Mkdir;
 import io.leasefs.master.replicated.ReplicatedState;
 import io.leasefs.master.state.StateView;
 import io.leasefs.master.state.session.SessionEntry;
@@ -37,7 +38,12 @@ class EndedSessionsTest {
     entries++;
     RequestId id = new RequestId(new ClientId(0, entries), 1, 1, 0);
     FilePath path = FilePath.parse("/" + entries);
-    var _ = state.apply(entries, 1, new Mkdir(new ClientCall(id, 1), path, false, 0755, 0));
+    var _ =
+        state.apply(
+            entries,
+            1,
+            new Operation.ChangePath(
+                new ClientCall(id, 1), path, new PathChange.Mkdir(false, 0755), 0));
   }
 
   @Test

@@ -40,7 +40,7 @@ public final class SmallFileRules implements Network {
         network.master(address),
         "writeFiles",
         (batch, answer) -> {
-          ((SmallFiles.Batch) batch).changes().forEach(this::commits);
+          ((SmallFiles.Batch) batch).members().forEach(this::commits);
           return answer;
         });
   }

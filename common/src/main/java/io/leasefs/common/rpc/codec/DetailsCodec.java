@@ -1,20 +1,17 @@
 package io.leasefs.common.rpc.codec;
 
 import com.google.protobuf.ByteString;
-import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.FileDetails;
 import io.leasefs.common.model.FileId;
-import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.proto.v1.FileDetailsProto;
-import io.leasefs.proto.v1.PathChangeProto;
 import io.leasefs.proto.v1.PublishOptionsProto;
 import io.leasefs.proto.v1.XattrProto;
 import java.util.List;
 import java.util.Optional;
 
-/** Converts file details, publish options and path changes, for RPCs and for the master's log. */
+/** Converts file details and publish options, for RPCs and for the master's log. */
 public final class DetailsCodec {
   private DetailsCodec() {}
 
@@ -61,48 +58,7 @@ public final class DetailsCodec {
         from.getExpendable());
   }
 
-  public static PathChangeProto toProto(PathChange value) {
-    var to = PathChangeProto.newBuilder();
-    if (value instanceof PathChange.SetXattr set) {
-      to.getSetXattrBuilder()
-          .setXattr(toProto(set.xattr()).get(0))
-          .setMayCreate(set.mayCreate())
-          .setMayReplace(set.mayReplace());
-    } else if (value instanceof PathChange.RemoveXattr remove) {
-      to.setRemoveXattr(remove.name());
-    } else if (value instanceof PathChange.CreateSymlink link) {
-      to.setCreateSymlink(link.target());
-    } else if (value instanceof PathChange.Hold hold) {
-      to.setHold(hold.held());
-    } else if (value instanceof PathChange.Publish publish) {
-      to.getPublishBuilder()
-          .setTarget(publish.target().text())
-          .setReplace(publish.replace())
-          .setOptions(toProto(publish.options()));
-    }
-    return to.build();
-  }
-
-  public static PathChange toModel(PathChangeProto from) {
-    return switch (from.getChangeCase()) {
-      case SET_XATTR ->
-          new PathChange.SetXattr(
-              toModel(List.of(from.getSetXattr().getXattr())),
-              from.getSetXattr().getMayCreate(),
-              from.getSetXattr().getMayReplace());
-      case REMOVE_XATTR -> new PathChange.RemoveXattr(from.getRemoveXattr());
-      case CREATE_SYMLINK -> new PathChange.CreateSymlink(from.getCreateSymlink());
-      case HOLD -> new PathChange.Hold(from.getHold());
-      case PUBLISH ->
-          new PathChange.Publish(
-              new FilePath(from.getPublish().getTarget()),
-              from.getPublish().getReplace(),
-              toModel(from.getPublish().getOptions()));
-      case CHANGE_NOT_SET -> throw new IllegalArgumentException("unknown kind of change");
-    };
-  }
-
-  private static List<XattrProto> toProto(Xattrs value) {
+  static List<XattrProto> toProto(Xattrs value) {
     return value.isEmpty()
         ? List.of()
         : value.names().stream()
@@ -115,7 +71,7 @@ public final class DetailsCodec {
             .toList();
   }
 
-  private static Xattrs toModel(List<XattrProto> from) {
+  static Xattrs toModel(List<XattrProto> from) {
     if (from.size() > Xattrs.MAX_BYTES) {
       throw new IllegalArgumentException(from.size() + " extended attributes are too many");
     }

@@ -3,6 +3,8 @@ package io.leasefs.common.rpc.codec;
 import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.api.SmallFiles.Batch;
 import io.leasefs.common.api.SmallFiles.BatchResult;
 import io.leasefs.common.api.SmallFiles.Change;
@@ -101,6 +103,12 @@ public final class SmallFilesCodec {
       to.setCreate(toProto(create));
     } else if (value instanceof Close close) {
       to.setClose(toProto(close));
+    } else if (value instanceof PathChange.At at) {
+      to.getAtPathBuilder()
+          .setPath(at.path().text())
+          .setChange(PathChangeCodec.toProto(at.change()));
+    } else if (value instanceof ChangeGroup group) {
+      to.getGroupBuilder().addAllMembers(each(group.members(), SmallFilesCodec::changeToProto));
     } else {
       to.setPut(toProto((Put) value));
     }
@@ -112,6 +120,11 @@ public final class SmallFilesCodec {
       case CREATE -> toModel(from.getCreate());
       case CLOSE -> toModel(from.getClose());
       case PUT -> toModel(from.getPut());
+      case AT_PATH ->
+          PathChangeCodec.toModel(from.getAtPath().getChange())
+              .at(new FilePath(from.getAtPath().getPath()));
+      case GROUP ->
+          new ChangeGroup(each(from.getGroup().getMembersList(), SmallFilesCodec::toModel));
       case CHANGE_NOT_SET -> throw ClusterCodec.unknown("file change");
     };
   }

@@ -24,8 +24,8 @@ import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.CachingCodec;
-import io.leasefs.common.rpc.codec.DetailsCodec;
 import io.leasefs.common.rpc.codec.MasterCodec;
+import io.leasefs.common.rpc.codec.PathChangeCodec;
 import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.common.rpc.codec.SmallFilesCodec;
 import io.leasefs.common.rpc.codec.TokenCodec;
@@ -856,7 +856,7 @@ public interface MasterRpcs extends MasterApi {
               master.changePath(
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getPath()),
-                  DetailsCodec.toModel(request.getChange())),
+                  PathChangeCodec.toModel(request.getChange())),
           result -> {
             var to = ChangePathResponse.newBuilder().setStatus(ProtoCodec.toProto(result.status()));
             result.session().ifPresent(session -> to.setSession(session.value()));
@@ -877,7 +877,7 @@ public interface MasterRpcs extends MasterApi {
         ChangePathRequest.newBuilder()
             .setId(ProtoCodec.toProto(id))
             .setPath(path.text())
-            .setChange(DetailsCodec.toProto(change))
+            .setChange(PathChangeCodec.toProto(change))
             .build());
   }
 

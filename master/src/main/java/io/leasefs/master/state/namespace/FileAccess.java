@@ -240,7 +240,7 @@ public final class FileAccess {
     }
   }
 
-  boolean isUnrestricted() {
+  public boolean isUnrestricted() {
     return unrestricted;
   }
 

@@ -1,5 +1,6 @@
 package io.leasefs.master.state.namespace;
 
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.model.Durability;
 
 /**
@@ -22,6 +23,10 @@ public record InodeAttributes(
 
   static InodeAttributes ofFile(int mode, int replication, Durability durability, long chunkBytes) {
     return new InodeAttributes(mode, "", "", replication, durability, chunkBytes);
+  }
+
+  static InodeAttributes ofFile(SmallFiles.Create file) {
+    return ofFile(file.mode(), file.replication(), file.durability(), file.chunkBytes());
   }
 
   InodeAttributes withMode(int newMode) {

@@ -1,6 +1,8 @@
 package io.leasefs.master.state.namespace;
 
 import io.leasefs.common.api.MasterApi.Usage;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles.Create;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -10,7 +12,6 @@ import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.Ordinal;
 import io.leasefs.common.model.Quota;
-import io.leasefs.common.model.RenameMode;
 import io.leasefs.common.model.SessionId;
 import io.leasefs.common.model.Xattrs;
 import io.leasefs.master.state.chunk.ChunkTable;
@@ -353,6 +354,30 @@ public final class Namespace {
     edit(file).attributes = inodes.share(file.attributes.withReplication(replication));
   }
 
+  /**
+   * Returns an action that undoes the next change at this path. That change must only set
+   * attributes, or create one entry without content.
+   */
+  public Runnable undoAt(FilePath path) {
+    Inode existing = findOrNull(path);
+    Inode inode = existing != null ? existing : findOrNull(path.parent());
+    if (inode == null) {
+      return () -> {}; // The change will fail.
+    }
+    Inode saved = inode.copy();
+    boolean finalTime = writers.hasFinalTime(new FileId(inode.id));
+    return () -> {
+      if (existing == null) {
+        purge(require(path));
+      }
+      edit(inode).attributes = saved.attributes;
+      inode.extras = saved.extras;
+      inode.modifiedMillis = saved.modifiedMillis;
+      inode.changedMillis = saved.changedMillis;
+      writers.setFinalTime(new FileId(inode.id), finalTime);
+    };
+  }
+
   // ---------------------------------------------------------------- creating
 
   /** The position of a new entry, once {@link #make} has created the missing directories. */
@@ -430,18 +455,9 @@ public final class Namespace {
   }
 
   public Inode.File createFile(
-      Slot slot,
-      int mode,
-      int replication,
-      Durability durability,
-      long chunkBytes,
-      SessionId session,
-      String user,
-      long ordinal,
-      long wallMillis) {
+      Slot slot, Create create, SessionId session, String user, long ordinal, long wallMillis) {
     Inode.Directory parent = make(slot, user, ordinal, wallMillis);
-    InodeAttributes attributes =
-        owned(InodeAttributes.ofFile(mode, replication, durability, chunkBytes), user, parent);
+    InodeAttributes attributes = owned(InodeAttributes.ofFile(create), user, parent);
     Inode.File file = addFile(parent, reserveIds(1, ordinal), slot.name(), attributes, wallMillis);
     if (startsHidden(file.name)) {
       writers.beginPut(file.id, session);
@@ -464,18 +480,13 @@ public final class Namespace {
   /** Creates a file with a reserved id. A replaced file goes to the trash under this ordinal. */
   public Inode.File putFile(
       long id,
-      FilePath requested,
-      boolean parents,
+      Create create,
       IfExists ifExists,
-      int mode,
-      int replication,
-      Durability durability,
-      long chunkBytes,
       long lengthBytes,
       String user,
       long ordinal,
       long wallMillis) {
-    FilePath path = entryPath(requested);
+    FilePath path = entryPath(create.path());
     checkNotReserved(path.name());
     Inode existing = findOrNull(path);
     if (existing instanceof Inode.Directory) {
@@ -486,13 +497,12 @@ public final class Namespace {
       quotas.checkAdd(existing.parent, lengthBytes, 1, existing);
       remove(existing, path, ifExists, user, ordinal, wallMillis);
     }
-    Slot slot = slotFor(path, parents);
+    Slot slot = slotFor(path, create.parents());
     if (existing == null) {
       checkQuota(slot, lengthBytes);
     }
     Inode.Directory parent = make(slot, user, ordinal, wallMillis);
-    InodeAttributes attributes =
-        owned(InodeAttributes.ofFile(mode, replication, durability, chunkBytes), user, parent);
+    InodeAttributes attributes = owned(InodeAttributes.ofFile(create), user, parent);
     return addFile(parent, id, path.name(), attributes, wallMillis);
   }
 
@@ -512,12 +522,6 @@ public final class Namespace {
   }
 
   // ---------------------------------------------------------------- moving
-
-  /** Validates and renames. With {@code replace}, a file at the target moves to the trash. */
-  public Inode rename(
-      FilePath from, FilePath to, boolean replace, String user, long ordinal, long wallMillis) {
-    return rename(from, to, replace ? IfExists.TRASH : IfExists.FAIL, user, ordinal, wallMillis);
-  }
 
   private void remove(
       Inode existing,
@@ -588,19 +592,13 @@ public final class Namespace {
     return moved;
   }
 
-  public Inode move(
-      FilePath from, FilePath to, RenameMode mode, String user, long ordinal, long wallMillis) {
-    IfExists ifExists = mode == RenameMode.OVERWRITE ? IfExists.DELETE : IfExists.FAIL;
-    return rename(from, moveTarget(from, to, mode), ifExists, user, ordinal, wallMillis);
-  }
-
-  /** The path that a {@link #move} gives its source. */
-  FilePath moveTarget(FilePath from, FilePath to, RenameMode mode) {
-    return mode == RenameMode.INTO_DIRECTORY
+  /** The path that a rename gives its source. */
+  public FilePath renameTarget(FilePath from, PathChange.Rename rename) {
+    return rename.mode() == PathChange.Rename.Mode.INTO_DIRECTORY
             && !from.isRoot()
-            && findOrNull(to) instanceof Inode.Directory
-        ? to.child(canonical(from).name())
-        : to;
+            && findOrNull(rename.target()) instanceof Inode.Directory
+        ? rename.target().child(canonical(from).name())
+        : rename.target();
   }
 
   /** What happens to a deleted entry, or to the existing target of a rename or put. */
@@ -634,7 +632,7 @@ public final class Namespace {
 
   // ---------------------------------------------------------------- deleting
 
-  public void delete(
+  public Inode delete(
       FilePath requested,
       boolean recursive,
       IfExists removal,
@@ -651,6 +649,7 @@ public final class Namespace {
       throw new LeaseFsException(ErrorCode.NOT_EMPTY, path + ": directory is not empty");
     }
     remove(inode, path, removal, user, ordinal, wallMillis);
+    return inode;
   }
 
   /** Permanently deletes the file at this path, if any. Creating a file there cannot fail then. */

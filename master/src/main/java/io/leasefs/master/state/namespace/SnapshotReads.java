@@ -10,7 +10,6 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
-import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.CopyTree;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
@@ -134,8 +133,8 @@ public final class SnapshotReads {
   }
 
   /** Whether a client's operation changes this file, or anything in this directory. */
-  public boolean changes(Operation operation, FileId tree) {
-    return new SnapshotGuard(namespace, chunks).changes(operation, tree);
+  public boolean changes(List<Touch> touches, FileId tree) {
+    return new SnapshotGuard(namespace, chunks).changes(touches, tree);
   }
 
   public boolean isWithin(FileId file, FileId tree) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.leasefs.common.api.MastersApi.Backup;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FilePath;
@@ -273,7 +274,9 @@ class RatisGroupTest {
   /** Tries each log until the leader applies the request; returns its ordinal. */
   private long mkdir(int number) throws InterruptedException {
     ClientCall call = new ClientCall(new RequestId(new ClientId(1, number), 1, 1, 0), 60);
-    Operation mkdir = new Operation.Mkdir(call, new FilePath("/d" + number), false, 0755, 7);
+    Operation mkdir =
+        new Operation.ChangePath(
+            call, new FilePath("/d" + number), new PathChange.Mkdir(false, 0755), 7);
     for (int attempt = 0; ; attempt++) {
       try {
         return logs.get(attempt % logs.size()).append(mkdir).get().ordinal();

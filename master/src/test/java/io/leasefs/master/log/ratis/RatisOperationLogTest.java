@@ -8,6 +8,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.leasefs.common.api.MastersApi.Backup;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ClientId;
@@ -118,7 +119,7 @@ class RatisOperationLogTest {
     ClientCall call =
         new ClientCall(
             new RequestId(new ClientId(1, 2), sequence, sequence, state.lastApplied()), 60);
-    return new Operation.Mkdir(call, new FilePath(path), false, 0755, 7);
+    return new Operation.ChangePath(call, new FilePath(path), new PathChange.Mkdir(false, 0755), 7);
   }
 
   private static Committed get(CompletableFuture<Committed> future) throws Exception {
@@ -436,7 +437,9 @@ class RatisOperationLogTest {
               for (int i = 0; i < 100; i++) {
                 ClientCall call = new ClientCall(new RequestId(new ClientId(2, i), 1, 1, 0), 60);
                 results.add(
-                    log.append(new Operation.Mkdir(call, new FilePath("/d" + i), false, 0755, 7)));
+                    log.append(
+                        new Operation.ChangePath(
+                            call, new FilePath("/d" + i), new PathChange.Mkdir(false, 0755), 7)));
               }
               return results;
             });

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Decides whether a call belongs in the audit log, and describes it. */
@@ -83,8 +84,8 @@ final class CallAudit {
     String reason = Objects.requireNonNullElse(status.getDescription(), "");
     Message asked = request;
     if (asked instanceof WriteFilesRequest files
-        && files.getBatch().getChangesCount() <= SmallFiles.MAX_BATCH) {
-      logEachFile(files.getBatch(), result, reason);
+        && members(files.getBatch()).size() <= SmallFiles.MAX_BATCH) {
+      logEachFile(members(files.getBatch()), result, reason);
     } else {
       log(
           asked,
@@ -100,15 +101,26 @@ final class CallAudit {
             && rebalance.getAction() == RebalanceActionProto.REBALANCE_ACTION_STATUS);
   }
 
-  private void logEachFile(FileBatchProto batch, String result, String reason) {
-    for (int i = 0; i < batch.getChangesCount(); i++) {
+  /** The changes, with each group replaced by its members, like the outcomes. */
+  private static List<FileBatchProto.Change> members(FileBatchProto batch) {
+    return batch.getChangesList().stream()
+        .flatMap(
+            one ->
+                one.getGroup().getMembersCount() > 0
+                    ? one.getGroup().getMembersList().stream()
+                    : Stream.of(one))
+        .toList();
+  }
+
+  private void logEachFile(List<FileBatchProto.Change> changes, String result, String reason) {
+    for (int i = 0; i < changes.size(); i++) {
       if (response instanceof WriteFilesResponse written && i < written.getOutcomesCount()) {
         WriteFilesResponse.Outcome outcome = written.getOutcomes(i);
         String code =
             outcome.hasStatus() ? "OK" : outcome.getCode().name().replace("ERROR_CODE_", "");
-        log(batch.getChanges(i), outcome.getStatus(), code, outcome.getMessage());
+        log(changes.get(i), outcome.getStatus(), code, outcome.getMessage());
       } else {
-        log(batch.getChanges(i), null, result, reason);
+        log(changes.get(i), null, result, reason);
       }
     }
   }

@@ -1,0 +1,178 @@
+package io.leasefs.master.service;
+
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.ChunkHandle;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.RequestId;
+import io.leasefs.common.security.Identity;
+import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.leader.LeaderState;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.ClientCall;
+import io.leasefs.master.log.OperationResult.Touched;
+import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.reconfig.FileEdits;
+import io.leasefs.master.state.StateView;
+import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.session.ClientEntry;
+import io.leasefs.master.term.LeaderContext;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.LongSupplier;
+
+/** Admits and logs changes to the namespace, singly or in batches. Thread-safe and non-blocking. */
+final class ChangeService {
+  private final ControlLoop loop;
+  private final LongSupplier wallMillis;
+
+  ChangeService(ControlLoop loop, LongSupplier wallMillis) {
+    this.loop = loop;
+    this.wallMillis = wallMillis;
+  }
+
+  CompletableFuture<FileStatus> change(RequestId id, FilePath path, PathChange change) {
+    return single(id, path, change, (view, value) -> Replies.status(view, (Touched) value));
+  }
+
+  CompletableFuture<Void> changeWithoutStatus(RequestId id, FilePath path, PathChange change) {
+    return single(id, path, change, (_, value) -> value).thenAccept(_ -> {});
+  }
+
+  /** Accepts only the kinds of change that every master can read in such a log entry. */
+  CompletableFuture<PathChange.Result> changePath(RequestId id, FilePath path, PathChange change) {
+    return switch (change) {
+      case PathChange.SetXattr _,
+          PathChange.RemoveXattr _,
+          PathChange.CreateSymlink _,
+          PathChange.Hold _,
+          PathChange.Publish _ ->
+          single(
+              id,
+              path,
+              change,
+              (view, value) ->
+                  new PathChange.Result(
+                      Replies.status(view, (Touched) value),
+                      view.client(id.client()).flatMap(ClientEntry::session)));
+      default -> Requests.invalid("this kind of change must be sent in a batch");
+    };
+  }
+
+  private <T> CompletableFuture<T> single(
+      RequestId id, FilePath path, PathChange change, BiFunction<StateView, Value, T> reply) {
+    return submit(
+        id,
+        List.of(change.at(path)),
+        (_, call) -> new Operation.ChangePath(call, path, change, wallMillis.getAsLong()),
+        reply);
+  }
+
+  /**
+   * Logs an operation that makes these changes. Primaries accept writes to a permanently deleted
+   * file until its chunks are sealed, so the reply waits briefly for that.
+   */
+  <T> CompletableFuture<T> submit(
+      RequestId id,
+      List<SmallFiles.Change> changes,
+      BiFunction<LeaderState, ClientCall, Operation> operation,
+      BiFunction<StateView, Value, T> reply) {
+    Set<ChunkHandle> open = new LinkedHashSet<>();
+    List<CompletableFuture<Boolean>> seals = new ArrayList<>();
+    return loop.mutate(
+            id,
+            (leader, call) -> {
+              Operation made = operation.apply(leader, call);
+              for (SmallFiles.Change change : changes) {
+                if (change instanceof PathChange.At at) {
+                  open.addAll(admit(leader.context(), at));
+                }
+              }
+              return made;
+            },
+            (leader, value) -> {
+              open.forEach(chunk -> seals.add(sealIfDeleted(leader, chunk)));
+              return leader.context().read(view -> reply.apply(view, value));
+            })
+        .thenCompose(
+            answer ->
+                CompletableFuture.allOf(seals.toArray(CompletableFuture<?>[]::new))
+                    .thenApply(_ -> answer));
+  }
+
+  /** Checks the limits that are not part of the log. Returns the open chunks that it may delete. */
+  private static List<ChunkHandle> admit(LeaderContext context, PathChange.At at) {
+    switch (at.change()) {
+      case PathChange.Mkdir _, PathChange.SetXattr _, PathChange.CreateSymlink _ ->
+          context.requireHeapRoom();
+      case PathChange.Delete delete when delete.skipTrash() -> {
+        return context.read(view -> openChunks(view, at.path()));
+      }
+      // A trash entry takes more memory than the file that it holds.
+      case PathChange.Delete _ ->
+          context.requireHeapRoomFor(context.read(StateView::trashCount), "trash entries");
+      case PathChange.SetAttributes set -> {
+        if (!set.replication().map(Requests::isValidReplication).orElse(true)) {
+          throw new LeaseFsException(
+              ErrorCode.INVALID_ARGUMENT, Requests.invalidReplication(set.replication().get()));
+        }
+      }
+      case PathChange.SetOwner set -> {
+        set.owner().ifPresent(Identity::checkName);
+        set.group().ifPresent(Identity::checkName);
+      }
+      default -> {}
+    }
+    return List.of();
+  }
+
+  /** Throws NOT_FOUND if the file has been deleted permanently, even if it is not yet purged. */
+  static void checkNotDeleted(LeaderState leader, FileId file) {
+    if (isDeleted(leader, file)) {
+      throw new LeaseFsException(ErrorCode.NOT_FOUND, "file " + file + ": has been deleted");
+    }
+  }
+
+  private static List<ChunkHandle> openChunks(StateView view, FilePath path) {
+    if (!view.exists(path)) {
+      return List.of();
+    }
+    // Take all reopened chunks, which are few. Those of other files are skipped after the deletion.
+    List<ChunkHandle> open = new ArrayList<>(view.fixedChunks());
+    view.usageWithOpenChunks(path)
+        .openChunks()
+        .forEach(chunk -> open.add(view.file(chunk.file()).orElseThrow().chunks().getLast()));
+    return open;
+  }
+
+  private static CompletableFuture<Boolean> sealIfDeleted(LeaderState leader, ChunkHandle chunk) {
+    ChunkEntry entry = leader.context().chunk(chunk);
+    if (entry == null || !leader.context().serving() || !isDeleted(leader, entry.spec().file())) {
+      return CompletableFuture.completedFuture(false);
+    }
+    if (entry.pending().isEmpty()) {
+      leader.closer().sealUnused(entry, Operation.ChangeReason.DELETE);
+    }
+    CompletableFuture<Boolean> sealed = new CompletableFuture<>();
+    long deadline = leader.context().clock.nanos() + FileEdits.WAIT_NANOS;
+    leader.changes().waiters().await(chunk, ChunkEntry::isSealed, deadline, sealed::complete);
+    return sealed;
+  }
+
+  private static boolean isDeleted(LeaderState leader, FileId file) {
+    return leader
+        .context()
+        .read(view -> view.file(file))
+        .filter(entry -> entry.place() == FileEntry.Place.DELETING)
+        .isPresent();
+  }
+}

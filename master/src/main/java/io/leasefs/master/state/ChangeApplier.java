@@ -1,0 +1,111 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.SessionId;
+import io.leasefs.master.log.Operation.FileOperation;
+import io.leasefs.master.log.Operation.WriteFiles;
+import io.leasefs.master.log.OperationResult;
+import io.leasefs.master.log.OperationResult.Applied;
+import io.leasefs.master.log.OperationResult.FilesWritten;
+import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.ChangeRules.Rule;
+import io.leasefs.master.state.chunk.ChunkTable;
+import io.leasefs.master.state.namespace.FileAccess;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Namespace;
+import io.leasefs.master.state.namespace.OperationPermissions;
+import io.leasefs.master.state.namespace.SnapshotGuard;
+import io.leasefs.master.state.namespace.Touch;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/** Applies single changes, batches and atomic groups according to {@link ChangeRules}. */
+final class ChangeApplier {
+  final FileChanges files;
+  final SmallFileChanges smallFiles;
+  final PathChanges paths;
+
+  private final Namespace namespace;
+  private final SnapshotGuard guard;
+  private final LongSupplier newOrdinal;
+
+  ChangeApplier(
+      Namespace namespace,
+      ChunkTable chunks,
+      FileChanges files,
+      SmallFileChanges smallFiles,
+      LongSupplier newOrdinal) {
+    this.namespace = namespace;
+    this.files = files;
+    this.smallFiles = smallFiles;
+    this.newOrdinal = newOrdinal;
+    this.paths = new PathChanges(namespace, chunks);
+    this.guard = new SnapshotGuard(namespace, chunks);
+  }
+
+  Value apply(FileOperation single, FileAccess access, SessionId session, long ordinal, long term) {
+    Rule<Value> rule = ChangeRules.of(single);
+    check(rule, access);
+    var in =
+        new ChangeContext(
+            single.call(), session, ordinal, term, single.wallMillis(), () -> ordinal, "");
+    return rule.effect().apply(this, in);
+  }
+
+  Value apply(WriteFiles write, FileAccess access, SessionId session, long ordinal, long term) {
+    guard.checkNotFrozen(ChangeRules.touches(write));
+    SessionChanges.checkTerm(write.term(), term);
+    var in =
+        new ChangeContext(
+            write.call(), session, ordinal, term, write.wallMillis(), newOrdinal, write.noSpace());
+    List<OperationResult> results = new ArrayList<>();
+    for (SmallFiles.Change change : write.batch().changes()) {
+      results.addAll(applyAtomically(change.members(), access, in));
+    }
+    smallFiles.finish(write.batch(), in);
+    return new FilesWritten(session, ordinal, results);
+  }
+
+  /** A change that fails has modified nothing, so only the members before it are undone. */
+  private List<OperationResult> applyAtomically(
+      List<SmallFiles.Change> members, FileAccess access, ChangeContext in) {
+    List<OperationResult> results = new ArrayList<>();
+    List<Runnable> undo = new ArrayList<>();
+    try {
+      for (SmallFiles.Change member : members) {
+        Rule<Inode> rule = ChangeRules.of(member);
+        check(rule, access);
+        List<Runnable> steps = results.size() + 1 < members.size() ? undoSteps(rule) : List.of();
+        results.add(new Applied(files.touched(rule.effect().apply(this, in))));
+        undo.addAll(steps);
+      }
+      return results;
+    } catch (LeaseFsException e) {
+      undo.reversed().forEach(Runnable::run);
+      return Collections.nCopies(members.size(), MetadataState.rejected(e));
+    }
+  }
+
+  private List<Runnable> undoSteps(Rule<Inode> rule) {
+    if (!rule.reversible()) {
+      throw new LeaseFsException(
+          ErrorCode.INVALID_ARGUMENT,
+          "a change that cannot be undone must be the last of its group");
+    }
+    return rule.touches().stream()
+        .map(touch -> namespace.undoAt(((Touch.OfPath) touch).path()))
+        .toList();
+  }
+
+  private void check(Rule<?> rule, FileAccess access) {
+    if (!access.isUnrestricted()) {
+      rule.permission().accept(new OperationPermissions(namespace, access));
+    }
+    guard.checkWritable(rule.touches());
+    guard.checkNotFrozen(rule.touches());
+  }
+}

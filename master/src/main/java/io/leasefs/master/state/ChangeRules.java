@@ -1,0 +1,248 @@
+package io.leasefs.master.state;
+
+import io.leasefs.common.api.ChangeGroup;
+import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.model.FileId;
+import io.leasefs.common.model.FileMode;
+import io.leasefs.common.model.FilePath;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.OperationResult.Done;
+import io.leasefs.master.log.OperationResult.Value;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.OperationPermissions;
+import io.leasefs.master.state.namespace.Touch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+
+/**
+ * States, for each change to the namespace, what it touches, which permissions it requires and how
+ * it applies. Cache leases, snapshots and atomic groups work from these rules alone.
+ */
+public final class ChangeRules {
+  /**
+   * The definition of one change.
+   *
+   * @param permission throws if the caller may not make the change
+   * @param effect validates, including quotas, before it modifies anything
+   * @param reversible whether {@code Namespace.undoAt} can undo it at the paths that it touches
+   */
+  record Rule<T>(
+      List<Touch> touches,
+      Consumer<OperationPermissions> permission,
+      BiFunction<ChangeApplier, ChangeContext, T> effect,
+      boolean reversible) {
+    Rule<T> reversibleIf(boolean condition) {
+      return new Rule<>(touches, permission, effect, condition);
+    }
+
+    Rule<Value> replying(BiFunction<ChangeApplier, T, Value> reply) {
+      return rule(touches, permission, (to, in) -> reply.apply(to, effect.apply(to, in)));
+    }
+  }
+
+  private ChangeRules() {}
+
+  /** What a client's change or batch touches. Empty for other operations, including copies. */
+  public static List<Touch> touches(Operation operation) {
+    return switch (operation) {
+      case Operation.FileOperation single -> of(single).touches();
+      case Operation.WriteFiles write ->
+          write.batch().members().stream().flatMap(one -> of(one).touches().stream()).toList();
+      default -> List.of();
+    };
+  }
+
+  static Rule<Inode> of(SmallFiles.Change change) {
+    return switch (change) {
+      case PathChange.At at -> of(at.path(), at.change());
+      case SmallFiles.Create c ->
+          creating(c, (to, in) -> to.smallFiles.create(c, in))
+              .reversibleIf(!c.parents() && !c.overwrite());
+      case SmallFiles.Put c ->
+          rule(
+              List.of(new Touch.Replaces(c.file().path())),
+              may -> may.checkCreate(c.file().path(), c.replace()),
+              (to, in) -> to.smallFiles.put(c, in));
+      case SmallFiles.Close c ->
+          closing(
+              c.file(),
+              c.content().isPresent(),
+              c.publication(),
+              (to, in) -> to.smallFiles.close(c, in));
+      case ChangeGroup group -> throw new IllegalArgumentException("not one change: " + group);
+    };
+  }
+
+  private static Rule<Inode> of(FilePath path, PathChange change) {
+    return switch (change) {
+      case PathChange.Require c ->
+          reversible(
+              List.of(),
+              may -> may.checkAccess(path, c.xattrs().isPresent() ? FileMode.READ : 0),
+              (to, _) -> to.paths.require(path, c));
+      case PathChange.Mkdir c ->
+          rule(
+                  List.of(new Touch.Creates(path)),
+                  may -> may.checkCreate(path, false),
+                  (to, in) -> to.paths.mkdir(path, c, in))
+              .reversibleIf(!c.parents());
+      case PathChange.CreateSymlink c ->
+          reversible(
+              List.of(new Touch.Creates(path)),
+              may -> may.checkCreate(path, false),
+              (to, in) -> to.paths.symlink(path, c, in));
+      case PathChange.Rename c ->
+          rule(
+              List.of(new Touch.Replaces(path), new Touch.Replaces(c.target())),
+              may -> may.checkRename(path, c),
+              (to, in) -> to.paths.rename(path, c, in));
+      case PathChange.Publish c ->
+          rule(
+              List.of(new Touch.Replaces(path), new Touch.Replaces(c.target())),
+              may -> may.checkPublish(path, c.target(), c.replace(), c.options()),
+              (to, in) -> to.paths.publish(path, c, in.user(), in.trashOrdinal(), in.wallMillis()));
+      case PathChange.Delete c ->
+          rule(
+              List.of(new Touch.Replaces(path)),
+              may -> may.checkDelete(path, c.recursive()),
+              (to, in) -> to.paths.delete(path, c, in));
+      case PathChange.Restore _ ->
+          rule(
+              List.of(new Touch.Creates(path)),
+              may -> may.checkCreate(path, false),
+              (to, in) -> to.paths.restore(path, in));
+      case PathChange.SetAttributes c ->
+          reversible(
+              List.of(
+                  c.mode().isPresent() ? new Touch.ChangesAccess(path) : new Touch.Modifies(path)),
+              may -> may.checkSetAttributes(path, c),
+              (to, in) -> to.paths.setAttributes(path, c, in));
+      case PathChange.SetOwner c ->
+          reversible(
+              List.of(new Touch.ChangesAccess(path)),
+              may -> may.checkSetOwner(path, c),
+              (to, in) -> to.paths.setOwner(path, c, in));
+      case PathChange.SetXattr c ->
+          reversible(
+              List.of(new Touch.Modifies(path)),
+              may -> may.checkChangeXattrs(path),
+              (to, in) -> to.paths.setXattr(path, c, in.wallMillis()));
+      case PathChange.RemoveXattr c ->
+          reversible(
+              List.of(new Touch.Modifies(path)),
+              may -> may.checkChangeXattrs(path),
+              (to, in) -> to.paths.removeXattr(path, c.name(), in.wallMillis()));
+      case PathChange.SetQuota c ->
+          rule(
+              List.of(new Touch.Limits(path)),
+              may -> may.checkSetQuota(path),
+              (to, _) -> to.paths.setQuota(path, c.quota()));
+      case PathChange.Hold c ->
+          rule(
+              List.of(),
+              c.held() ? may -> may.checkHold(path) : _ -> {},
+              (to, in) -> to.paths.hold(path, c.held(), in.session()));
+    };
+  }
+
+  /** The operations that are not in a batch, with the results that their RPCs return. */
+  static Rule<Value> of(Operation.FileOperation operation) {
+    return switch (operation) {
+      case Operation.ChangePath o
+          when o.change() instanceof PathChange.Delete
+              || o.change() instanceof PathChange.SetQuota ->
+          of(o.path(), o.change()).replying((_, _) -> Done.DONE);
+      case Operation.ChangePath o ->
+          of(o.path(), o.change()).replying((to, inode) -> to.files.touched(inode));
+      case Operation.CreateFile o -> creating(o.change(), (to, in) -> to.files.create(o, in));
+      case Operation.CloseFile o ->
+          closing(
+              o.file(),
+              false,
+              o.publication(),
+              (to, in) -> to.files.close(o, in.session(), in.ordinal()));
+      case Operation.OpenForWrite o ->
+          rule(
+              List.of(new Touch.Modifies(o.path())),
+              may -> may.checkOpen(o.path()),
+              (to, in) -> to.files.open(o, in.session(), in.ordinal()));
+      case Operation.OpenExclusive o ->
+          rule(
+              List.of(new Touch.Modifies(o.path())),
+              may -> may.checkOpen(o.path()),
+              (to, in) -> to.files.openExclusive(o, in.session(), in.ordinal()));
+      case Operation.RecoverLease o ->
+          rule(
+              List.of(),
+              may -> may.checkAccess(o.path(), FileMode.WRITE),
+              (to, _) -> to.files.recoverLease(o));
+      // These two need no permission, because they fail unless the file is open in the session.
+      case Operation.AddChunk o ->
+          rule(
+              List.of(new Touch.Extends(o.file())),
+              _ -> {},
+              (to, in) -> to.files.addChunk(o, in.session(), in.ordinal()));
+      case Operation.Truncate o ->
+          rule(
+              List.of(new Touch.Writes(o.file())),
+              _ -> {},
+              (to, in) -> to.files.truncate(o, in.session(), in.ordinal()));
+      case Operation.Concat o -> {
+        List<Touch> touches = new ArrayList<>(List.of(new Touch.Modifies(o.target())));
+        o.sources().forEach(source -> touches.add(new Touch.Replaces(source)));
+        yield rule(
+            touches, may -> may.checkConcat(o), (to, in) -> to.files.concat(o, in.ordinal()));
+      }
+    };
+  }
+
+  private static <T> Rule<T> creating(
+      SmallFiles.Create create, BiFunction<ChangeApplier, ChangeContext, T> effect) {
+    FilePath path = create.path();
+    return rule(
+        List.of(create.overwrite() ? new Touch.Replaces(path) : new Touch.Creates(path)),
+        may -> {
+          may.checkCreate(path, create.overwrite());
+          if (create.overwrite()) {
+            may.checkAccess(path, FileMode.WRITE);
+          }
+        },
+        effect);
+  }
+
+  private static <T> Rule<T> closing(
+      FileId file,
+      boolean addsContent,
+      Optional<Publication> publication,
+      BiFunction<ChangeApplier, ChangeContext, T> effect) {
+    List<Touch> touches = new ArrayList<>();
+    if (addsContent) {
+      // The file may be cached, because the content is accepted after its opening has expired.
+      touches.add(new Touch.Writes(file));
+    }
+    if (publication.isPresent()) {
+      touches.add(new Touch.Moves(file));
+      touches.add(new Touch.Replaces(publication.get().target()));
+    }
+    return rule(touches, may -> may.checkClose(file, addsContent, publication), effect);
+  }
+
+  private static <T> Rule<T> rule(
+      List<Touch> touches,
+      Consumer<OperationPermissions> permission,
+      BiFunction<ChangeApplier, ChangeContext, T> effect) {
+    return new Rule<>(touches, permission, effect, false);
+  }
+
+  private static Rule<Inode> reversible(
+      List<Touch> touches,
+      Consumer<OperationPermissions> permission,
+      BiFunction<ChangeApplier, ChangeContext, Inode> effect) {
+    return new Rule<>(touches, permission, effect, true);
+  }
+}
