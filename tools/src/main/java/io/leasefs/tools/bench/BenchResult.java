@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param copies the number of chunkservers that handled each payload byte
  * @param latencies the latency of each operation in nanoseconds, sorted
  */
-record BenchResult(
+public record BenchResult(
     String what,
     long operations,
     long bytes,
@@ -29,21 +29,26 @@ record BenchResult(
     long serverHeapBytes,
     int copies,
     ImmutableLongArray latencies) {
-  double mebibytesPerSecond() {
+  /** Whether the operations are large enough for a rate in MiB/s to describe them best. */
+  public boolean isStreaming() {
+    return bytes >= (64L << 10) * operations;
+  }
+
+  public double mebibytesPerSecond() {
     return bytes / (double) (1 << 20) / (nanos / 1e9);
   }
 
-  double perSecond() {
+  public double perSecond() {
     return operations / (nanos / 1e9);
   }
 
   /** CPU seconds per GiB; NaN if unknown or there is no payload. */
-  double cpuSecondsPerGibibyte() {
+  public double cpuSecondsPerGibibyte() {
     return bytes == 0 || cpuSeconds < 0 ? Double.NaN : cpuSeconds / (bytes / (double) (1 << 30));
   }
 
   /** The machine's CPU time per operation; NaN if unknown. */
-  double cpuMillisPerOperation() {
+  public double cpuMillisPerOperation() {
     return cpuSeconds < 0 || operations == 0 ? Double.NaN : cpuSeconds * 1000 / operations;
   }
 
@@ -71,7 +76,28 @@ record BenchResult(
     return Double.isNaN(value) ? null : value;
   }
 
-  Map<String, Object> json(String workload) {
+  private static String perByte(double value) {
+    return Double.isNaN(value) ? "-" : String.format("%.3f B/B", value);
+  }
+
+  public String line(String workload) {
+    return String.format(
+        "%-3s %-15s %s  p50 %8.3f ms  p99 %8.3f ms  cpu %s  heap %s client, %s server",
+        workload,
+        what,
+        isStreaming()
+            ? String.format("%9.1f MiB/s", mebibytesPerSecond())
+            : String.format("%9.0f /s   ", perSecond()),
+        percentileMillis(50),
+        percentileMillis(99),
+        bytes == 0
+            ? String.format("%6.2f ms/op", cpuMillisPerOperation())
+            : String.format("%6.2f s/GiB", cpuSecondsPerGibibyte()),
+        perByte(clientHeapPerByte()),
+        perByte(serverHeapPerByte()));
+  }
+
+  public Map<String, Object> json(String workload) {
     return Json.object(
         "workload",
         workload,

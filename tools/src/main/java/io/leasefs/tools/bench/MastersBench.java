@@ -6,17 +6,12 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * Compares the metadata rates of one master and of three. Both clusters run at once and are
@@ -38,7 +33,7 @@ public final class MastersBench {
     this.results = results;
   }
 
-  public void run() throws IOException {
+  public void run() throws IOException, InterruptedException {
     try (MiniCluster single = start(1);
         MiniCluster group = start(3);
         LeaseFs one = single.connect();
@@ -62,18 +57,21 @@ public final class MastersBench {
   }
 
   private void compare(
-      String name, long count, LeaseFs one, LeaseFs three, Consumer<LeaseFs> operation) {
+      String name, long count, LeaseFs one, LeaseFs three, Consumer<LeaseFs> operation)
+      throws IOException, InterruptedException {
     int warmUp = WARM_UP_ROUNDS;
     for (int threads : THREADS) {
-      List<Double> ofOne = new ArrayList<>();
-      List<Double> ofThree = new ArrayList<>();
-      for (int round = 0; round < warmUp + ROUNDS; round++) {
-        ofOne.add(perSecond(count, threads, () -> operation.accept(one)));
-        ofThree.add(perSecond(count, threads, () -> operation.accept(three)));
-      }
+      int each = Math.toIntExact(Math.ceilDiv(count, threads));
+      Turns turns =
+          Turns.measure(
+                  warmUp,
+                  ROUNDS,
+                  round(name, threads, each, _ -> operation.accept(one)),
+                  round(name, threads, each, _ -> operation.accept(three)))
+              .getFirst();
       warmUp = 1;
-      double single = warmMedian(ofOne);
-      double group = warmMedian(ofThree);
+      double single = turns.firstMedian().perSecond();
+      double group = turns.secondMedian().perSecond();
       results.accept(
           Json.object(
               "workload",
@@ -97,25 +95,8 @@ public final class MastersBench {
     }
   }
 
-  private static double warmMedian(List<Double> rates) {
-    return rates.stream().skip(rates.size() - ROUNDS).sorted().toList().get(ROUNDS / 2);
-  }
-
-  private static double perSecond(long count, int threads, Runnable operation) {
-    AtomicLong left = new AtomicLong(count);
-    Runnable worker =
-        () -> {
-          while (left.getAndDecrement() > 0) {
-            operation.run();
-          }
-        };
-    long began = System.nanoTime();
-    try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
-      Stream.generate(() -> CompletableFuture.runAsync(worker, pool))
-          .limit(threads)
-          .toList()
-          .forEach(LeaseFs::join);
-    }
-    return count * 1e9 / (System.nanoTime() - began);
+  private static Turns.Round round(String name, int threads, int each, Meter.Step step) {
+    return () ->
+        List.of(Meter.LOCAL.measure(name, threads, each, 0, 1, (_, loop) -> loop.repeat(step)));
   }
 }

@@ -4,23 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
-import io.leasefs.client.FileReader;
-import io.leasefs.client.FileWriter;
-import io.leasefs.client.LeaseFs;
 import io.leasefs.fuse.fs.ClusterFileSystem;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.Arrays;
 import java.util.Random;
 import java.util.function.Consumer;
 
-/** The workloads of {@code bench mount}. Each transfer runs twice, and the second is reported. */
+/** Measures a mount with the workloads w1 and r1, and with tar, find and rm. */
 public final class MountBench implements AutoCloseable {
-  private static final int BLOCK_BYTES = 1 << 20;
   private static final int FILE_BYTES = 4096;
   private static final int FILES_PER_DIRECTORY = 100;
   private static final int STATS = 10_000;
@@ -31,66 +23,27 @@ public final class MountBench implements AutoCloseable {
     void run() throws IOException, InterruptedException;
   }
 
-  private interface Sink {
-    void write(ByteBuffer block) throws IOException;
-  }
-
-  private interface Source {
-    int read(ByteBuffer block) throws IOException;
-  }
-
-  private final long blocks;
+  private final int mebibytes;
   private final int files;
   private final Consumer<Result> results;
-  private final byte[] content = new byte[BLOCK_BYTES];
   private final Path scratch = Files.createTempDirectory("leasefs-bench-");
 
-  public MountBench(long mebibytes, int files, Consumer<Result> results) throws IOException {
-    this.blocks = mebibytes;
+  public MountBench(int mebibytes, int files, Consumer<Result> results) throws IOException {
+    this.mebibytes = mebibytes;
     this.files = files;
     this.results = results;
-    new Random(1).nextBytes(content);
   }
 
-  public void measureClient(LeaseFs fs) throws IOException, InterruptedException {
-    String path = "/" + scratch.getFileName();
-    measureTransfers(
-        "Java client",
-        () -> {
-          try (FileWriter writer = fs.create(path)) {
-            writeAll(writer::write);
-          }
-        },
-        () -> {
-          try (FileReader reader = fs.open(path)) {
-            readAll(reader::read);
-          }
-        },
-        () -> fs.delete(path, false, true));
+  public void measureClient(Target client) throws IOException, InterruptedException {
+    measureTransfers("Java client", client);
   }
 
   public void measureDirectory(String target, Path parent)
       throws IOException, InterruptedException {
+    measureTransfers(target, new DirectoryTarget(parent));
     Path archive = archive();
     Path directory = Files.createDirectory(parent.resolve(scratch.getFileName()));
-    Path file = directory.resolve("large");
     try {
-      measureTransfers(
-          target,
-          () -> {
-            try (FileChannel channel =
-                FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-              writeAll(channel::write);
-            }
-          },
-          () -> {
-            // Otherwise the read may measure only the kernel's page cache.
-            execute(directory, "dd", "if=large", "iflag=nocache", "count=0", "status=none");
-            try (FileChannel channel = FileChannel.open(file)) {
-              readAll(channel::read);
-            }
-          },
-          () -> Files.delete(file));
       measure(target, "unpack", () -> execute(directory, "tar", "-xf", archive.toString()));
       measure(target, "find", () -> execute(directory, "find", "tree"));
       measure(target, "delete", () -> execute(directory, "rm", "-r", "tree"));
@@ -122,14 +75,21 @@ public final class MountBench implements AutoCloseable {
     return Long.parseLong(new String((byte[]) Files.getAttribute(file, attribute), UTF_8));
   }
 
-  private void measureTransfers(String target, Work write, Work read, Work delete)
+  /** Reports the second of two rounds. */
+  private void measureTransfers(String name, Target target)
       throws IOException, InterruptedException {
-    write.run();
-    read.run();
-    delete.run();
-    results.accept(new Result(target, "write", blocks / seconds(write), "MiB/s"));
-    results.accept(new Result(target, "read", blocks / seconds(read), "MiB/s"));
-    delete.run();
+    try (Bench bench = new Bench(target, Meter.LOCAL, mebibytes, 1, 1)) {
+      var _ = bench.run("r1");
+      double write = bench.run("w1").getFirst().mebibytesPerSecond();
+      results.accept(new Result(name, "write", write, "MiB/s"));
+      if (target instanceof DirectoryTarget directory) {
+        // Otherwise the read may measure only the kernel's page cache.
+        Path file = directory.resolve(bench.sequential(1, 0)).toAbsolutePath();
+        execute(scratch, "dd", "if=" + file, "iflag=nocache", "count=0", "status=none");
+      }
+      double read = bench.run("r1").getFirst().mebibytesPerSecond();
+      results.accept(new Result(name, "read", read, "MiB/s"));
+    }
   }
 
   private void measure(String target, String workload, Work work)
@@ -137,35 +97,16 @@ public final class MountBench implements AutoCloseable {
     results.accept(new Result(target, workload, seconds(work), "s"));
   }
 
-  private void writeAll(Sink sink) throws IOException {
-    ByteBuffer block = ByteBuffer.allocateDirect(BLOCK_BYTES).put(content);
-    for (long i = 0; i < blocks; i++) {
-      for (block.clear(); block.hasRemaining(); ) {
-        sink.write(block);
-      }
-    }
-  }
-
-  private void readAll(Source source) throws IOException {
-    ByteBuffer block = ByteBuffer.allocateDirect(BLOCK_BYTES);
-    long total = 0;
-    for (int count = 0; count >= 0; count = source.read(block.clear())) {
-      total += count;
-    }
-    if (total != blocks * BLOCK_BYTES) {
-      throw new IOException("read " + total + " of " + blocks * BLOCK_BYTES + " bytes");
-    }
-  }
-
   private Path archive() throws IOException, InterruptedException {
     Path archive = scratch.resolve("tree.tar");
     if (!Files.exists(archive)) {
+      Random random = new Random(1);
+      byte[] content = new byte[FILE_BYTES];
       for (int i = 0; i < files; i++) {
         Path directory =
             Files.createDirectories(scratch.resolve("tree/" + i / FILES_PER_DIRECTORY));
-        int from = i % (BLOCK_BYTES - FILE_BYTES);
-        Files.write(
-            directory.resolve("f" + i), Arrays.copyOfRange(content, from, from + FILE_BYTES));
+        random.nextBytes(content);
+        Files.write(directory.resolve("f" + i), content);
       }
       execute(scratch, "tar", "-cf", archive.toString(), "tree");
     }

@@ -6,8 +6,6 @@ import io.leasefs.common.rpc.tls.Tls;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -31,18 +29,16 @@ public final class TlsBench {
         MiniCluster secureCluster = start(true);
         LeaseFs plainClient = plainCluster.connect();
         LeaseFs secureClient = secureCluster.connect()) {
-      Bench plain =
-          new Bench(plainClient, plainCluster::connect, mebibytes, 1, 1, replication, () -> -1);
-      Bench secure =
-          new Bench(secureClient, secureCluster::connect, mebibytes, 1, 1, replication, () -> -1);
+      Target plainTarget = new ClientTarget(plainClient, plainCluster::connect, replication);
+      Target secureTarget = new ClientTarget(secureClient, secureCluster::connect, replication);
+      Bench plain = new Bench(plainTarget, Meter.LOCAL, mebibytes, 1, 1);
+      Bench secure = new Bench(secureTarget, Meter.LOCAL, mebibytes, 1, 1);
       for (String workload : List.of("w1", "r1")) {
-        List<BenchResult> without = new ArrayList<>();
-        List<BenchResult> with = new ArrayList<>();
-        for (int round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++) {
-          plain.run(workload, without::add);
-          secure.run(workload, with::add);
+        for (Turns turns :
+            Turns.measure(
+                WARM_UP_ROUNDS, ROUNDS, () -> plain.run(workload), () -> secure.run(workload))) {
+          compare(workload, turns.firstMedian(), turns.secondMedian(), report);
         }
-        compare(workload, median(without), median(with), report);
       }
     }
   }
@@ -51,14 +47,6 @@ public final class TlsBench {
     return MiniCluster.start(
         MiniConfig.inNewFolder("leasefs-bench-", false, NODES, List.of(), List.of())
             .withSecure(secure));
-  }
-
-  private static BenchResult median(List<BenchResult> rounds) {
-    return rounds.stream()
-        .skip(WARM_UP_ROUNDS)
-        .sorted(Comparator.comparingLong(BenchResult::nanos))
-        .toList()
-        .get(ROUNDS / 2);
   }
 
   private static void compare(

@@ -1,5 +1,6 @@
 package io.leasefs.tools.cli;
 
+import com.google.common.collect.Iterables;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Quantities;
@@ -11,7 +12,10 @@ import io.leasefs.s3.bench.S3BenchCommand;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.bench.Bench;
+import io.leasefs.tools.bench.BenchResult;
+import io.leasefs.tools.bench.ClientTarget;
 import io.leasefs.tools.bench.MastersBench;
+import io.leasefs.tools.bench.Meter;
 import io.leasefs.tools.bench.ScaleBench;
 import io.leasefs.tools.bench.SyntheticCluster;
 import io.leasefs.tools.bench.TlsBench;
@@ -39,6 +43,7 @@ import picocli.CommandLine.Parameters;
       "Workloads: w1 w2 (write, 1 and 4 writers), r1 r2 (read), r3 (64 KiB positional reads),",
       "a1 a4 (1 KiB append and flush), a16 (1 KiB records from 16 clients to one file),",
       "s1 (4 KiB files), m1 (metadata). Default: all of these.",
+      "Only when named: a1s (1 KiB append and fsync), o1 (4 KiB random overwrites).",
       "They use a new directory on the current cluster and remove it at the end.",
       "cpu is the whole machine's busy time: client, servers and kernel.",
       "heap is the bytes allocated per payload byte; chunkservers report it with --mini only.",
@@ -129,11 +134,11 @@ public final class BenchCommand extends BaseCommand {
             "'" + workload + "' cannot be combined with other workloads",
             "run it alone");
       }
-      if (!alone && !Bench.ALL.contains(workload)) {
+      if (!alone && !Bench.DEFAULT.contains(workload) && !Bench.OPTIONAL.contains(workload)) {
         throw new LeaseFsException(
             ErrorCode.INVALID_ARGUMENT,
             "no workload named '" + workload + "'",
-            "one of: " + String.join(" ", Bench.ALL) + " " + String.join(" ", ALONE));
+            "one of: " + String.join(" ", Iterables.concat(Bench.DEFAULT, ALONE, Bench.OPTIONAL)));
       }
     }
     atLeastOne("--operations", operations);
@@ -158,12 +163,12 @@ public final class BenchCommand extends BaseCommand {
       return scale();
     }
     if (!mini) {
-      return measure(settings().clientConfig(), () -> -1);
+      return measure(settings().clientConfig(), Meter.LOCAL);
     }
     try (MiniCluster own =
         MiniCluster.start(
             MiniConfig.inNewFolder("leasefs-bench-", false, NODES, List.of(), List.of()))) {
-      return measure(own.clientConfig(), Bench.ServerHeap.of(own));
+      return measure(own.clientConfig(), Meter.of(own));
     }
   }
 
@@ -203,22 +208,24 @@ public final class BenchCommand extends BaseCommand {
     return passed ? ExitCode.DONE : ExitCode.CHECK_FAILED;
   }
 
-  private int measure(LeaseFsConfig config, Bench.ServerHeap serverHeap)
-      throws InterruptedException {
+  private int measure(LeaseFsConfig config, Meter meter) throws IOException, InterruptedException {
     int mebibytes = (int) (Quantities.parseSize(size) >> 20);
-    try (LeaseFs cluster = LeaseFs.connect(config)) {
-      new Bench(
-              cluster,
-              () -> LeaseFs.connect(config),
-              mebibytes,
-              operations,
-              files.orElse(10_000),
-              replication,
-              serverHeap)
-          .runAll(
-              workloads.isEmpty() ? Bench.ALL : workloads,
-              warmUp,
-              (json, line) -> out().event(json, line));
+    try (LeaseFs client = LeaseFs.connect(config);
+        Bench bench =
+            new Bench(
+                new ClientTarget(client, () -> LeaseFs.connect(config), replication),
+                meter,
+                mebibytes,
+                operations,
+                files.orElse(10_000))) {
+      for (String workload : workloads.isEmpty() ? Bench.DEFAULT : workloads) {
+        if (warmUp) {
+          var _ = bench.run(workload);
+        }
+        for (BenchResult result : bench.run(workload)) {
+          out().event(result.json(workload), result.line(workload));
+        }
+      }
     }
     return ExitCode.DONE;
   }

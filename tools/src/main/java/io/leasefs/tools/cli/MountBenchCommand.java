@@ -1,13 +1,16 @@
 package io.leasefs.tools.cli;
 
+import com.google.common.primitives.Ints;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Printable;
 import io.leasefs.cli.output.Quantities;
+import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.tools.bench.ClientTarget;
 import io.leasefs.tools.bench.MountBench;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,8 +63,9 @@ public final class MountBenchCommand extends BaseCommand {
           mounted + ": is not in a mount",
           "see 'leasefs mount --help'");
     }
-    try (MountBench bench = new MountBench(mebibytes, files, this::print)) {
-      bench.measureClient(client());
+    try (MountBench bench = new MountBench(Ints.saturatedCast(mebibytes), files, this::print)) {
+      bench.measureClient(
+          new ClientTarget(client(), () -> LeaseFs.connect(settings().clientConfig()), 0));
       bench.measureDirectory("mount", directory);
       bench.measureRepeatedStat(directory);
       for (String other : others) {

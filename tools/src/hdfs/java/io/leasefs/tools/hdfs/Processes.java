@@ -1,4 +1,4 @@
-package io.leasefs.hadoop.comparison;
+package io.leasefs.tools.hdfs;
 
 import io.leasefs.testkit.TemporaryFolders;
 import java.io.Closeable;

@@ -1,4 +1,4 @@
-package io.leasefs.hadoop.comparison;
+package io.leasefs.tools.hdfs;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -9,7 +9,6 @@ record Options(
     List<String> workloads,
     int runs,
     int mebibytes,
-    int putMebibytes,
     int operations,
     int files,
     Path distribution,
@@ -17,12 +16,16 @@ record Options(
     Path hdfsJava,
     Path scratch,
     Path logs) {
+  static final int REPLICAS = 3;
+  static final int CHUNK_BYTES = 64 << 20;
+  static final String METADATA_HEAP = "-Xmx2g";
+  static final String STORAGE_HEAP = "-Xmx768m";
+
   static Options fromSystemProperties() {
     return new Options(
         List.of(property("workloads").split(",", -1)),
         Integer.parseInt(property("runs")),
         Integer.parseInt(property("size")),
-        Integer.parseInt(property("put-size")),
         Integer.parseInt(property("operations")),
         Integer.parseInt(property("files")),
         Path.of(property("dist")),

@@ -1,6 +1,13 @@
-package io.leasefs.hadoop.comparison;
+package io.leasefs.tools.hdfs;
+
+import static io.leasefs.tools.hdfs.Options.CHUNK_BYTES;
+import static io.leasefs.tools.hdfs.Options.METADATA_HEAP;
+import static io.leasefs.tools.hdfs.Options.REPLICAS;
+import static io.leasefs.tools.hdfs.Options.STORAGE_HEAP;
 
 import io.leasefs.testkit.FreePorts;
+import io.leasefs.tools.bench.Target;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -15,7 +22,7 @@ import org.apache.hadoop.hdfs.DistributedFileSystem;
 import org.apache.hadoop.hdfs.protocol.HdfsConstants.DatanodeReportType;
 
 /** A NameNode and three DataNodes on loopback. */
-final class HdfsCluster implements Cluster {
+final class HdfsCluster implements Target, Closeable {
   private static final String NAME_NODE = "org.apache.hadoop.hdfs.server.namenode.NameNode";
   private static final String DATA_NODE = "org.apache.hadoop.hdfs.server.datanode.DataNode";
   private static final String ANY_PORT = "127.0.0.1:0";
@@ -92,11 +99,6 @@ final class HdfsCluster implements Cluster {
   }
 
   @Override
-  public String name() {
-    return "HDFS";
-  }
-
-  @Override
   public Output create(String path) throws IOException {
     FSDataOutputStream stream = client.create(new Path(path), false);
     return new Output() {
@@ -106,13 +108,12 @@ final class HdfsCluster implements Cluster {
       }
 
       @Override
-      public void flush() throws IOException {
-        stream.hflush();
-      }
-
-      @Override
-      public void sync() throws IOException {
-        stream.hsync();
+      public void flush(boolean sync) throws IOException {
+        if (sync) {
+          stream.hsync();
+        } else {
+          stream.hflush();
+        }
       }
 
       @Override
@@ -127,13 +128,13 @@ final class HdfsCluster implements Cluster {
     FSDataInputStream stream = client.open(new Path(path));
     return new Input() {
       @Override
-      public int read(byte[] target) throws IOException {
-        return stream.read(target);
+      public int read(byte[] bytes, int from, int length) throws IOException {
+        return stream.read(bytes, from, length);
       }
 
       @Override
-      public void readFully(long offset, byte[] target) throws IOException {
-        stream.readFully(offset, target);
+      public void readFully(long offset, byte[] bytes) throws IOException {
+        stream.readFully(offset, bytes);
       }
 
       @Override
@@ -177,12 +178,6 @@ final class HdfsCluster implements Cluster {
     if (!succeeded) {
       throw new IOException("HDFS could not " + action + " " + path);
     }
-  }
-
-  /** {@code hdfs dfs} runs this class. */
-  @Override
-  public void put(java.nio.file.Path source, String path) throws IOException, InterruptedException {
-    processes.run("put", java("org.apache.hadoop.fs.FsShell", "-put", source.toString(), path));
   }
 
   @Override

@@ -1,0 +1,124 @@
+package io.leasefs.tools.bench;
+
+import com.google.common.base.Throwables;
+import com.google.common.primitives.ImmutableLongArray;
+import com.sun.management.ThreadMXBean;
+import io.leasefs.testkit.MiniCluster;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Measures an operation that several threads repeat. */
+public final class Meter {
+  /** Does not measure the servers' heap. */
+  public static final Meter LOCAL = new Meter(null);
+
+  private static final double TICKS_PER_SECOND = 100;
+
+  private final @Nullable ServerMeters servers;
+
+  /** One thread's share: it opens what it needs and calls {@link Loop#repeat} once. */
+  interface Work {
+    void run(int thread, Loop loop) throws IOException;
+  }
+
+  interface Loop {
+    void repeat(Step step) throws IOException;
+  }
+
+  interface Step {
+    void run(int number) throws IOException;
+  }
+
+  private Meter(@Nullable ServerMeters servers) {
+    this.servers = servers;
+  }
+
+  /** Returns a meter that also measures the heap that the chunkservers allocate. */
+  public static Meter of(MiniCluster cluster) {
+    return new Meter(ServerMeters.of(cluster));
+  }
+
+  /**
+   * Runs {@code each} steps on every thread.
+   *
+   * @param bytes the payload of one step
+   * @param copies the number of chunkservers that handle each payload byte
+   */
+  BenchResult measure(String what, int threads, int each, long bytes, int copies, Work work)
+      throws IOException, InterruptedException {
+    long[][] latencies = new long[threads][each];
+    List<Callable<Boolean>> shares = new ArrayList<>();
+    for (int thread : IntStream.range(0, threads).toArray()) {
+      shares.add(
+          () -> {
+            work.run(thread, step -> repeat(step, latencies[thread]));
+            return true;
+          });
+    }
+    ThreadMXBean jvm = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long serversBefore = serverHeapBytes();
+    long heapBefore = jvm.getTotalThreadAllocatedBytes();
+    double cpuBefore = busySeconds();
+    long start = System.nanoTime();
+    try (ExecutorService executor = Executors.newFixedThreadPool(threads)) {
+      for (Future<Boolean> share : executor.invokeAll(shares)) {
+        share.get();
+      }
+    } catch (ExecutionException e) {
+      Throwable cause = e.getCause() == null ? e : e.getCause();
+      Throwables.throwIfUnchecked(cause);
+      throw cause instanceof IOException failure ? failure : new IOException(what, cause);
+    }
+    long nanos = System.nanoTime() - start;
+    return new BenchResult(
+        what,
+        (long) each * threads,
+        bytes * each * threads,
+        nanos,
+        cpuBefore < 0 ? -1 : busySeconds() - cpuBefore,
+        jvm.getTotalThreadAllocatedBytes() - heapBefore,
+        serversBefore < 0 ? -1 : serverHeapBytes() - serversBefore,
+        copies,
+        ImmutableLongArray.copyOf(Arrays.stream(latencies).flatMapToLong(Arrays::stream).sorted()));
+  }
+
+  private static void repeat(Step step, long[] latencies) throws IOException {
+    for (int i = 0; i < latencies.length; i++) {
+      long start = System.nanoTime();
+      step.run(i);
+      latencies[i] = System.nanoTime() - start;
+    }
+  }
+
+  /** Returns the bytes that all chunkservers have allocated since they started, or -1. */
+  private long serverHeapBytes() throws InterruptedException {
+    try {
+      return servers == null ? -1 : (long) servers.sum("leasefs_heap_allocated_bytes_total");
+    } catch (IOException e) {
+      return -1;
+    }
+  }
+
+  /** Returns the machine's user, nice, system, irq, softirq and steal time since boot, or -1. */
+  private static double busySeconds() {
+    try {
+      String[] columns = Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +", -1);
+      return IntStream.of(1, 2, 3, 6, 7, 8).mapToLong(i -> Long.parseLong(columns[i])).sum()
+          / TICKS_PER_SECOND;
+    } catch (IOException e) {
+      return -1;
+    }
+  }
+}
