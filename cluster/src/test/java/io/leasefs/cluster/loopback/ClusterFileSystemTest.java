@@ -19,11 +19,11 @@ import io.leasefs.fuse.fs.ClusterFileSystem;
 import io.leasefs.fuse.kernel.Errno;
 import io.leasefs.fuse.kernel.FileLock;
 import io.leasefs.fuse.kernel.FileLock.Family;
-import io.leasefs.fuse.kernel.FileLock.Type;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Operations.Changes;
 import io.leasefs.fuse.kernel.Operations.XattrMode;
 import io.leasefs.fuse.kernel.Stat;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -375,13 +375,13 @@ class ClusterFileSystemTest {
     mount.put(dir, "f", "x");
     OpenFile here = mount.open(dir, "f", READ_WRITE);
     OpenFile there = other.open(dir, "f", READ_WRITE);
-    FileLock held = new FileLock(Family.FCNTL, PROCESS, Type.EXCLUSIVE, 0, 9, 42);
-    FileLock overlapping = new FileLock(Family.FCNTL, PROCESS, Type.SHARED, 9, 20, 43);
+    FileLock held = new FileLock(Family.FCNTL, PROCESS, FileLock.Type.EXCLUSIVE, 0, 9, 42);
+    FileLock overlapping = new FileLock(Family.FCNTL, PROCESS, FileLock.Type.SHARED, 9, 20, 43);
     fs.setLock(here.handle(), held, PATIENT);
 
     assertThat(other.fs.testLock(there.handle(), overlapping).orElseThrow())
         .extracting(FileLock::type, FileLock::first, FileLock::last)
-        .containsExactly(Type.EXCLUSIVE, 0L, 9L);
+        .containsExactly(FileLock.Type.EXCLUSIVE, 0L, 9L);
     assertThat(other.errno(() -> other.fs.setLock(there.handle(), overlapping, PATIENT)))
         .isEqualTo(Errno.EAGAIN);
     assertThat(
@@ -390,9 +390,10 @@ class ClusterFileSystemTest {
         .isEqualTo(Errno.EINTR);
     assertThat(
             other.fs.testLock(
-                there.handle(), new FileLock(Family.FCNTL, PROCESS, Type.EXCLUSIVE, 10, 20, 43)))
+                there.handle(),
+                new FileLock(Family.FCNTL, PROCESS, FileLock.Type.EXCLUSIVE, 10, 20, 43)))
         .isEmpty();
-    assertThat(other.fs.testLock(there.handle(), flock(Type.EXCLUSIVE))).isEmpty();
+    assertThat(other.fs.testLock(there.handle(), flock(FileLock.Type.EXCLUSIVE))).isEmpty();
 
     fs.flush(here.handle(), PROCESS);
     assertThat(other.fs.testLock(there.handle(), overlapping)).isEmpty();
@@ -405,23 +406,25 @@ class ClusterFileSystemTest {
     mount.put(dir, "f", "old");
     OpenFile here = mount.open(dir, "f", READ_WRITE);
     OpenFile there = other.open(dir, "f", READ_WRITE);
-    assertThat(other.read(there)).isEqualTo("old");
-    fs.setLock(here.handle(), flock(Type.EXCLUSIVE), PATIENT);
+    other.fs.read(there.handle(), 0, ByteBuffer.allocate(1)); // The mount reads the rest ahead.
+    fs.setLock(here.handle(), flock(FileLock.Type.EXCLUSIVE), PATIENT);
     CompletableFuture<String> next =
         CompletableFuture.supplyAsync(
             () -> {
-              other.fs.awaitLock(there.handle(), flock(Type.EXCLUSIVE), PATIENT);
-              return other.read(there);
+              other.fs.awaitLock(there.handle(), flock(FileLock.Type.EXCLUSIVE), PATIENT);
+              ByteBuffer rest = ByteBuffer.allocate(2);
+              other.fs.read(there.handle(), 1, rest);
+              return UTF_8.decode(rest.flip()).toString();
             });
     mount.write(here, 0, "new");
-    fs.setLock(here.handle(), flock(Type.UNLOCKED), PATIENT);
+    fs.setLock(here.handle(), flock(FileLock.Type.UNLOCKED), PATIENT);
 
-    assertThat(next.join()).isEqualTo("new");
+    assertThat(next.join()).isEqualTo("ew");
     assertThat(other.invalidatedContent).contains(there.inode());
     other.fs.flush(there.handle(), PROCESS);
-    assertThat(fs.testLock(here.handle(), flock(Type.SHARED))).isPresent();
+    assertThat(fs.testLock(here.handle(), flock(FileLock.Type.SHARED))).isPresent();
     other.fs.release(there.handle());
-    assertThat(fs.testLock(here.handle(), flock(Type.SHARED))).isEmpty();
+    assertThat(fs.testLock(here.handle(), flock(FileLock.Type.SHARED))).isEmpty();
     mount.close(here);
   }
 
@@ -429,8 +432,8 @@ class ClusterFileSystemTest {
   void lockOfAKilledWaiterIsUndone() {
     OpenFile here = mount.create(dir, "f", READ_WRITE);
     OpenFile there = other.open(dir, "f", READ);
-    fs.awaitLock(here.handle(), flock(Type.EXCLUSIVE), new Waiter(false, true));
-    assertThat(other.fs.testLock(there.handle(), flock(Type.SHARED))).isEmpty();
+    fs.awaitLock(here.handle(), flock(FileLock.Type.EXCLUSIVE), new Waiter(false, true));
+    assertThat(other.fs.testLock(there.handle(), flock(FileLock.Type.SHARED))).isEmpty();
     mount.close(here);
     other.close(there);
   }
@@ -459,7 +462,7 @@ class ClusterFileSystemTest {
     return new Changes(none, none, none, OptionalLong.of(bytes), OptionalLong.empty(), false);
   }
 
-  private static FileLock flock(Type type) {
+  private static FileLock flock(FileLock.Type type) {
     return new FileLock(Family.FLOCK, 7, type, 0, Long.MAX_VALUE, 42);
   }
 
