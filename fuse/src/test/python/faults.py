@@ -106,7 +106,8 @@ class Faults(unittest.TestCase):
         self.assertTrue(lines == [b"a" * 2999] * 50 + [b"b" * 2999] * 50)
 
     def test_synchronous_append_is_synced(self):
-        log = self.open(self.a / "log", os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_DSYNC)
+        (self.a / "log").write_bytes(b"old")
+        log = self.open(self.a / "log", os.O_WRONLY | os.O_APPEND | os.O_DSYNC)
         os.write(log, b"first")
         pids = chunkservers()
         command = ["strace", "-f", "-e", "trace=fsync,fdatasync", "-p", " ".join(map(str, pids))]
