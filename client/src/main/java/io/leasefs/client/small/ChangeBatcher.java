@@ -35,7 +35,7 @@ final class ChangeBatcher {
   record Answer(Outcome outcome, SessionId session, long openNumber) {
     FileStatus statusOrThrow() {
       if (outcome instanceof Failed failed) {
-        throw LeaseFsException.decode(failed.code(), failed.message());
+        throw failed.toException();
       }
       return ((Succeeded) outcome).status();
     }

@@ -2,6 +2,7 @@ package io.leasefs.common.api;
 
 import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkSeal;
@@ -251,8 +252,22 @@ public final class SmallFiles {
   /** The change took effect. */
   public record Succeeded(FileStatus status) implements Outcome {}
 
-  /** The change had no effect, or its file has since been deleted permanently. */
-  public record Failed(ErrorCode code, String message) implements Outcome {}
+  /**
+   * The change had no effect, or its file has since been deleted permanently.
+   *
+   * @param path the path that the failure is about, or empty
+   */
+  public record Failed(ErrorCode code, String message, ErrorReason reason, String path)
+      implements Outcome {
+    /** A failure as an older master reports it. */
+    public Failed(ErrorCode code, String message) {
+      this(code, message, ErrorReason.decode(code, message), "");
+    }
+
+    public LeaseFsException toException() {
+      return new LeaseFsException(code, reason, path, message, null, null);
+    }
+  }
 
   /**
    * Throws INVALID_ARGUMENT if the chunks exceed a limit or repeat a handle, and CORRUPT on a

@@ -1,14 +1,15 @@
 package io.leasefs.common.error;
 
+import java.util.Objects;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A specific cause of a failure, for callers that need more than its {@link ErrorCode}.
  *
- * <p>A failed RPC carries the reason by name. Older servers, results in the operation log, batch
- * results and answers to frames carry only a code and a message, from which {@link #decode}
- * recovers it. Older clients match the same text, so neither names nor texts may change.
+ * <p>Failed RPCs, logged results and batch results carry the reason by name. Older servers and
+ * answers to frames carry only a code and a message, from which {@link #decode} recovers it. Older
+ * clients match the same text, so neither names nor texts may change.
  */
 public enum ErrorReason {
   /** The error code says all that is known. */
@@ -90,9 +91,24 @@ public enum ErrorReason {
     return text;
   }
 
+  /** Returns the failure of a path, for a reason whose text follows a path. */
+  public LeaseFsException at(String path) {
+    return new LeaseFsException(Objects.requireNonNull(code), this, path, path + text, null, null);
+  }
+
   /** Whether a failure with this code can have this reason. */
   boolean appliesTo(ErrorCode other) {
     return code == null || code == other;
+  }
+
+  /** Returns the reason with this name. Without a known name, it is taken from the message. */
+  public static ErrorReason decode(String name, ErrorCode code, String message) {
+    for (ErrorReason reason : values()) {
+      if (reason.name().equals(name)) {
+        return reason;
+      }
+    }
+    return decode(code, message);
   }
 
   /** Returns the reason of a failure that arrived as a code and a message. */

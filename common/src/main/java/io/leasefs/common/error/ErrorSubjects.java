@@ -1,5 +1,6 @@
 package io.leasefs.common.error;
 
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -13,8 +14,11 @@ public final class ErrorSubjects {
 
   private ErrorSubjects() {}
 
-  /** Returns the path that the message starts with, if any. */
+  /** Returns the failure's path, or else the one that its message starts with, if any. */
   public static Optional<String> path(LeaseFsException failure) {
+    if (failure.path() != null) {
+      return Optional.of(failure.path());
+    }
     String message = message(failure);
     int end = message.indexOf(SEPARATOR);
     return message.startsWith("/") && end > 0
@@ -24,10 +28,11 @@ public final class ErrorSubjects {
 
   /** Returns the missing directory of a {@link ErrorReason#NO_PARENT} failure. */
   public static Optional<String> missingParent(LeaseFsException failure) {
-    String message = message(failure);
-    int slash = message.lastIndexOf('/', message.lastIndexOf(ErrorReason.NO_PARENT.text()));
+    // The text of this reason has no slash, so the last one in the message belongs to the path.
+    String path = Objects.requireNonNullElse(failure.path(), message(failure));
+    int slash = path.lastIndexOf('/');
     return failure.reason() == ErrorReason.NO_PARENT && slash > 0
-        ? Optional.of(message.substring(0, slash))
+        ? Optional.of(path.substring(0, slash))
         : Optional.empty();
   }
 
@@ -39,7 +44,7 @@ public final class ErrorSubjects {
   /** Returns the failure with a message that starts with the path and has no file id. */
   public static LeaseFsException withPath(String path, LeaseFsException failure) {
     String message = FILE_ID.matcher(message(failure)).replaceAll("");
-    return failure.saying(path + SEPARATOR + withoutPath(path, message));
+    return failure.about(path, withoutPath(path, message));
   }
 
   /** Returns the message without the path, if it starts with it. */

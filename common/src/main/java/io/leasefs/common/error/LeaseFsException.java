@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class LeaseFsException extends RuntimeException {
   private final ErrorCode code;
   private final ErrorReason reason;
+  private final @Nullable String path;
   private final @Nullable String hint;
   private final @Nullable String requestId;
 
@@ -25,7 +26,7 @@ public final class LeaseFsException extends RuntimeException {
   /** Inherits the reason of the cause, if that reason applies to the code. */
   public LeaseFsException(
       ErrorCode code, String message, @Nullable String hint, @Nullable Throwable cause) {
-    this(code, inheritedReason(code, cause), message, hint, null, cause);
+    this(code, inheritedReason(code, cause), null, message, hint, null, cause);
   }
 
   /** Creates a failure with a specific reason. */
@@ -40,12 +41,24 @@ public final class LeaseFsException extends RuntimeException {
       String message,
       @Nullable String hint,
       @Nullable Throwable cause) {
-    this(code, reason, message, hint, null, cause);
+    this(code, reason, null, message, hint, null, cause);
+  }
+
+  /** Creates a failure from the fields in which it was sent or stored. The path may be empty. */
+  public LeaseFsException(
+      ErrorCode code,
+      ErrorReason reason,
+      String path,
+      String message,
+      @Nullable String hint,
+      @Nullable Throwable cause) {
+    this(code, reason, path.isEmpty() ? null : path, message, hint, null, cause);
   }
 
   private LeaseFsException(
       ErrorCode code,
       ErrorReason reason,
+      @Nullable String path,
       @Nullable String message,
       @Nullable String hint,
       @Nullable String requestId,
@@ -53,6 +66,7 @@ public final class LeaseFsException extends RuntimeException {
     super(message, cause);
     this.code = code;
     this.reason = reason;
+    this.path = path;
     this.hint = hint;
     this.requestId = requestId;
   }
@@ -63,24 +77,41 @@ public final class LeaseFsException extends RuntimeException {
         : ErrorReason.UNSPECIFIED;
   }
 
-  /** Returns the failure that a server reported as a code and a message. */
+  /** Returns a failure whose message is {@code PATH: PROBLEM}. */
+  public static LeaseFsException at(String path, ErrorCode code, String problem) {
+    return at(path, code, ErrorReason.UNSPECIFIED, problem);
+  }
+
+  /** Like {@link #at(String, ErrorCode, String)}, with a specific reason. */
+  public static LeaseFsException at(
+      String path, ErrorCode code, ErrorReason reason, String problem) {
+    return new LeaseFsException(code, reason, path, path + ": " + problem, null, null, null);
+  }
+
+  /** Returns the failure that an older server reported as a code and a message. */
   public static LeaseFsException decode(ErrorCode code, String message) {
     return new LeaseFsException(code, ErrorReason.decode(code, message), message);
   }
 
   /** Returns a copy with the id of the request that failed. */
   public LeaseFsException ofRequest(String id) {
-    return new LeaseFsException(code, reason, getMessage(), hint, id, this);
+    return new LeaseFsException(code, reason, path, getMessage(), hint, id, this);
   }
 
-  /** Returns a copy with another message and its own stack trace. */
+  /** Returns a copy with another message, no path and its own stack trace. */
   public LeaseFsException saying(String message) {
-    return new LeaseFsException(code, reason, message, hint, requestId, this);
+    return new LeaseFsException(code, reason, null, message, hint, requestId, this);
   }
 
   /** Returns a copy with another hint. */
   public LeaseFsException hinting(String todo) {
-    return new LeaseFsException(code, reason, getMessage(), todo, requestId, this);
+    return new LeaseFsException(code, reason, path, getMessage(), todo, requestId, this);
+  }
+
+  /** Returns a copy whose message is {@code PATH: PROBLEM}. */
+  LeaseFsException about(String subject, String problem) {
+    return new LeaseFsException(
+        code, reason, subject, subject + ": " + problem, hint, requestId, this);
   }
 
   public ErrorCode code() {
@@ -90,6 +121,11 @@ public final class LeaseFsException extends RuntimeException {
   /** Returns the specific cause, or {@link ErrorReason#UNSPECIFIED}. */
   public ErrorReason reason() {
     return reason;
+  }
+
+  /** Returns the path that the failure is about, if its author has given one. */
+  public @Nullable String path() {
+    return path;
   }
 
   public @Nullable String hint() {

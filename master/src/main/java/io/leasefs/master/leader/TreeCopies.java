@@ -211,7 +211,7 @@ public final class TreeCopies {
   }
 
   private static LeaseFsException waitsFor(Job job, String what) {
-    return new LeaseFsException(ErrorCode.TIMED_OUT, job.request.source + ": waits for " + what);
+    return LeaseFsException.at(job.request.source.text(), ErrorCode.TIMED_OUT, "waits for " + what);
   }
 
   private void seal(Job job, List<ChunkEntry> unsettled) {

@@ -1,6 +1,9 @@
 package io.leasefs.master.log;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
@@ -18,14 +21,33 @@ public sealed interface OperationResult {
   /** It took effect. */
   record Applied(Value value) implements OperationResult {}
 
-  /** It had no effect. */
-  record Rejected(ErrorCode code, String message) implements OperationResult {}
+  /**
+   * It had no effect.
+   *
+   * @param path the path that the failure is about, or empty
+   */
+  record Rejected(ErrorCode code, String message, ErrorReason reason, String path)
+      implements OperationResult {
+    public Rejected(ErrorCode code, String message) {
+      this(code, message, ErrorReason.UNSPECIFIED, "");
+    }
+
+    public Rejected(LeaseFsException e) {
+      this(
+          e.code(),
+          requireNonNullElse(e.getMessage(), ""),
+          e.reason(),
+          requireNonNullElse(e.path(), ""));
+    }
+  }
 
   /** Returns the value, or throws the rejection. */
   default Value valueOrThrow() {
     return switch (this) {
       case Applied applied -> applied.value();
-      case Rejected rejected -> throw new LeaseFsException(rejected.code(), rejected.message());
+      case Rejected rejected ->
+          throw new LeaseFsException(
+              rejected.code(), rejected.reason(), rejected.path(), rejected.message(), null, null);
     };
   }
 

@@ -112,7 +112,7 @@ final class ExclusiveWriterService {
   static boolean isClosed(StateView view, FilePath path) {
     FileId id = view.lookUp(path);
     if (view.file(id).isEmpty()) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
+      throw LeaseFsException.at(path.text(), ErrorCode.IS_A_DIRECTORY, "is a directory");
     }
     return isClosed(view, id);
   }

@@ -74,7 +74,7 @@ public final class Layouts {
         view.stat(file)
             .orElseThrow(() -> new LeaseFsException(ErrorCode.NOT_FOUND, file + ": no such file"));
     if (status.folder()) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, status.path() + ": is a directory");
+      throw LeaseFsException.at(status.path().text(), ErrorCode.IS_A_DIRECTORY, "is a directory");
     }
     FileEntry entry = view.file(file).orElseThrow();
     List<ChunkHandle> handles = entry.chunks();
@@ -129,10 +129,7 @@ public final class Layouts {
   /** Keeps a reader, also of an older release, from taking a symbolic link for an empty file. */
   static FileLayout refuseSymlink(FilePath path, FileLayout layout) {
     if (layout.status().isSymlink()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          ErrorReason.IS_A_SYMLINK,
-          path + ErrorReason.IS_A_SYMLINK.text());
+      throw ErrorReason.IS_A_SYMLINK.at(path.text());
     }
     return layout;
   }

@@ -190,8 +190,8 @@ final class OpenFileService {
     FileStatus status = view.stat(opened.file()).orElseThrow(() -> Requests.gone(opened.file()));
     long fence = view.file(opened.file()).map(FileEntry::fenceFloor).orElse(0L);
     if (token < fence) {
-      throw new LeaseFsException(
-          ErrorCode.FENCED, status.path() + ": token " + token + " is below " + fence);
+      throw LeaseFsException.at(
+          status.path().text(), ErrorCode.FENCED, "token " + token + " is below " + fence);
     }
     Optional<ChunkEntry> last = lastChunk(view, opened.file());
     return new OpenFile(

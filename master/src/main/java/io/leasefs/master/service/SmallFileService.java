@@ -156,7 +156,7 @@ final class SmallFileService {
 
   private static Outcome outcome(StateView view, OperationResult result) {
     if (result instanceof Rejected rejected) {
-      return new Failed(rejected.code(), rejected.message());
+      return new Failed(rejected.code(), rejected.message(), rejected.reason(), rejected.path());
     }
     try {
       return new Succeeded(Replies.status(view, (Touched) result.valueOrThrow()));

@@ -86,7 +86,7 @@ final class ChangeApplier {
       return results;
     } catch (LeaseFsException e) {
       undo.reversed().forEach(Runnable::run);
-      return Collections.nCopies(members.size(), MetadataState.rejected(e));
+      return Collections.nCopies(members.size(), new OperationResult.Rejected(e));
     }
   }
 

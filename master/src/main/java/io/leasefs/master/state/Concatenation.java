@@ -106,13 +106,13 @@ public final class Concatenation {
     FileId id = new FileId(file.id);
     namespace.writers().checkNoWriter(path, id);
     if (namespace.writers().fenceFloor(id) > 0) {
-      throw new LeaseFsException(
-          ErrorCode.FENCED, path + ": has a fencing token and cannot be concatenated");
+      throw LeaseFsException.at(
+          path.text(), ErrorCode.FENCED, "has a fencing token and cannot be concatenated");
     }
     for (long handle : file.chunks) {
       ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
       if (!chunk.hasFinalLength() || chunk.hasFixedLength()) {
-        throw new LeaseFsException(ErrorCode.BUSY, path + ": is still being closed");
+        throw LeaseFsException.at(path.text(), ErrorCode.BUSY, "is still being closed");
       }
     }
     return file;

@@ -148,8 +148,8 @@ final class FileChanges {
     Inode.File file = namespace.requireRegularFile(operation.path());
     FileId id = new FileId(file.id);
     if (!operation.expected().orElse(id).equals(id)) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, operation.path() + ": the file has been moved or replaced");
+      throw LeaseFsException.at(
+          operation.path().text(), ErrorCode.NOT_FOUND, "the file has been moved or replaced");
     }
     if (namespace.writers().exclusiveOpening(id).isPresent()) {
       namespace.writers().checkNoWriter(operation.path(), id);
@@ -167,7 +167,7 @@ final class FileChanges {
     namespace.writers().checkNoWriter(operation.path(), id);
     // Until the seal, the previous writer can still append in the version that it knows.
     if (!lastChunk(file).map(chunks::get).map(ChunkEntry::hasFinalLength).orElse(true)) {
-      throw new LeaseFsException(ErrorCode.BUSY, operation.path() + ": is still being closed");
+      throw LeaseFsException.at(operation.path().text(), ErrorCode.BUSY, "is still being closed");
     }
     namespace.writers().open(file, new Opening(session, ordinal, 0, true));
     namespace.newContentVersion(file, ordinal);
@@ -345,7 +345,7 @@ final class FileChanges {
       Inode.File file, Publication publication, String user, long ordinal, long wallMillis) {
     FilePath from = namespace.pathOf(file);
     if (namespace.placeOf(file) != Place.VISIBLE || namespace.findOrNull(from) != file) {
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, from + ": has been deleted");
+      throw LeaseFsException.at(from.text(), ErrorCode.NOT_FOUND, "has been deleted");
     }
     var to =
         new PathChange.Publish(publication.target(), publication.replace(), publication.options());
@@ -378,8 +378,8 @@ final class FileChanges {
   private void checkToken(Inode.File file, long token) {
     long floor = namespace.writers().fenceFloor(new FileId(file.id));
     if (token < floor) {
-      throw new LeaseFsException(
-          ErrorCode.FENCED, namespace.pathOf(file) + ": token " + token + " is below " + floor);
+      throw LeaseFsException.at(
+          namespace.pathOf(file).text(), ErrorCode.FENCED, "token " + token + " is below " + floor);
     }
   }
 

@@ -168,7 +168,7 @@ public final class MetadataState implements StateView {
       cacheSessions.checkTerm(operation, entryTerm);
       return route(ordinal, entryTerm, operation);
     } catch (LeaseFsException e) {
-      return rejected(e);
+      return new Rejected(e);
     } finally {
       freedChunks = chunks.takeFreed();
       chunksToSeal = namespace.quotas().endEntry();
@@ -348,11 +348,6 @@ public final class MetadataState implements StateView {
 
   private static OperationResult applied(Value value) {
     return new Applied(value);
-  }
-
-  static Rejected rejected(LeaseFsException e) {
-    String message = e.getMessage();
-    return new Rejected(e.code(), message == null ? "" : message);
   }
 
   // ---------------------------------------------------------------- checkpoint

@@ -39,10 +39,7 @@ final class PathChanges {
             .map(it -> it == version && it != FileDetails.UNSETTLED)
             .orElse(true)
         || !condition.xattrs().map(inode.xattrs()::equals).orElse(true)) {
-      throw new LeaseFsException(
-          ErrorCode.ALREADY_EXISTS,
-          ErrorReason.CONDITION_FAILED,
-          path + ErrorReason.CONDITION_FAILED.text());
+      throw ErrorReason.CONDITION_FAILED.at(path.text());
     }
     return inode;
   }
@@ -85,8 +82,8 @@ final class PathChanges {
     if (set.replication().isPresent()) {
       FileChanges.checkReplication(set.replication().get(), FileChanges.MAX_REPLICATION);
       if (!(inode instanceof Inode.File file)) {
-        throw new LeaseFsException(
-            ErrorCode.IS_A_DIRECTORY, path + ": a directory has no replication factor");
+        throw LeaseFsException.at(
+            path.text(), ErrorCode.IS_A_DIRECTORY, "a directory has no replication factor");
       }
       namespace.setReplication(file, set.replication().get());
     }
@@ -116,11 +113,11 @@ final class PathChanges {
     Inode inode = namespace.require(path);
     boolean exists = inode.xattrs().names().contains(set.xattr().names().first());
     if (exists && !set.mayReplace()) {
-      throw new LeaseFsException(
-          ErrorCode.ALREADY_EXISTS, path + ": the extended attribute exists already");
+      throw LeaseFsException.at(
+          path.text(), ErrorCode.ALREADY_EXISTS, "the extended attribute exists already");
     }
     if (!exists && !set.mayCreate()) {
-      throw noSuchXattr(path);
+      throw ErrorReason.NO_SUCH_XATTR.at(path.text());
     }
     return store(inode, inode.xattrs().withAll(set.xattr()), now);
   }
@@ -128,7 +125,7 @@ final class PathChanges {
   Inode removeXattr(FilePath path, String name, long now) {
     Inode inode = namespace.require(path);
     if (!inode.xattrs().names().contains(name)) {
-      throw noSuchXattr(path);
+      throw ErrorReason.NO_SUCH_XATTR.at(path.text());
     }
     return store(inode, inode.xattrs().without(name), now);
   }
@@ -145,7 +142,7 @@ final class PathChanges {
       namespace.hold(file, session);
     } else if (!namespace.release(file.id, session)) {
       // Also keeps the file's status from a caller who has only guessed its id.
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": is not held by this client");
+      throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "is not held by this client");
     }
     return file;
   }
@@ -171,10 +168,5 @@ final class PathChanges {
                   expected.file(), Optional.of(expected.contentVersion()), Optional.empty()));
     }
     return replace ? IfExists.removal(options.skipTrash(), options.expendable()) : IfExists.FAIL;
-  }
-
-  private static LeaseFsException noSuchXattr(FilePath path) {
-    return new LeaseFsException(
-        ErrorCode.NOT_FOUND, ErrorReason.NO_SUCH_XATTR, path + ErrorReason.NO_SUCH_XATTR.text());
   }
 }

@@ -295,7 +295,7 @@ final class SessionChanges {
     try {
       result = new Applied(body.apply(session));
     } catch (LeaseFsException e) {
-      result = MetadataState.rejected(e);
+      result = new Rejected(e);
     }
     boolean keep =
         !(result instanceof Rejected rejected)

@@ -55,13 +55,10 @@ public final class Truncation {
       }
     }
     if (length < 0 || length > end) {
-      throw new LeaseFsException(
+      throw LeaseFsException.at(
+          namespace.pathOf(file).text(),
           ErrorCode.INVALID_ARGUMENT,
-          namespace.pathOf(file)
-              + ": cannot truncate to "
-              + length
-              + " bytes: the file has "
-              + end);
+          "cannot truncate to " + length + " bytes: the file has " + end);
     }
     // Retained chunks record their offsets, so they leave before an earlier chunk is shortened.
     if (!removed.isEmpty()) {

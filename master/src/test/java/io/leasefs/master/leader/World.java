@@ -323,6 +323,14 @@ final class World {
 
   /** Applies at once, on the caller's turn; may be told to keep results back. */
   final class FakeLog implements OperationLog {
+    /** Whether a master of an earlier release is in the group. */
+    boolean hasOlderMember;
+
+    @Override
+    public boolean mayUpgradeRules() {
+      return !hasOlderMember;
+    }
+
     private long term = 1;
     private long index;
     private Role role = new Role(1, false, false, Optional.empty());

@@ -18,6 +18,8 @@ import io.leasefs.common.api.SmallFiles.Put;
 import io.leasefs.common.api.SmallFiles.Reservation;
 import io.leasefs.common.api.SmallFiles.Succeeded;
 import io.leasefs.common.api.SmallFiles.Target;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.FileId;
@@ -228,13 +230,20 @@ public final class SmallFilesCodec {
   private static WriteFilesResponse.Outcome toProto(Outcome value) {
     var to = WriteFilesResponse.Outcome.newBuilder();
     return value instanceof Failed failed
-        ? to.setCode(ProtoCodec.toProto(failed.code())).setMessage(failed.message()).build()
+        ? to.setCode(ProtoCodec.toProto(failed.code()))
+            .setMessage(failed.message())
+            .setReason(failed.reason().name())
+            .setPath(failed.path())
+            .build()
         : to.setStatus(ProtoCodec.toProto(((Succeeded) value).status())).build();
   }
 
   private static Outcome toModel(WriteFilesResponse.Outcome from) {
-    return from.hasStatus()
-        ? new Succeeded(ProtoCodec.toModel(from.getStatus()))
-        : new Failed(ProtoCodec.toModel(from.getCode()), from.getMessage());
+    if (from.hasStatus()) {
+      return new Succeeded(ProtoCodec.toModel(from.getStatus()));
+    }
+    ErrorCode code = ProtoCodec.toModel(from.getCode());
+    ErrorReason reason = ErrorReason.decode(from.getReason(), code, from.getMessage());
+    return new Failed(code, from.getMessage(), reason, from.getPath());
   }
 }

@@ -27,20 +27,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Converts failures to and from gRPC statuses. The code, reason, hint and request id travel in a
- * {@code google.rpc.ErrorInfo}; the status code is for generic gRPC tools. Thread-safe.
+ * Converts failures to and from gRPC statuses. The code, reason, path, hint and request id travel
+ * in a {@code google.rpc.ErrorInfo}; the status code is for generic gRPC tools. Thread-safe.
  */
 public final class StatusMapper {
   private static final Logger log = LoggerFactory.getLogger(StatusMapper.class);
   private static final String DOMAIN = "leasefs.io";
   private static final String REASON = "reason";
+  private static final String PATH = "path";
   private static final String HINT = "hint";
   private static final String REQUEST = "request";
 
   // gRPC allows 8 KiB of trailers. The message travels twice (percent-encoded and in Base64), at
-  // most 7/3 bytes per unit of weight; the hint travels once.
+  // most 7/3 bytes per unit of weight; the hint and the path travel once.
   private static final int MAX_MESSAGE_WEIGHT = 2_000;
   private static final int MAX_HINT_WEIGHT = 1_500;
+  private static final int MAX_PATH_WEIGHT = 500;
 
   /** The prefix that the native transport puts before the usual text of a system error. */
   private static final Pattern SYSTEM_CALL =
@@ -77,7 +79,7 @@ public final class StatusMapper {
   public static Closing toStatus(Throwable failure, String call) {
     Throwable cause = unwrap(failure);
     if (cause instanceof LeaseFsException known && known.code() != ErrorCode.INTERNAL) {
-      return closing(known.code(), known.reason(), text(known), known.hint(), "");
+      return closing(known.code(), known.reason(), known.path(), text(known), known.hint(), "");
     }
     String request = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
     log.error("event=rpc_failed call={} request={}", call, request, cause);
@@ -85,6 +87,7 @@ public final class StatusMapper {
     return closing(
         ErrorCode.INTERNAL,
         ErrorReason.UNSPECIFIED,
+        null,
         text + " in " + call + ", request " + request,
         "look for this request in the server's log",
         request);
@@ -96,11 +99,19 @@ public final class StatusMapper {
   }
 
   private static Closing closing(
-      ErrorCode code, ErrorReason reason, String message, @Nullable String hint, String request) {
+      ErrorCode code,
+      ErrorReason reason,
+      @Nullable String path,
+      String message,
+      @Nullable String hint,
+      String request) {
     ErrorInfo.Builder info = ErrorInfo.newBuilder().setReason(code.name()).setDomain(DOMAIN);
     // A reason without a text describes the process that raised it, not this call.
     if (!reason.text().isEmpty()) {
       info.putMetadata(REASON, reason.name());
+    }
+    if (path != null && path.codePoints().map(StatusMapper::weight).sum() <= MAX_PATH_WEIGHT) {
+      info.putMetadata(PATH, path);
     }
     if (hint != null) {
       info.putMetadata(HINT, shorten(hint, MAX_HINT_WEIGHT));
@@ -195,12 +206,14 @@ public final class StatusMapper {
     ErrorInfo info = errorInfo(status, trailers);
     String description = description(status);
     if (info != null) {
+      ErrorCode code = code(info.getReason());
       String hint = info.getMetadataOrDefault(HINT, "");
       String whole = status.getDescription(); // A file name in it may span several lines.
       String message = whole == null || whole.isEmpty() ? description : whole;
       return new LeaseFsException(
-          code(info.getReason()),
-          reason(info, message),
+          code,
+          ErrorReason.decode(info.getMetadataOrDefault(REASON, ""), code, message),
+          info.getMetadataOrDefault(PATH, ""),
           message,
           hint.isEmpty() ? null : hint,
           status.getCause());
@@ -297,16 +310,6 @@ public final class StatusMapper {
       text = text.isEmpty() ? message : text.contains(message) ? text : text + ": " + message;
     }
     return text.isEmpty() ? status.getCode().toString() : text;
-  }
-
-  private static ErrorReason reason(ErrorInfo info, String message) {
-    String name = info.getMetadataOrDefault(REASON, "");
-    for (ErrorReason reason : ErrorReason.values()) {
-      if (reason.name().equals(name)) {
-        return reason;
-      }
-    }
-    return ErrorReason.decode(code(info.getReason()), message);
   }
 
   private static ErrorCode code(String reason) {

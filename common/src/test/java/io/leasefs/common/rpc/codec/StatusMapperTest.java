@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
+import io.leasefs.common.error.ErrorSubjects;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ServerAddress;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,15 @@ class StatusMapperTest {
   void reasonIsDecodedFromTheMessageIfTheServerSendsNone() {
     assertThat(received(ErrorCode.NOT_LEADER, ErrorReason.UNSPECIFIED, "no quorum: 1 of 3"))
         .isEqualTo(ErrorReason.NO_QUORUM);
+  }
+
+  @Test
+  void pathTravelsAsAField() {
+    StatusMapper.Closing sent = StatusMapper.toStatus(ErrorReason.NO_SUCH_PATH.at("/a: b"), "Stat");
+    LeaseFsException failure =
+        StatusMapper.toModel(
+            sent.status(), sent.trailers(), ServerAddress.parse("m1:9000"), "Stat", 1);
+    assertThat(ErrorSubjects.path(failure)).contains("/a: b");
   }
 
   @Test

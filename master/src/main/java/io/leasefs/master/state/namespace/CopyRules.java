@@ -97,9 +97,10 @@ final class CopyRules {
     checkWritable(directory, copy.source());
     Inode.Directory holder = SnapshotTable.of(directory);
     if (holder == null && directory.children.get(SnapshotTable.NAME) != null) {
-      throw new LeaseFsException(
+      throw LeaseFsException.at(
+          target.parent().text(),
           ErrorCode.ALREADY_EXISTS,
-          target.parent() + ": is an ordinary entry; rename it before taking a snapshot");
+          "is an ordinary entry; rename it before taking a snapshot");
     }
     var _ = namespace.slotFor(target, true);
     if (holder != null && holder.children.size() >= SnapshotApi.MAX_PER_DIRECTORY) {
@@ -181,14 +182,14 @@ final class CopyRules {
     }
     checkWritable(file, target);
     if (file.chunks.length > 0) {
-      throw new LeaseFsException(ErrorCode.NOT_EMPTY, target + ": is not empty");
+      throw LeaseFsException.at(target.text(), ErrorCode.NOT_EMPTY, "is not empty");
     }
     if (namespace.writers().exclusiveOpening(id).isPresent()) {
       namespace.writers().checkNoWriter(target, id);
     }
     if (namespace.writers().fenceFloor(id) > 0) {
-      throw new LeaseFsException(
-          ErrorCode.FENCED, target + ": has a fencing token and cannot receive a clone");
+      throw LeaseFsException.at(
+          target.text(), ErrorCode.FENCED, "has a fencing token and cannot receive a clone");
     }
     if (source.durability() != file.durability() || source.chunkBytes() > file.chunkBytes()) {
       throw invalid(
@@ -213,20 +214,18 @@ final class CopyRules {
   private void checkSharers(Inode.File file) {
     for (long chunk : file.chunks) {
       if (chunks.sharerCount(new ChunkHandle(chunk)) >= MAX_SHARERS) {
-        throw new LeaseFsException(
+        throw LeaseFsException.at(
+            namespace.pathOf(file).text(),
             ErrorCode.QUOTA_EXCEEDED,
             ErrorReason.CLONE_LIMIT,
-            namespace.pathOf(file)
-                + ": already has "
-                + MAX_SHARERS
-                + ErrorReason.CLONE_LIMIT.text());
+            "already has " + MAX_SHARERS + ErrorReason.CLONE_LIMIT.text());
       }
     }
   }
 
   private void checkWritable(Inode inode, FilePath path) {
     if (namespace.snapshots().isReadOnly(inode)) {
-      throw SnapshotGuard.readOnly(path);
+      throw ErrorReason.READ_ONLY_SNAPSHOT.at(path.text());
     }
     if (namespace.placeOf(inode) != FileEntry.Place.VISIBLE) {
       throw deleted(path);
@@ -242,17 +241,17 @@ final class CopyRules {
   }
 
   private LeaseFsException limit(String rule) {
-    return new LeaseFsException(
-        ErrorCode.QUOTA_EXCEEDED, copy.source() + ": " + rule + "; delete one first");
+    return LeaseFsException.at(
+        copy.source().text(), ErrorCode.QUOTA_EXCEEDED, rule + "; delete one first");
   }
 
   static LeaseFsException tooLong(FilePath path) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_PATH, path + ": a path below it would exceed 4096 bytes");
+    return LeaseFsException.at(
+        path.text(), ErrorCode.INVALID_PATH, "a path below it would exceed 4096 bytes");
   }
 
   private static LeaseFsException deleted(FilePath path) {
-    return new LeaseFsException(ErrorCode.NOT_FOUND, path + ": has been deleted");
+    return LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "has been deleted");
   }
 
   private static LeaseFsException invalid(String message) {

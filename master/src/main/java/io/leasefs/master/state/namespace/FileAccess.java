@@ -1,6 +1,7 @@
 package io.leasefs.master.state.namespace;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -268,7 +269,11 @@ public final class FileAccess {
 
   void require(FilePath requested, Inode inode, int bits) {
     if (!permits(inode, bits)) {
-      throw denied(requested, "needs " + FileMode.letters(bits) + " on " + describe(inode));
+      boolean atRoot = inode == namespace.root() && bits == FileMode.WRITE;
+      throw denied(
+          requested,
+          atRoot ? ErrorReason.ROOT_NOT_WRITABLE : ErrorReason.UNSPECIFIED,
+          "needs " + FileMode.letters(bits) + " on " + describe(inode));
     }
   }
 
@@ -281,9 +286,13 @@ public final class FileAccess {
             FileStatus.displayName(inode.attributes.group()));
   }
 
-  LeaseFsException denied(FilePath requested, String reason) {
-    return new LeaseFsException(
-        ErrorCode.PERMISSION, requested + ": permission denied: " + user + " " + reason);
+  LeaseFsException denied(FilePath requested, String why) {
+    return denied(requested, ErrorReason.UNSPECIFIED, why);
+  }
+
+  private LeaseFsException denied(FilePath requested, ErrorReason reason, String why) {
+    return LeaseFsException.at(
+        requested.text(), ErrorCode.PERMISSION, reason, "permission denied: " + user + " " + why);
   }
 
   /** Ids can be guessed, so this error does not reveal the path. */

@@ -143,8 +143,7 @@ public final class Namespace {
   public Inode require(FilePath path) {
     Inode inode = findOrNull(path);
     if (inode == null) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, ErrorReason.NO_SUCH_PATH, path + ErrorReason.NO_SUCH_PATH.text());
+      throw ErrorReason.NO_SUCH_PATH.at(path.text());
     }
     return inode;
   }
@@ -189,10 +188,7 @@ public final class Namespace {
   public FilePath entryPath(FilePath requested) {
     FilePath path = canonical(requested);
     if (path.anchor().isPresent()) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND,
-          ErrorReason.NO_SUCH_PATH,
-          requested + ErrorReason.NO_SUCH_PATH.text());
+      throw ErrorReason.NO_SUCH_PATH.at(requested.text());
     }
     return path;
   }
@@ -208,7 +204,7 @@ public final class Namespace {
     return switch (require(path)) {
       case Inode.File file -> file;
       case Inode.Directory directory ->
-          throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
+          throw LeaseFsException.at(path.text(), ErrorCode.IS_A_DIRECTORY, "is a directory");
     };
   }
 
@@ -216,10 +212,7 @@ public final class Namespace {
   public Inode.File requireRegularFile(FilePath path) {
     Inode.File file = requireFile(path);
     if (file.linkTarget().isPresent()) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          ErrorReason.IS_A_SYMLINK,
-          path + ErrorReason.IS_A_SYMLINK.text());
+      throw ErrorReason.IS_A_SYMLINK.at(path.text());
     }
     return file;
   }
@@ -405,13 +398,12 @@ public final class Namespace {
     }
     List<String> missing = names.subList(at, names.size() - 1);
     if (!missing.isEmpty() && !parents) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, ErrorReason.NO_PARENT, path + ErrorReason.NO_PARENT.text());
+      throw ErrorReason.NO_PARENT.at(path.text());
     }
     if (missing.isEmpty()) {
       Inode existing = directory.children.get(bytes(path.name()));
       if (existing != null) {
-        throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, path + ": exists already");
+        throw LeaseFsException.at(path.text(), ErrorCode.ALREADY_EXISTS, "exists already");
       }
     }
     return new Slot(directory, List.copyOf(missing), path.name());
@@ -490,7 +482,7 @@ public final class Namespace {
     checkNotReserved(path.name());
     Inode existing = findOrNull(path);
     if (existing instanceof Inode.Directory) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, path + ": is a directory");
+      throw LeaseFsException.at(path.text(), ErrorCode.IS_A_DIRECTORY, "is a directory");
     }
     if (existing != null && ifExists != IfExists.FAIL) {
       writers.checkReplace(path, existing.id, id);
@@ -566,8 +558,8 @@ public final class Namespace {
       return moved;
     }
     if (to.isWithin(from)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, from + ": cannot be moved into itself (" + to + ")");
+      throw LeaseFsException.at(
+          from.text(), ErrorCode.INVALID_ARGUMENT, "cannot be moved into itself (" + to + ")");
     }
     if (existing != null) {
       checkReplaceable(moved, existing, to, ifExists);
@@ -576,8 +568,8 @@ public final class Namespace {
         existing == null ? slotFor(to, false).existing() : Objects.requireNonNull(existing.parent);
     if (moved instanceof Inode.Directory directory
         && !InodeTree.pathsFit(directory, bytes(to.text()).length)) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_PATH, to + ": a path below it would exceed 4096 bytes");
+      throw LeaseFsException.at(
+          to.text(), ErrorCode.INVALID_PATH, "a path below it would exceed 4096 bytes");
     }
     quotas.checkMove(moved, 0, target, existing);
     if (existing != null) {
@@ -621,12 +613,12 @@ public final class Namespace {
         throw notADirectory(to);
       }
       if (directory.children.size() > 0) {
-        throw new LeaseFsException(ErrorCode.NOT_EMPTY, to + ": directory is not empty");
+        throw LeaseFsException.at(to.text(), ErrorCode.NOT_EMPTY, "directory is not empty");
       }
     } else if (existing instanceof Inode.Directory) {
-      throw new LeaseFsException(ErrorCode.IS_A_DIRECTORY, to + ": is a directory");
+      throw LeaseFsException.at(to.text(), ErrorCode.IS_A_DIRECTORY, "is a directory");
     } else if (ifExists == IfExists.FAIL || moved instanceof Inode.Directory) {
-      throw new LeaseFsException(ErrorCode.ALREADY_EXISTS, to + ": exists already");
+      throw LeaseFsException.at(to.text(), ErrorCode.ALREADY_EXISTS, "exists already");
     }
   }
 
@@ -646,7 +638,7 @@ public final class Namespace {
     }
     snapshots.checkNoneWithin(inode, path, this::pathOf);
     if (inode instanceof Inode.Directory directory && directory.children.size() > 0 && !recursive) {
-      throw new LeaseFsException(ErrorCode.NOT_EMPTY, path + ": directory is not empty");
+      throw LeaseFsException.at(path.text(), ErrorCode.NOT_EMPTY, "directory is not empty");
     }
     remove(inode, path, removal, user, ordinal, wallMillis);
     return inode;
@@ -759,7 +751,7 @@ public final class Namespace {
     FilePath path = entryPath(requested);
     Trash.Entry entry = trash.newestAt(path, deletedBy);
     if (entry == null) {
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": not in the trash");
+      throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "not in the trash");
     }
     Slot slot = slotFor(path, false);
     Inode inode = known(entry.inode());
@@ -879,7 +871,8 @@ public final class Namespace {
   }
 
   private static LeaseFsException notADirectory(FilePath path) {
-    return new LeaseFsException(ErrorCode.NOT_A_DIRECTORY, path + ": is a file, not a directory");
+    return LeaseFsException.at(
+        path.text(), ErrorCode.NOT_A_DIRECTORY, "is a file, not a directory");
   }
 
   // ---------------------------------------------------------------- checkpoint

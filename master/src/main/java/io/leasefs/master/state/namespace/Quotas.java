@@ -109,8 +109,7 @@ public final class Quotas {
   /** Checks the bytes that a chunk of a fixed capacity reserves when it is created or reopened. */
   public void checkOpenChunk(Inode.@Nullable Directory directory, long bytes) {
     for (Inode.Directory at = limited(directory); at != null; at = limited(at.parent)) {
-      checkLimit(
-          at, "bytes", at.quota.maxBytes(), bytes(at), bytes, ErrorReason.OPEN_CHUNK_QUOTA.text());
+      checkLimit(at, "bytes", at.quota.maxBytes(), bytes(at), bytes, ErrorReason.OPEN_CHUNK_QUOTA);
     }
   }
 
@@ -155,7 +154,13 @@ public final class Quotas {
       @Nullable Inode incoming,
       long settledBytes) {
     Quota quota = directory.quota;
-    checkLimit(directory, "files", quota.maxFiles(), inodes(directory) - 1, inodes, "");
+    checkLimit(
+        directory,
+        "files",
+        quota.maxFiles(),
+        inodes(directory) - 1,
+        inodes,
+        ErrorReason.UNSPECIFIED);
     long reserved =
         directory.reservedBytes
             - settledBytes
@@ -166,7 +171,8 @@ public final class Quotas {
       throw awaitSeals(
           directory, incoming == null ? List.of(directory) : List.of(directory, incoming));
     }
-    checkLimit(directory, "bytes", quota.maxBytes(), bytes(directory), bytes, "");
+    checkLimit(
+        directory, "bytes", quota.maxBytes(), bytes(directory), bytes, ErrorReason.UNSPECIFIED);
   }
 
   // ---------------------------------------------------------------- retained bytes
@@ -206,9 +212,10 @@ public final class Quotas {
       checkRetained(at, length);
       long atMost = RetainedTable.keptBytes(at) + RetainedTable.bytes(at, Kind.PURGING);
       if (exceeds(at.quota.maxRetainedBytes(), atMost, length)) {
-        throw new LeaseFsException(
+        throw LeaseFsException.at(
+            namespace.pathOf(at).text(),
             ErrorCode.BUSY,
-            namespace.pathOf(at) + ": its retained bytes are known once deleted files are purged");
+            "its retained bytes are known once deleted files are purged");
       }
     }
   }
@@ -220,7 +227,7 @@ public final class Quotas {
         directory.quota.maxRetainedBytes(),
         RetainedTable.keptBytes(directory),
         bytes,
-        TO_FREE_RETAINED);
+        ErrorReason.UNSPECIFIED);
   }
 
   /** The directory that is charged for the inode, if it has been deleted. */
@@ -235,12 +242,15 @@ public final class Quotas {
   // ---------------------------------------------------------------- common
 
   private void checkLimit(
-      Inode directory, String unit, long limit, long used, long added, String note) {
+      Inode directory, String unit, long limit, long used, long added, ErrorReason reason) {
     if (exceeds(limit, used, added)) {
       String use = used + " of " + limit + " " + unit + " used, " + added + " more needed";
-      throw new LeaseFsException(
+      String note = unit.equals(RETAINED) ? TO_FREE_RETAINED : reason.text();
+      throw LeaseFsException.at(
+          namespace.pathOf(directory).text(),
           ErrorCode.QUOTA_EXCEEDED,
-          namespace.pathOf(directory) + ": quota exceeded: " + use + note);
+          reason,
+          "quota exceeded: " + use + note);
     }
   }
 
@@ -263,10 +273,10 @@ public final class Quotas {
       }
       toSeal = found;
     }
-    return new LeaseFsException(
+    return LeaseFsException.at(
+        namespace.pathOf(directory).text(),
         ErrorCode.BUSY,
-        namespace.pathOf(directory)
-            + ": the room in its quota is known once open chunks are sealed");
+        "the room in its quota is known once open chunks are sealed");
   }
 
   /** The nearest directory with a quota, starting at this one. */

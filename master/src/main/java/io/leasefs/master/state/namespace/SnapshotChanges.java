@@ -267,6 +267,6 @@ public final class SnapshotChanges {
   }
 
   private static LeaseFsException busy(CopyTree operation, String why) {
-    return new LeaseFsException(ErrorCode.BUSY, operation.source() + ": " + why);
+    return LeaseFsException.at(operation.source().text(), ErrorCode.BUSY, why);
   }
 }

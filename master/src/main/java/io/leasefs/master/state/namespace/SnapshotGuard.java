@@ -30,11 +30,13 @@ public final class SnapshotGuard {
     for (Touch touch : touches) {
       Inode inode = changedBy(touch);
       if (inode != null && snapshots.isReadOnly(inode)) {
-        throw readOnly(
-            switch (touch) {
-              case Touch.OfPath named -> named.path();
-              case Touch.OfFile named -> "file " + named.file();
-            });
+        ErrorReason reason = ErrorReason.READ_ONLY_SNAPSHOT;
+        throw switch (touch) {
+          case Touch.OfPath named -> reason.at(named.path().text());
+          case Touch.OfFile named ->
+              new LeaseFsException(
+                  ErrorCode.PERMISSION, reason, "file " + named.file() + reason.text());
+        };
       }
     }
   }
@@ -64,13 +66,6 @@ public final class SnapshotGuard {
   public static LeaseFsException paused() {
     return new LeaseFsException(
         ErrorCode.TIMED_OUT, "changes are paused while a snapshot or clone is taken");
-  }
-
-  static LeaseFsException readOnly(Object name) {
-    return new LeaseFsException(
-        ErrorCode.PERMISSION,
-        ErrorReason.READ_ONLY_SNAPSHOT,
-        name + ErrorReason.READ_ONLY_SNAPSHOT.text());
   }
 
   /** The inode that is touched, or else the last ancestor of its path that exists. */

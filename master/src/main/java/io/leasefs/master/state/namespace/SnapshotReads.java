@@ -89,7 +89,7 @@ public final class SnapshotReads {
         && holder.children.get(Namespace.bytes(path.name())) instanceof Inode.Directory snapshot) {
       return snapshot;
     }
-    throw new LeaseFsException(ErrorCode.NOT_FOUND, path + ": no such snapshot");
+    throw LeaseFsException.at(path.text(), ErrorCode.NOT_FOUND, "no such snapshot");
   }
 
   /** The status of the directory that holds the snapshots of this one, which listings omit. */

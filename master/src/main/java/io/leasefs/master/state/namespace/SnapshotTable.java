@@ -84,8 +84,8 @@ public final class SnapshotTable {
   }
 
   static LeaseFsException inTheWay(FilePath path, FilePath holder) {
-    return new LeaseFsException(
-        ErrorCode.NOT_EMPTY, path + ": delete the snapshots of " + holder.parent() + " first");
+    return LeaseFsException.at(
+        path.text(), ErrorCode.NOT_EMPTY, "delete the snapshots of " + holder.parent() + " first");
   }
 
   Stream<Inode.Directory> holders() {

@@ -40,8 +40,10 @@ public final class WriterTable {
 
   public void checkNoWriter(FilePath path, FileId file) {
     if (!openings(file).isEmpty()) {
-      throw new LeaseFsException(
-          ErrorCode.FILE_IN_USE, path + ": is open for writing; wait until its writer closes it");
+      throw LeaseFsException.at(
+          path.text(),
+          ErrorCode.FILE_IN_USE,
+          "is open for writing; wait until its writer closes it");
     }
   }
 
@@ -89,8 +91,8 @@ public final class WriterTable {
   void checkReplaceWithToken(FilePath path, long existing, long token) {
     long floor = fenceFloor(new FileId(existing));
     if (floor >= firstLockToken.getAsLong() && token < floor) {
-      throw new LeaseFsException(
-          ErrorCode.FENCED, path + ": replacing it needs a fencing token of at least " + floor);
+      throw LeaseFsException.at(
+          path.text(), ErrorCode.FENCED, "replacing it needs a fencing token of at least " + floor);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.leasefs.master.state.session;
 
 import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileDetails;
@@ -38,6 +39,8 @@ final class ResultCodec {
         sink.number(0);
         sink.text(rejected.code().name());
         sink.text(rejected.message());
+        sink.text(rejected.reason().name());
+        sink.text(rejected.path());
       }
       case Applied applied -> write(sink, applied.value());
     }
@@ -101,7 +104,7 @@ final class ResultCodec {
       throw new IllegalStateException("the result of a batch inside another");
     }
     return switch (kind) {
-      case 0 -> new Rejected(ErrorCode.valueOf(source.text()), source.text());
+      case 0 -> readRejected(source);
       case 1 -> new Applied(Done.DONE);
       case 2 -> new Applied(new Registered(new SessionId(source.number())));
       case 3 ->
@@ -128,6 +131,14 @@ final class ResultCodec {
                   ChunkEntryCodec.readList(source, from -> read(from, true))));
       default -> throw new IllegalStateException("unknown kind of result " + kind);
     };
+  }
+
+  private static Rejected readRejected(StateSource source) {
+    ErrorCode code = ErrorCode.valueOf(source.text());
+    String message = source.text();
+    return source.format() >= 7
+        ? new Rejected(code, message, ErrorReason.valueOf(source.text()), source.text())
+        : new Rejected(code, message, ErrorReason.decode(code, message), "");
   }
 
   private static void writeStatus(StateSink sink, Optional<FileStatus> stored) {
