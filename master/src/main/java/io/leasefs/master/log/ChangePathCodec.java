@@ -17,7 +17,7 @@ final class ChangePathCodec {
   private ChangePathCodec() {}
 
   static OperationProto toProto(Operation.ChangePath operation) {
-    OperationProto.ClientCall call = OperationCodec.toProto(operation.call());
+    OperationProto.ClientCall call = SharedFieldsCodec.toProto(operation.call());
     String path = operation.path().text();
     long time = operation.wallMillis();
     PathChangeProto change = PathChangeCodec.toProto(operation.change());
@@ -134,6 +134,6 @@ final class ChangePathCodec {
   private static Operation operation(
       OperationProto.ClientCall call, String path, PathChange change, long wallMillis) {
     return new Operation.ChangePath(
-        OperationCodec.toModel(call), new FilePath(path), change, wallMillis);
+        SharedFieldsCodec.toModel(call), new FilePath(path), change, wallMillis);
   }
 }

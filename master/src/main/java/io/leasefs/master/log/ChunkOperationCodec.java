@@ -1,6 +1,6 @@
 package io.leasefs.master.log;
 
-import static io.leasefs.master.log.OperationCodec.each;
+import static io.leasefs.master.log.SharedFieldsCodec.each;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ReplicaId;
@@ -20,7 +20,24 @@ final class ChunkOperationCodec {
 
   private ChunkOperationCodec() {}
 
-  static OperationProto.BeginChange toProto(Operation.BeginChange o) {
+  static OperationProto encode(Operation.ChunkOperation operation) {
+    OperationProto.Builder to = OperationProto.newBuilder();
+    return switch (operation) {
+      case Operation.BeginChange o -> to.setBeginChange(toProto(o)).build();
+      case Operation.RecoverChange o -> to.setRecoverChange(toProto(o)).build();
+      case Operation.Activate o -> to.setActivate(toProto(o)).build();
+      case Operation.SealChunk o -> to.setSealChunk(toProto(o)).build();
+      case Operation.AbandonChange o -> to.setAbandonChange(toProto(o)).build();
+      case Operation.RevokeLease o -> to.setRevokeLease(toProto(o)).build();
+      case Operation.EndLeases o -> to.setEndLeases(toProto(o)).build();
+      case Operation.ExpireRevocation o -> to.setExpireRevocation(toProto(o)).build();
+      case Operation.OrderReplica o -> to.setOrderReplica(toProto(o)).build();
+      case Operation.JoinReplica o -> to.setJoinReplica(toProto(o)).build();
+      case Operation.RemoveReplica o -> to.setRemoveReplica(toProto(o)).build();
+    };
+  }
+
+  private static OperationProto.BeginChange toProto(Operation.BeginChange o) {
     OperationProto.BeginChange.Builder to =
         OperationProto.BeginChange.newBuilder()
             .setChunk(o.chunk().value())
@@ -42,7 +59,7 @@ final class ChunkOperationCodec {
         from.hasSeed() ? Optional.of(toModel(from.getSeed())) : Optional.empty());
   }
 
-  static OperationProto.RecoverChange toProto(Operation.RecoverChange o) {
+  private static OperationProto.RecoverChange toProto(Operation.RecoverChange o) {
     return OperationProto.RecoverChange.newBuilder()
         .setChunk(o.chunk().value())
         .setVersion(o.version())
@@ -59,7 +76,7 @@ final class ChunkOperationCodec {
         each(from.getTargetsList(), ChunkOperationCodec::toModel));
   }
 
-  static OperationProto.Activate toProto(Operation.Activate o) {
+  private static OperationProto.Activate toProto(Operation.Activate o) {
     return OperationProto.Activate.newBuilder()
         .setChunk(o.chunk().value())
         .setVersion(o.version())
@@ -80,7 +97,7 @@ final class ChunkOperationCodec {
         from.getMinReplicas());
   }
 
-  static OperationProto.SealChunk toProto(Operation.SealChunk o) {
+  private static OperationProto.SealChunk toProto(Operation.SealChunk o) {
     return OperationProto.SealChunk.newBuilder()
         .setChunk(o.chunk().value())
         .setVersion(o.version())
@@ -103,7 +120,7 @@ final class ChunkOperationCodec {
         from.getWallMillis());
   }
 
-  static OperationProto.AbandonChange toProto(Operation.AbandonChange o) {
+  private static OperationProto.AbandonChange toProto(Operation.AbandonChange o) {
     return OperationProto.AbandonChange.newBuilder()
         .setChunk(o.chunk().value())
         .setVersion(o.version())
@@ -114,7 +131,7 @@ final class ChunkOperationCodec {
     return new Operation.AbandonChange(new ChunkHandle(from.getChunk()), from.getVersion());
   }
 
-  static OperationProto.RevokeLease toProto(Operation.RevokeLease o) {
+  private static OperationProto.RevokeLease toProto(Operation.RevokeLease o) {
     return OperationProto.RevokeLease.newBuilder().setLease(toProto(o.lease())).build();
   }
 
@@ -122,7 +139,7 @@ final class ChunkOperationCodec {
     return new Operation.RevokeLease(toModel(from.getLease()));
   }
 
-  static OperationProto.EndLeases toProto(Operation.EndLeases o) {
+  private static OperationProto.EndLeases toProto(Operation.EndLeases o) {
     return OperationProto.EndLeases.newBuilder()
         .setTerm(o.term())
         .addAllLeases(each(o.leases(), ChunkOperationCodec::toProto))
@@ -134,7 +151,7 @@ final class ChunkOperationCodec {
         from.getTerm(), each(from.getLeasesList(), ChunkOperationCodec::toModel));
   }
 
-  static OperationProto.ExpireRevocation toProto(Operation.ExpireRevocation o) {
+  private static OperationProto.ExpireRevocation toProto(Operation.ExpireRevocation o) {
     return OperationProto.ExpireRevocation.newBuilder()
         .setTerm(o.term())
         .setLease(toProto(o.lease()))
@@ -145,10 +162,10 @@ final class ChunkOperationCodec {
     return new Operation.ExpireRevocation(from.getTerm(), toModel(from.getLease()));
   }
 
-  static OperationProto.OrderReplica toProto(Operation.OrderReplica o) {
+  private static OperationProto.OrderReplica toProto(Operation.OrderReplica o) {
     return OperationProto.OrderReplica.newBuilder()
         .setChunk(o.chunk().value())
-        .setPlace(OperationCodec.toProto(o.place()))
+        .setPlace(SharedFieldsCodec.toProto(o.place()))
         .setSealed(o.sealed())
         .setReplaces(o.replaces().map(ReplicaId::value).orElse(0L))
         .setTerm(o.term())
@@ -159,12 +176,12 @@ final class ChunkOperationCodec {
     return new Operation.OrderReplica(
         from.getTerm(),
         new ChunkHandle(from.getChunk()),
-        OperationCodec.toModel(from.getPlace()),
+        SharedFieldsCodec.toModel(from.getPlace()),
         from.getReplaces() == 0 ? Optional.empty() : Optional.of(new ReplicaId(from.getReplaces())),
         from.getSealed());
   }
 
-  static OperationProto.JoinReplica toProto(Operation.JoinReplica o) {
+  private static OperationProto.JoinReplica toProto(Operation.JoinReplica o) {
     return OperationProto.JoinReplica.newBuilder()
         .setChunk(o.chunk().value())
         .setServer(o.server().name())
@@ -185,7 +202,7 @@ final class ChunkOperationCodec {
         from.getChecksum());
   }
 
-  static OperationProto.RemoveReplica toProto(Operation.RemoveReplica o) {
+  private static OperationProto.RemoveReplica toProto(Operation.RemoveReplica o) {
     return OperationProto.RemoveReplica.newBuilder()
         .setChunk(o.chunk().value())
         .setServer(o.server().name())

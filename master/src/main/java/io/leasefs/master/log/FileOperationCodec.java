@@ -1,6 +1,6 @@
 package io.leasefs.master.log;
 
-import static io.leasefs.master.log.OperationCodec.each;
+import static io.leasefs.master.log.SharedFieldsCodec.each;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;
@@ -15,16 +15,34 @@ import java.util.Optional;
 final class FileOperationCodec {
   private FileOperationCodec() {}
 
-  static OperationProto.CreateFile toProto(Operation.CreateFile o) {
+  static OperationProto encode(Operation.FileOperation operation) {
+    OperationProto.Builder to = OperationProto.newBuilder();
+    return switch (operation) {
+      case Operation.CreateFile o -> to.setCreateFile(toProto(o)).build();
+      case Operation.OpenForWrite o when o.expected().isPresent() ->
+          to.setReopenForWrite(toProto(o)).build();
+      case Operation.OpenForWrite o -> to.setOpenForWrite(toProto(o)).build();
+      case Operation.AddChunk o -> to.setAddChunk(toProto(o)).build();
+      case Operation.CloseFile o -> to.setCloseFile(toProto(o)).build();
+      case Operation.Truncate o -> to.setTruncate(toProto(o)).build();
+      case Operation.OpenExclusive o -> to.setOpenExclusive(toProto(o)).build();
+      case Operation.RecoverLease o -> to.setRecoverLease(toProto(o)).build();
+      case Operation.Concat o when o.countsMoves() -> to.setCountedConcat(toProto(o)).build();
+      case Operation.Concat o -> to.setConcat(toProto(o)).build();
+      case Operation.ChangePath o -> ChangePathCodec.toProto(o);
+    };
+  }
+
+  private static OperationProto.CreateFile toProto(Operation.CreateFile o) {
     return OperationProto.CreateFile.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
+        .setCall(SharedFieldsCodec.toProto(o.call()))
         .setPath(o.path().text())
         .setParents(o.parents())
         .setReplication(o.replication())
         .setChunkBytes(o.chunkBytes())
         .setDurability(ProtoCodec.toProto(o.durability()))
         .setMode(o.mode())
-        .addAllFirstChunk(each(o.firstChunk(), OperationCodec::toProto))
+        .addAllFirstChunk(each(o.firstChunk(), SharedFieldsCodec::toProto))
         .setWallMillis(o.wallMillis())
         .setTerm(o.term())
         .build();
@@ -32,22 +50,22 @@ final class FileOperationCodec {
 
   static Operation toModel(OperationProto.CreateFile from) {
     return new Operation.CreateFile(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         new FilePath(from.getPath()),
         from.getParents(),
         from.getReplication(),
         from.getChunkBytes(),
         ProtoCodec.toModel(from.getDurability()),
         from.getMode(),
-        each(from.getFirstChunkList(), OperationCodec::toModel),
+        each(from.getFirstChunkList(), SharedFieldsCodec::toModel),
         from.getWallMillis(),
         from.getTerm());
   }
 
-  static OperationProto.OpenForWrite toProto(Operation.OpenForWrite o) {
+  private static OperationProto.OpenForWrite toProto(Operation.OpenForWrite o) {
     OperationProto.OpenForWrite.Builder to =
         OperationProto.OpenForWrite.newBuilder()
-            .setCall(OperationCodec.toProto(o.call()))
+            .setCall(SharedFieldsCodec.toProto(o.call()))
             .setPath(o.path().text())
             .setToken(o.token())
             .setWallMillis(o.wallMillis());
@@ -57,7 +75,7 @@ final class FileOperationCodec {
 
   static Operation toModel(OperationProto.OpenForWrite from) {
     return new Operation.OpenForWrite(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         new FilePath(from.getPath()),
         from.getToken(),
         from.getWallMillis(),
@@ -66,14 +84,14 @@ final class FileOperationCodec {
             : Optional.empty());
   }
 
-  static OperationProto.AddChunk toProto(Operation.AddChunk o) {
+  private static OperationProto.AddChunk toProto(Operation.AddChunk o) {
     OperationProto.AddChunk.Builder to =
         OperationProto.AddChunk.newBuilder()
-            .setCall(OperationCodec.toProto(o.call()))
+            .setCall(SharedFieldsCodec.toProto(o.call()))
             .setFile(o.file().value())
             .setAfterIndex(o.afterIndex())
             .setNeededBytes(o.neededBytes())
-            .addAllPlacements(each(o.placements(), OperationCodec::toProto))
+            .addAllPlacements(each(o.placements(), SharedFieldsCodec::toProto))
             .setWallMillis(o.wallMillis());
     o.seal().ifPresent(seal -> to.setSeal(ProtoCodec.toProto(seal)));
     return to.build();
@@ -81,19 +99,19 @@ final class FileOperationCodec {
 
   static Operation toModel(OperationProto.AddChunk from) {
     return new Operation.AddChunk(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         new FileId(from.getFile()),
         from.getAfterIndex(),
         from.hasSeal() ? Optional.of(ProtoCodec.toModel(from.getSeal())) : Optional.empty(),
-        each(from.getPlacementsList(), OperationCodec::toModel),
+        each(from.getPlacementsList(), SharedFieldsCodec::toModel),
         from.getWallMillis(),
         from.getNeededBytes());
   }
 
-  static OperationProto.CloseFile toProto(Operation.CloseFile o) {
+  private static OperationProto.CloseFile toProto(Operation.CloseFile o) {
     OperationProto.CloseFile.Builder to =
         OperationProto.CloseFile.newBuilder()
-            .setCall(OperationCodec.toProto(o.call()))
+            .setCall(SharedFieldsCodec.toProto(o.call()))
             .setFile(o.file().value())
             .setOpenNumber(o.openNumber())
             .setEndSession(o.endSession())
@@ -108,7 +126,7 @@ final class FileOperationCodec {
 
   static Operation toModel(OperationProto.CloseFile from) {
     return new Operation.CloseFile(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         new FileId(from.getFile()),
         from.getOpenNumber(),
         from.hasSeal()
@@ -126,22 +144,22 @@ final class FileOperationCodec {
 
   static OperationProto.ReserveChunks toProto(Operation.ReserveChunks o) {
     return OperationProto.ReserveChunks.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
+        .setCall(SharedFieldsCodec.toProto(o.call()))
         .setCount(o.count())
-        .addAllPlacements(each(o.placements(), OperationCodec::toProto))
+        .addAllPlacements(each(o.placements(), SharedFieldsCodec::toProto))
         .build();
   }
 
   static Operation toModel(OperationProto.ReserveChunks from) {
     return new Operation.ReserveChunks(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         from.getCount(),
-        each(from.getPlacementsList(), OperationCodec::toModel));
+        each(from.getPlacementsList(), SharedFieldsCodec::toModel));
   }
 
   static OperationProto.WriteFiles toProto(Operation.WriteFiles o) {
     return OperationProto.WriteFiles.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
+        .setCall(SharedFieldsCodec.toProto(o.call()))
         .setBatch(SmallFilesCodec.toProto(o.batch()))
         .setNoSpace(o.noSpace())
         .setWallMillis(o.wallMillis())
@@ -151,16 +169,16 @@ final class FileOperationCodec {
 
   static Operation toModel(OperationProto.WriteFiles from) {
     return new Operation.WriteFiles(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         SmallFilesCodec.toModel(from.getBatch()),
         from.getNoSpace(),
         from.getWallMillis(),
         from.getTerm());
   }
 
-  static OperationProto.Truncate toProto(Operation.Truncate o) {
+  private static OperationProto.Truncate toProto(Operation.Truncate o) {
     return OperationProto.Truncate.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
+        .setCall(SharedFieldsCodec.toProto(o.call()))
         .setFile(o.file().value())
         .setLengthBytes(o.lengthBytes())
         .setWallMillis(o.wallMillis())
@@ -169,39 +187,39 @@ final class FileOperationCodec {
 
   static Operation toModel(OperationProto.Truncate from) {
     return new Operation.Truncate(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         new FileId(from.getFile()),
         from.getLengthBytes(),
         from.getWallMillis());
   }
 
-  static OperationProto.OpenExclusive toProto(Operation.OpenExclusive o) {
+  private static OperationProto.OpenExclusive toProto(Operation.OpenExclusive o) {
     return OperationProto.OpenExclusive.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
+        .setCall(SharedFieldsCodec.toProto(o.call()))
         .setPath(o.path().text())
         .build();
   }
 
   static Operation toModel(OperationProto.OpenExclusive from) {
     return new Operation.OpenExclusive(
-        OperationCodec.toModel(from.getCall()), new FilePath(from.getPath()));
+        SharedFieldsCodec.toModel(from.getCall()), new FilePath(from.getPath()));
   }
 
-  static OperationProto.RecoverLease toProto(Operation.RecoverLease o) {
+  private static OperationProto.RecoverLease toProto(Operation.RecoverLease o) {
     return OperationProto.RecoverLease.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
+        .setCall(SharedFieldsCodec.toProto(o.call()))
         .setPath(o.path().text())
         .build();
   }
 
   static Operation toModel(OperationProto.RecoverLease from) {
     return new Operation.RecoverLease(
-        OperationCodec.toModel(from.getCall()), new FilePath(from.getPath()));
+        SharedFieldsCodec.toModel(from.getCall()), new FilePath(from.getPath()));
   }
 
-  static OperationProto.Concat toProto(Operation.Concat o) {
+  private static OperationProto.Concat toProto(Operation.Concat o) {
     return OperationProto.Concat.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
+        .setCall(SharedFieldsCodec.toProto(o.call()))
         .setTarget(o.target().text())
         .addAllSources(o.sources().stream().map(FilePath::text).toList())
         .setWallMillis(o.wallMillis())
@@ -210,7 +228,7 @@ final class FileOperationCodec {
 
   static Operation toModel(OperationProto.Concat from, boolean countsMoves) {
     return new Operation.Concat(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         new FilePath(from.getTarget()),
         from.getSourcesList().stream().map(FilePath::new).toList(),
         from.getWallMillis(),
@@ -220,13 +238,13 @@ final class FileOperationCodec {
   static OperationProto.EmptyTrash toProto(Operation.EmptyTrash o) {
     OperationProto.EmptyTrash.Builder to =
         OperationProto.EmptyTrash.newBuilder().setDeletedBeforeMillis(o.deletedBeforeMillis());
-    o.call().ifPresent(call -> to.setCall(OperationCodec.toProto(call)));
+    o.call().ifPresent(call -> to.setCall(SharedFieldsCodec.toProto(call)));
     return to.build();
   }
 
   static Operation toModel(OperationProto.EmptyTrash from) {
     return new Operation.EmptyTrash(
-        from.hasCall() ? Optional.of(OperationCodec.toModel(from.getCall())) : Optional.empty(),
+        from.hasCall() ? Optional.of(SharedFieldsCodec.toModel(from.getCall())) : Optional.empty(),
         from.getDeletedBeforeMillis());
   }
 

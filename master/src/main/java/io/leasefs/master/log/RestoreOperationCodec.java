@@ -10,7 +10,18 @@ import java.util.Optional;
 final class RestoreOperationCodec {
   private RestoreOperationCodec() {}
 
-  static OperationProto.AdoptReplicas toProto(Operation.AdoptReplicas o) {
+  static OperationProto encode(Operation.RestoreOperation operation) {
+    OperationProto.Builder to = OperationProto.newBuilder();
+    return switch (operation) {
+      case Operation.MarkRestored o ->
+          to.setMarkRestored(OperationProto.MarkRestored.getDefaultInstance()).build();
+      case Operation.AdoptReplicas o -> to.setAdoptReplicas(toProto(o)).build();
+      case Operation.AcceptMixedFiles o -> to.setAcceptMixedFiles(toProto(o)).build();
+      case Operation.DisownReplicas o -> to.setDisownReplicas(toProto(o)).build();
+    };
+  }
+
+  private static OperationProto.AdoptReplicas toProto(Operation.AdoptReplicas o) {
     OperationProto.AdoptReplicas.Builder to =
         OperationProto.AdoptReplicas.newBuilder()
             .setChunk(o.chunk().value())
@@ -34,7 +45,7 @@ final class RestoreOperationCodec {
         from.getWallMillis());
   }
 
-  static OperationProto.DisownReplicas toProto(Operation.DisownReplicas o) {
+  private static OperationProto.DisownReplicas toProto(Operation.DisownReplicas o) {
     return OperationProto.DisownReplicas.newBuilder().setChunk(o.chunk().value()).build();
   }
 
@@ -42,7 +53,7 @@ final class RestoreOperationCodec {
     return new Operation.DisownReplicas(new ChunkHandle(from.getChunk()));
   }
 
-  static OperationProto.AcceptMixedFiles toProto(Operation.AcceptMixedFiles o) {
+  private static OperationProto.AcceptMixedFiles toProto(Operation.AcceptMixedFiles o) {
     return OperationProto.AcceptMixedFiles.newBuilder().setPath(o.path().text()).build();
   }
 

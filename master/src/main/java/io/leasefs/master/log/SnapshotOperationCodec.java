@@ -35,13 +35,13 @@ final class SnapshotOperationCodec {
       case DeleteSnapshot o ->
           to.setDeleteSnapshot(
               OperationProto.DeleteSnapshot.newBuilder()
-                  .setCall(OperationCodec.toProto(o.call()))
+                  .setCall(SharedFieldsCodec.toProto(o.call()))
                   .setSnapshot(o.snapshot().text())
                   .setWallMillis(o.wallMillis()));
       case RenameSnapshot o ->
           to.setRenameSnapshot(
               OperationProto.RenameSnapshot.newBuilder()
-                  .setCall(OperationCodec.toProto(o.call()))
+                  .setCall(SharedFieldsCodec.toProto(o.call()))
                   .setSnapshot(o.snapshot().text())
                   .setName(o.name())
                   .setWallMillis(o.wallMillis()));
@@ -49,7 +49,8 @@ final class SnapshotOperationCodec {
           to.setReserveCopy(
               OperationProto.ReserveCopy.newBuilder()
                   .setSession(o.session().value())
-                  .addAllPlacements(o.placements().stream().map(OperationCodec::toProto).toList()));
+                  .addAllPlacements(
+                      o.placements().stream().map(SharedFieldsCodec::toProto).toList()));
       case AbandonCopy o ->
           to.setAbandonCopy(OperationProto.AbandonCopy.newBuilder().setCopy(o.copy().value()));
       case ReplaceChunk o when o.anywhere() -> to.setReplaceChunkAnywhere(message(o));
@@ -71,7 +72,7 @@ final class SnapshotOperationCodec {
 
   private static OperationProto.CopyTree message(CopyTree o) {
     return OperationProto.CopyTree.newBuilder()
-        .setCall(OperationCodec.toProto(o.call()))
+        .setCall(SharedFieldsCodec.toProto(o.call()))
         .setKind(KIND.toProto(o.kind()))
         .setSource(o.source().text())
         .setTarget(o.target().text())
@@ -82,7 +83,7 @@ final class SnapshotOperationCodec {
 
   static CopyTree toModel(OperationProto.CopyTree from) {
     return new CopyTree(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         KIND.toModel(from.getKind()),
         new FilePath(from.getSource()),
         new FilePath(from.getTarget()),
@@ -92,14 +93,14 @@ final class SnapshotOperationCodec {
 
   static Operation toModel(OperationProto.DeleteSnapshot from) {
     return new DeleteSnapshot(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         new FilePath(from.getSnapshot()),
         from.getWallMillis());
   }
 
   static Operation toModel(OperationProto.RenameSnapshot from) {
     return new RenameSnapshot(
-        OperationCodec.toModel(from.getCall()),
+        SharedFieldsCodec.toModel(from.getCall()),
         new FilePath(from.getSnapshot()),
         from.getName(),
         from.getWallMillis());
@@ -108,7 +109,7 @@ final class SnapshotOperationCodec {
   static Operation toModel(OperationProto.ReserveCopy from) {
     return new ReserveCopy(
         new SessionId(from.getSession()),
-        from.getPlacementsList().stream().map(OperationCodec::toModel).toList());
+        from.getPlacementsList().stream().map(SharedFieldsCodec::toModel).toList());
   }
 
   static Operation toModel(OperationProto.AbandonCopy from) {

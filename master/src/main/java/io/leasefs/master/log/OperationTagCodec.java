@@ -1,0 +1,129 @@
+package io.leasefs.master.log;
+
+import io.leasefs.common.rpc.codec.IdentityCodec;
+import io.leasefs.proto.v1.OperationProto;
+
+/** Passes each operation, and each log tag, to the codec of its family. */
+final class OperationTagCodec {
+  private OperationTagCodec() {}
+
+  static OperationProto toProto(Operation operation) {
+    OperationProto.Builder to = OperationProto.newBuilder();
+    return switch (operation) {
+      case Operation.FileOperation o -> FileOperationCodec.encode(o);
+      case Operation.ChunkOperation o -> ChunkOperationCodec.encode(o);
+      case Operation.RestoreOperation o -> RestoreOperationCodec.encode(o);
+      case Operation.FoundCluster o -> to.setFoundCluster(ClusterOperationCodec.toProto(o)).build();
+      case Operation.RaiseGeneration o when o.wallMillis() != 0 ->
+          to.setTimedRaiseGeneration(ClusterOperationCodec.toProto(o)).build();
+      case Operation.RaiseGeneration o ->
+          to.setRaiseGeneration(ClusterOperationCodec.toProto(o)).build();
+      case Operation.RegisterServer o ->
+          to.setRegisterServer(ClusterOperationCodec.toProto(o)).build();
+      case Operation.DrainServer o -> to.setDrainServer(ClusterOperationCodec.toProto(o)).build();
+      case Operation.RemoveServer o -> to.setRemoveServer(ClusterOperationCodec.toProto(o)).build();
+      case Operation.EndSessions o -> to.setEndSessions(ClusterOperationCodec.toProto(o)).build();
+      case Operation.ForgetClients o ->
+          to.setForgetClients(ClusterOperationCodec.toProto(o)).build();
+      case Operation.OpenCacheSession o ->
+          ClusterOperationCodec.createdBy(to, o.creator())
+              .setOpenCacheSession(ClusterOperationCodec.toProto(o))
+              .build();
+      case Operation.EndCacheSessions o ->
+          to.setEndCacheSessions(ClusterOperationCodec.toProto(o)).build();
+      case Operation.ReserveChunks o -> to.setReserveChunks(FileOperationCodec.toProto(o)).build();
+      case Operation.WriteFiles o -> to.setWriteFiles(FileOperationCodec.toProto(o)).build();
+      case Operation.EmptyTrash o -> to.setEmptyTrash(FileOperationCodec.toProto(o)).build();
+      case Operation.EvictVersions o -> to.setEvictVersions(FileOperationCodec.toProto(o)).build();
+      case Operation.PurgeFiles o -> to.setPurgeFiles(FileOperationCodec.toProto(o)).build();
+      case Operation.OpenLockSession o ->
+          ClusterOperationCodec.createdBy(to, o.creator())
+              .setOpenLockSession(LockOperationCodec.toProto(o))
+              .build();
+      case Operation.ChangeLocks o -> to.setChangeLocks(LockOperationCodec.toProto(o)).build();
+      case Operation.SetRevoked o -> to.setSetRevoked(ClusterOperationCodec.toProto(o)).build();
+      case Operation.SnapshotOperation o -> SnapshotOperationCodec.toProto(o);
+      case Operation.Barrier o ->
+          to.setBarrier(OperationProto.Barrier.getDefaultInstance()).build();
+    };
+  }
+
+  static Operation toModel(OperationProto from) {
+    return switch (from.getOperationCase()) {
+      case FOUND_CLUSTER -> ClusterOperationCodec.toModel(from.getFoundCluster());
+      case RAISE_GENERATION -> ClusterOperationCodec.toModel(from.getRaiseGeneration());
+      case TIMED_RAISE_GENERATION -> ClusterOperationCodec.toModel(from.getTimedRaiseGeneration());
+      case MARK_RESTORED -> new Operation.MarkRestored();
+      case ADOPT_REPLICAS -> RestoreOperationCodec.toModel(from.getAdoptReplicas());
+      case ACCEPT_MIXED_FILES -> RestoreOperationCodec.toModel(from.getAcceptMixedFiles());
+      case DISOWN_REPLICAS -> RestoreOperationCodec.toModel(from.getDisownReplicas());
+      case COPY_TREE -> SnapshotOperationCodec.toModel(from.getCopyTree());
+      case STAGE_COPY ->
+          new Operation.StageCopy(SnapshotOperationCodec.toModel(from.getStageCopy()));
+      case DROP_STAGED_COPY -> new Operation.DropStagedCopy();
+      case DELETE_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getDeleteSnapshot());
+      case RENAME_SNAPSHOT -> SnapshotOperationCodec.toModel(from.getRenameSnapshot());
+      case RESERVE_COPY -> SnapshotOperationCodec.toModel(from.getReserveCopy());
+      case ABANDON_COPY -> SnapshotOperationCodec.toModel(from.getAbandonCopy());
+      case REPLACE_CHUNK -> SnapshotOperationCodec.toModel(from.getReplaceChunk(), false);
+      case REPLACE_CHUNK_ANYWHERE ->
+          SnapshotOperationCodec.toModel(from.getReplaceChunkAnywhere(), true);
+      case REGISTER_SERVER -> ClusterOperationCodec.toModel(from.getRegisterServer());
+      case DRAIN_SERVER -> ClusterOperationCodec.toModel(from.getDrainServer());
+      case REMOVE_SERVER -> ClusterOperationCodec.toModel(from.getRemoveServer());
+      case END_SESSIONS -> ClusterOperationCodec.toModel(from.getEndSessions());
+      case FORGET_CLIENTS -> ClusterOperationCodec.toModel(from.getForgetClients());
+      case OPEN_CACHE_SESSION ->
+          ClusterOperationCodec.toModel(
+              from.getOpenCacheSession(), IdentityCodec.toModel(from.getSessionCreator()));
+      case END_CACHE_SESSIONS -> ClusterOperationCodec.toModel(from.getEndCacheSessions());
+      case CREATE_FILE -> FileOperationCodec.toModel(from.getCreateFile());
+      case OPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getOpenForWrite());
+      case REOPEN_FOR_WRITE -> FileOperationCodec.toModel(from.getReopenForWrite());
+      case ADD_CHUNK -> FileOperationCodec.toModel(from.getAddChunk());
+      case CLOSE_FILE -> FileOperationCodec.toModel(from.getCloseFile());
+      case RESERVE_CHUNKS -> FileOperationCodec.toModel(from.getReserveChunks());
+      case WRITE_FILES -> FileOperationCodec.toModel(from.getWriteFiles());
+      case MKDIR -> ChangePathCodec.toModel(from.getMkdir());
+      case RENAME -> ChangePathCodec.toModel(from.getRename());
+      case DELETE -> ChangePathCodec.toModel(from.getDelete());
+      case RESTORE -> ChangePathCodec.toModel(from.getRestore());
+      case SET_ATTRIBUTES -> ChangePathCodec.toModel(from.getSetAttributes());
+      case TRUNCATE -> FileOperationCodec.toModel(from.getTruncate());
+      case OPEN_EXCLUSIVE -> FileOperationCodec.toModel(from.getOpenExclusive());
+      case RECOVER_LEASE -> FileOperationCodec.toModel(from.getRecoverLease());
+      case CONCAT -> FileOperationCodec.toModel(from.getConcat(), false);
+      case COUNTED_CONCAT -> FileOperationCodec.toModel(from.getCountedConcat(), true);
+      case MOVE -> ChangePathCodec.toModel(from.getMove());
+      case SET_OWNER -> ChangePathCodec.toModel(from.getSetOwner());
+      case CHANGE_PATH -> ChangePathCodec.toModel(from.getChangePath());
+      case WITH_WRITE_TIME -> toModel(from.getWithWriteTime());
+      case EXTENDED -> toModel(from.getExtended());
+      case UPGRADING -> toModel(from.getUpgrading());
+      case EVICT_VERSIONS ->
+          new Operation.EvictVersions(from.getEvictVersions().getDeletionsList());
+      case SET_QUOTA -> ChangePathCodec.toModel(from.getSetQuota());
+      case EMPTY_TRASH -> FileOperationCodec.toModel(from.getEmptyTrash());
+      case PURGE_FILES -> FileOperationCodec.toModel(from.getPurgeFiles());
+      case BEGIN_CHANGE -> ChunkOperationCodec.toModel(from.getBeginChange());
+      case RECOVER_CHANGE -> ChunkOperationCodec.toModel(from.getRecoverChange());
+      case ACTIVATE -> ChunkOperationCodec.toModel(from.getActivate());
+      case SEAL_CHUNK -> ChunkOperationCodec.toModel(from.getSealChunk());
+      case ABANDON_CHANGE -> ChunkOperationCodec.toModel(from.getAbandonChange());
+      case REVOKE_LEASE -> ChunkOperationCodec.toModel(from.getRevokeLease());
+      case END_LEASES -> ChunkOperationCodec.toModel(from.getEndLeases());
+      case EXPIRE_REVOCATION -> ChunkOperationCodec.toModel(from.getExpireRevocation());
+      case ORDER_REPLICA -> ChunkOperationCodec.toModel(from.getOrderReplica());
+      case JOIN_REPLICA -> ChunkOperationCodec.toModel(from.getJoinReplica());
+      case REMOVE_REPLICA -> ChunkOperationCodec.toModel(from.getRemoveReplica());
+      case OPEN_LOCK_SESSION ->
+          LockOperationCodec.toModel(
+              from.getOpenLockSession(), IdentityCodec.toModel(from.getSessionCreator()));
+      case CHANGE_LOCKS -> LockOperationCodec.toModel(from.getChangeLocks());
+      case SET_REVOKED -> ClusterOperationCodec.toModel(from.getSetRevoked());
+      case BARRIER -> new Operation.Barrier();
+      case OPERATION_NOT_SET ->
+          throw new IllegalArgumentException("its type is unknown to this version");
+    };
+  }
+}
