@@ -29,6 +29,7 @@ import io.leasefs.client.token.TokenNetwork;
 import io.leasefs.client.write.OpenWriters;
 import io.leasefs.client.write.Writers;
 import io.leasefs.common.api.AdminApi;
+import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.api.ChunkApi.ReadMode;
 import io.leasefs.common.api.Frame;
@@ -626,6 +627,16 @@ public final class LeaseFs implements AutoCloseable {
     return masters
         .changePath(from, new PathChange.Publish(FilePath.parse(to), replace, options))
         .status();
+  }
+
+  /**
+   * Makes several changes in one step: all of them or, after a failure, none. {@link ChangeGroup}
+   * says which can be combined.
+   *
+   * @return the status after each change; empty, with nothing changed, if a master is too old
+   */
+  public Optional<List<FileStatus>> tryAtomically(List<PathChange.At> changes) {
+    return masters.tryAtomically(changes);
   }
 
   /**

@@ -11,6 +11,7 @@ import static io.leasefs.s3.TestGateways.put;
 import static io.leasefs.s3.TestGateways.s3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.reflect.Reflection;
 import io.leasefs.client.CreateOptions;
@@ -48,7 +49,9 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.assertj.core.api.Assertions;
@@ -132,6 +135,53 @@ class FailingMasterTest {
         return;
       }
     }
+  }
+
+  @Test
+  void pruningKeepsADirectoryThatHasJustBecomeAnObject() {
+    put(bucket, "jobs/task", new byte[1]);
+    beforeFirstRemoval(() -> !fs.exists("/" + bucket + "/jobs/task"));
+
+    store.delete(new ObjectKey(new Bucket(bucket), "jobs/task"));
+
+    assertThat(keys(bucket, "")).containsExactly("jobs/");
+  }
+
+  @Test
+  void aPutDoesNotClearAwayADirectoryThatHasJustBecomeAnObject() {
+    fs.mkdir("/" + bucket + "/jobs");
+    fs.setXattr("/" + bucket + "/jobs", "s3.implicit", new byte[0]);
+    beforeFirstRemoval(() -> true);
+
+    assertThatThrownBy(
+            () -> execute("PUT", "/" + bucket + "/jobs", Map.of("if-none-match", "*"), new byte[1]))
+        .hasMessageContaining("is a directory");
+
+    assertThat(keys(bucket, "")).containsExactly("jobs/");
+  }
+
+  /** Has another gateway put {@code jobs/} just before the first change once it is due. */
+  private void beforeFirstRemoval(BooleanSupplier due) {
+    AtomicBoolean done = new AtomicBoolean();
+    fails =
+        method -> {
+          if (CHANGES.contains(method) && due.getAsBoolean() && !done.getAndSet(true)) {
+            put(bucket, "jobs/", new byte[0]);
+          }
+          return false;
+        };
+  }
+
+  @Test
+  void directoriesComeAndGoWithMastersThatHaveNoAtomicGroups() {
+    failure = new LeaseFsException(ErrorCode.INVALID_ARGUMENT, "injected");
+    fails = "writeFiles"::equals;
+
+    execute("PUT", "/" + bucket + "/jobs/day/", Map.of(), new byte[0]);
+    assertThat(keys(bucket, "")).containsExactly("jobs/day/");
+    store.delete(new ObjectKey(new Bucket(bucket), "jobs/day/"));
+
+    assertThat(entries(bucket)).isZero();
   }
 
   @Test

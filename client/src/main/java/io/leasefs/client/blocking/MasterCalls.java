@@ -2,15 +2,18 @@ package io.leasefs.client.blocking;
 
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -100,6 +103,15 @@ public final class MasterCalls {
   public PathChange.Result changePath(String path, PathChange change) {
     requireFileDetails();
     return change("change", path, (master, id, parsed) -> master.changePath(id, parsed, change));
+  }
+
+  /** Returns empty, having changed nothing, if a master is too old for atomic groups. */
+  public Optional<List<FileStatus>> tryAtomically(List<PathChange.At> changes) {
+    ChangeGroup group = new ChangeGroup(List.copyOf(changes));
+    beforeRequest();
+    return greeting().fileDetails()
+        ? Waits.change(smallFiles.apply("change " + changes.get(0).path(), group))
+        : Optional.empty();
   }
 
   /** An older master would ignore the options. */

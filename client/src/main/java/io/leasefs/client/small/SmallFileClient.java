@@ -10,8 +10,12 @@ import io.leasefs.client.meta.FileErrors;
 import io.leasefs.client.meta.MasterRouter;
 import io.leasefs.client.small.ChangeBatcher.Answer;
 import io.leasefs.client.small.ChunkUploader.Stored;
+import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.MasterApi.OpenFile;
 import io.leasefs.common.api.MasterApi.Publication;
+import io.leasefs.common.api.SmallFiles;
+import io.leasefs.common.api.SmallFiles.Batch;
+import io.leasefs.common.api.SmallFiles.BatchResult;
 import io.leasefs.common.api.SmallFiles.Change;
 import io.leasefs.common.api.SmallFiles.Close;
 import io.leasefs.common.api.SmallFiles.Content;
@@ -30,6 +34,7 @@ import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -50,6 +55,7 @@ public final class SmallFileClient {
   private static final int MAX_COMMIT_ATTEMPTS = 16;
 
   private final Executor serial = SerialExecutor.direct();
+  private final MasterRouter router;
   private final OpenFiles openFiles;
   private final ChangeBatcher batcher;
   private final BatchPacer pacer;
@@ -68,6 +74,7 @@ public final class SmallFileClient {
       ClientSession session,
       OpenFiles openFiles,
       WriteLimits limits) {
+    this.router = router;
     this.openFiles = openFiles;
     this.pacer = new BatchPacer(serial, edges);
     this.batcher = new ChangeBatcher(serial, edges.scheduler(), router, pacer);
@@ -217,6 +224,43 @@ public final class SmallFileClient {
             stored -> new Put(file, stored, replace, modifiedMillis, options),
             false);
     return FileErrors.withPath(file.path(), write.start().thenApply(Answer::statusOrThrow));
+  }
+
+  /**
+   * Applies an atomic group, and returns the status after each member. The result is empty if a
+   * master is too old for groups. That master refuses the whole batch, so the group travels alone.
+   */
+  public CompletableFuture<Optional<List<FileStatus>>> apply(String what, ChangeGroup group) {
+    Batch batch = new Batch(List.of(group), List.of(), false);
+    SmallFiles.verify(batch);
+    return apply(what, batch, 1);
+  }
+
+  private CompletableFuture<Optional<List<FileStatus>>> apply(
+      String what, Batch batch, int attempt) {
+    CompletableFuture<BatchResult> sent =
+        router.change(what, (master, id) -> master.writeFiles(id, batch));
+    return sent.thenApply(Optional::of)
+        .exceptionallyCompose(
+            failure ->
+                Futures.failureOf(failure).code() == ErrorCode.INVALID_ARGUMENT
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : CompletableFuture.failedFuture(failure))
+        .thenCompose(
+            answer ->
+                answer.filter(SmallFileClient::isBusy).isPresent() && attempt < MAX_COMMIT_ATTEMPTS
+                    ? apply(what, batch, attempt + 1)
+                    : CompletableFuture.completedFuture(answer.map(SmallFileClient::statuses)));
+  }
+
+  private static boolean isBusy(BatchResult result) {
+    return result.outcomes().get(0) instanceof Failed failed && failed.code() == ErrorCode.BUSY;
+  }
+
+  private static List<FileStatus> statuses(BatchResult result) {
+    return result.outcomes().stream()
+        .map(outcome -> new Answer(outcome, result.session(), 0).statusOrThrow())
+        .toList();
   }
 
   private static Optional<Upload> upload(

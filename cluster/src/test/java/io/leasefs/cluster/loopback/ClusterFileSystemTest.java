@@ -352,6 +352,14 @@ class ClusterFileSystemTest {
   }
 
   @Test
+  void oneRequestChangesOwnerAndMode() {
+    long inode = mount.put(dir, "f", "x");
+    fs.setAttributes(inode, ownerAndMode(54_321, 0600));
+    Stat stat = other.fs.lookUp(dir, "f");
+    assertThat(List.of(stat.uid(), stat.mode())).containsExactly(54_321, Stat.REGULAR | 0600);
+  }
+
+  @Test
   void onlyUserAttributesAreServed() {
     long inode = mount.put(dir, "f", "x");
     byte[] value = "v".getBytes(UTF_8);
@@ -460,6 +468,12 @@ class ClusterFileSystemTest {
   private static Changes length(long bytes) {
     OptionalInt none = OptionalInt.empty();
     return new Changes(none, none, none, OptionalLong.of(bytes), OptionalLong.empty(), false);
+  }
+
+  private static Changes ownerAndMode(int uid, int mode) {
+    OptionalLong none = OptionalLong.empty();
+    return new Changes(
+        OptionalInt.of(mode), OptionalInt.of(uid), OptionalInt.empty(), none, none, false);
   }
 
   private static FileLock flock(FileLock.Type type) {

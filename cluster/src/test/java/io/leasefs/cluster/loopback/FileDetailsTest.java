@@ -11,6 +11,8 @@ import io.leasefs.client.FileWriter;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsChannel;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.common.api.PathChange;
+import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -55,6 +57,27 @@ class FileDetailsTest {
     caching.close();
     fs.close();
     cluster.close();
+  }
+
+  @Test
+  void groupTakesEffectWhollyOrNotAtAll() {
+    FilePath path = FilePath.parse("/group");
+    PathChange.At mkdir = new PathChange.Mkdir(false, 0700).at(path);
+    PathChange.At missing = new PathChange.RemoveXattr("user.none").at(path);
+    assertThatThrownBy(() -> fs.tryAtomically(List.of(mkdir, missing)))
+        .isInstanceOfSatisfying(
+            LeaseFsException.class,
+            e -> assertThat(e.reason()).isEqualTo(ErrorReason.NO_SUCH_XATTR));
+    PathChange.At delete = new PathChange.Delete(false, true, false).at(path);
+    assertThatThrownBy(() -> fs.tryAtomically(List.of(delete, mkdir)))
+        .isInstanceOfSatisfying(
+            LeaseFsException.class,
+            e -> assertThat(e.code()).isEqualTo(ErrorCode.INVALID_ARGUMENT));
+    assertThat(caching.exists("/group")).isFalse();
+
+    PathChange.At tag = new PathChange.SetXattr(TAG, true, true).at(path);
+    assertThat(fs.tryAtomically(List.of(mkdir, tag)).orElseThrow()).hasSize(2);
+    assertThat(caching.stat("/group").details().xattrs()).isEqualTo(TAG);
   }
 
   @ParameterizedTest

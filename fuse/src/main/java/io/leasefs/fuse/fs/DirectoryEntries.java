@@ -4,6 +4,7 @@ import io.leasefs.client.AtomicPut;
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileHandle;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
@@ -76,26 +77,35 @@ final class DirectoryEntries {
 
   Stat makeDirectory(Operations.Caller caller, Inode directory, String name, int mode) {
     int inherited = lookups.status(directory).mode() & SETGID;
-    return add(caller, directory, name, address -> fs.mkdir(address, false, mode | inherited));
+    return add(
+        caller,
+        directory,
+        name,
+        new PathChange.Mkdir(false, mode | inherited),
+        address -> fs.mkdir(address, false, mode | inherited));
   }
 
   Stat makeSymlink(Operations.Caller caller, Inode directory, String name, String target) {
-    return add(caller, directory, name, address -> fs.createSymlink(address, target));
+    return add(
+        caller,
+        directory,
+        name,
+        new PathChange.CreateSymlink(target),
+        address -> fs.createSymlink(address, target));
   }
 
   Stat makeNode(Operations.Caller caller, Inode directory, String name, int mode, long device) {
     CreateOptions options = CreateOptions.DEFAULT.withMode(mode & Stat.PERMISSION_MASK);
     Xattrs type = FileTypes.xattrsFor(mode & Stat.TYPE_MASK, device);
-    return add(
-        caller,
-        directory,
-        name,
-        address -> {
-          try (AtomicPut put = fs.put(address, options, false)) {
-            return put.commit(Optional.empty(), PublishOptions.NONE.withXattrs(type));
-          }
-        },
-        type);
+    boolean setgid = isSetgid(directory);
+    FileStatus created;
+    try (AtomicPut put = fs.put(directory.addressOf(name), options, false)) {
+      created = put.commit(Optional.empty(), PublishOptions.NONE.withXattrs(type));
+    }
+    FileStatus status = owners.assign(created, caller, setgid);
+    // The reply to a change lacks the extended attributes.
+    FileStatus complete = status.withDetails(status.details().withXattrs(type));
+    return attributes.created(reference(directory, complete), complete);
   }
 
   /** The kernel has found no such name, but other clients may create and remove it meanwhile. */
@@ -240,22 +250,22 @@ final class DirectoryEntries {
     return directory.isUnlinked() ? Optional.empty() : lookups.entry(directory, name);
   }
 
-  private Stat add(
-      Operations.Caller caller, Inode directory, String name, Function<String, FileStatus> create) {
-    return add(caller, directory, name, create, Xattrs.NONE);
-  }
-
-  /** The reply to a change lacks the extended attributes, so the caller passes them. */
+  /** {@code create} has the effect of {@code creation}, and is used if no atomic group is. */
   private Stat add(
       Operations.Caller caller,
       Inode directory,
       String name,
-      Function<String, FileStatus> create,
-      Xattrs xattrs) {
-    boolean setgid = isSetgid(directory);
-    FileStatus status = owners.assign(create.apply(directory.addressOf(name)), caller, setgid);
-    FileStatus complete = status.withDetails(status.details().withXattrs(xattrs));
-    return attributes.created(reference(directory, complete), complete);
+      PathChange creation,
+      Function<String, FileStatus> create) {
+    FileStatus parent = lookups.status(directory);
+    boolean setgid = (parent.mode() & SETGID) != 0;
+    String address = directory.addressOf(name);
+    FileStatus created =
+        owners
+            .tryCreateOwned(creation.at(FilePath.parse(address)), parent, caller, setgid)
+            .orElseGet(() -> create.apply(address));
+    FileStatus status = owners.assign(created, caller, setgid);
+    return attributes.created(reference(directory, status), status);
   }
 
   private boolean isSetgid(Inode directory) {

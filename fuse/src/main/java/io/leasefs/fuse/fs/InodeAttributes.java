@@ -5,12 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.leasefs.client.FileHandles.PendingWrites;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.MasterApi;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.ErrnoException;
 import io.leasefs.fuse.kernel.Operations;
 import io.leasefs.fuse.kernel.Stat;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -103,8 +106,10 @@ final class InodeAttributes {
       // Closing a writer sets the time, so that must come first.
       openFiles.withHandle(inode, lookups.status(inode), handle -> handle.data.finishWrites());
     }
+    Optional<PathChange.SetOwner> owner = Optional.empty();
     if (changes.uid().isPresent() || changes.gid().isPresent()) {
-      applied = owners.change(lookups.status(inode), changes.uid(), changes.gid());
+      applied = lookups.status(inode);
+      owner = owners.changeOf(applied, changes.uid(), changes.gid());
     }
     Optional<Integer> mode = changes.mode().stream().boxed().findFirst();
     if (mode.isPresent() && openFiles.isOpen(inode.id)) {
@@ -112,13 +117,30 @@ final class InodeAttributes {
       mode = mode.filter(wanted -> wanted != lookups.status(inode).mode());
     }
     if (mode.isPresent() || modified.isPresent()) {
-      applied =
-          fs.setAttributes(
-              inode.address(),
-              new MasterApi.Attributes(
-                  Optional.empty(), mode, modified.stream().boxed().findFirst()));
+      applied = setWithOwner(inode, owner, mode, modified.stream().boxed().findFirst());
+    } else if (owner.isPresent()) {
+      applied = owners.apply(inode.id, owner.get());
     }
     return applied == null ? get(inode) : afterChange(inode, applied);
+  }
+
+  /** A {@code chown} clears the setuid bit, which the new owner's file must never have. */
+  private FileStatus setWithOwner(
+      Inode inode,
+      Optional<PathChange.SetOwner> owner,
+      Optional<Integer> mode,
+      Optional<Long> modified) {
+    if (owner.isPresent()) {
+      FilePath path = FilePath.ofId(inode.id);
+      var attributes = new PathChange.SetAttributes(Optional.empty(), mode, modified);
+      var both = fs.tryAtomically(List.of(owner.get().at(path), attributes.at(path)));
+      if (both.isPresent()) {
+        return both.get().getLast();
+      }
+      owners.apply(inode.id, owner.get());
+    }
+    return fs.setAttributes(
+        inode.address(), new MasterApi.Attributes(Optional.empty(), mode, modified));
   }
 
   private static void resize(OpenHandle handle, long length) {

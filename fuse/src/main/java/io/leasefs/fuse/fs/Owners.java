@@ -1,8 +1,10 @@
 package io.leasefs.fuse.fs;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.security.Identity;
@@ -10,10 +12,10 @@ import io.leasefs.common.security.Role;
 import io.leasefs.fuse.kernel.LocalAccounts;
 import io.leasefs.fuse.kernel.Operations;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which local user and group own a file. The mount's identity appears as the user who
@@ -26,10 +28,12 @@ final class Owners {
   final AccountMap groups;
   private final LeaseFs fs;
   private final boolean mayAssign;
+  private final String ownName;
 
   Owners(LeaseFs fs, Optional<Identity> identity) {
     this.fs = fs;
     this.mayAssign = identity.isEmpty() || identity.get().role() == Role.ADMIN;
+    this.ownName = identity.map(Identity::name).orElse("");
     int uid = LocalAccounts.USERS.ownId();
     Map<String, Integer> fixedUsers = new LinkedHashMap<>();
     identity.ifPresent(me -> fixedUsers.put(me.name(), uid));
@@ -40,13 +44,34 @@ final class Owners {
             LocalAccounts.GROUPS, Map.of("", mayAssign ? LocalAccounts.GROUPS.ownId() : ROOT));
   }
 
-  /** Changes the owner and group where they differ from the given ones. */
-  FileStatus change(FileStatus current, OptionalInt uid, OptionalInt gid) {
-    String owner = differing(users, current.owner(), uid);
-    String group = differing(groups, current.group(), gid);
-    return owner == null && group == null
-        ? current
-        : fs.setOwner(FilePath.ofId(current.id()).text(), owner, group);
+  /** Returns the change of the owner and group, or empty if they are the given ones already. */
+  Optional<PathChange.SetOwner> changeOf(FileStatus current, OptionalInt uid, OptionalInt gid) {
+    return changeOf(current.owner(), current.group(), uid, gid);
+  }
+
+  private Optional<PathChange.SetOwner> changeOf(
+      String owner, String group, OptionalInt uid, OptionalInt gid) {
+    var change =
+        new PathChange.SetOwner(differing(users, owner, uid), differing(groups, group, gid));
+    return change.owner().isEmpty() && change.group().isEmpty()
+        ? Optional.empty()
+        : Optional.of(change);
+  }
+
+  FileStatus apply(FileId file, PathChange.SetOwner change) {
+    return fs.setOwner(
+        FilePath.ofId(file).text(), change.owner().orElse(null), change.group().orElse(null));
+  }
+
+  /**
+   * Creates an entry and gives it to its creator in one step. Returns empty, having changed
+   * nothing, if the entry needs no other owner or the masters are too old.
+   */
+  Optional<FileStatus> tryCreateOwned(
+      PathChange.At creation, FileStatus directory, Operations.Caller caller, boolean setgid) {
+    return assignment(ownName, directory.group(), caller, setgid)
+        .flatMap(owner -> fs.tryAtomically(List.of(creation, owner.at(creation.path()))))
+        .map(List::getLast);
   }
 
   /**
@@ -54,9 +79,10 @@ final class Owners {
    * directory that has the setgid bit.
    */
   FileStatus assign(FileStatus created, Operations.Caller caller, boolean setgid) {
-    OptionalInt gid = setgid ? OptionalInt.empty() : OptionalInt.of(caller.gid());
     try {
-      return mayAssign ? change(created, OptionalInt.of(caller.uid()), gid) : created;
+      return assignment(created.owner(), created.group(), caller, setgid)
+          .map(change -> apply(created.id(), change))
+          .orElse(created);
     } catch (LeaseFsException failure) {
       if (failure.code() == ErrorCode.NOT_FOUND) {
         return created; // It was created, and another client has removed it already.
@@ -65,9 +91,15 @@ final class Owners {
     }
   }
 
-  private static @Nullable String differing(AccountMap map, String current, OptionalInt wanted) {
+  private Optional<PathChange.SetOwner> assignment(
+      String owner, String group, Operations.Caller caller, boolean setgid) {
+    OptionalInt gid = setgid ? OptionalInt.empty() : OptionalInt.of(caller.gid());
+    return mayAssign ? changeOf(owner, group, OptionalInt.of(caller.uid()), gid) : Optional.empty();
+  }
+
+  private static Optional<String> differing(AccountMap map, String current, OptionalInt wanted) {
     return wanted.isEmpty() || map.idOf(current) == wanted.getAsInt()
-        ? null
-        : map.nameOf(wanted.getAsInt());
+        ? Optional.empty()
+        : Optional.of(map.nameOf(wanted.getAsInt()));
   }
 }

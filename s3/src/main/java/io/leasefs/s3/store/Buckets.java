@@ -47,7 +47,7 @@ public final class Buckets {
               FilePath.ROOT,
               bucket.path(),
               InheritedModes.DEFAULT_DIRECTORY,
-              path -> S3Attributes.setLocation(fs, path, location));
+              S3Attributes.ofBucket(location));
         }
         return;
       }

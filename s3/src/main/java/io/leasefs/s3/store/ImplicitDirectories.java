@@ -1,6 +1,7 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -61,7 +62,7 @@ final class ImplicitDirectories {
                 directory.path(),
                 child,
                 InheritedModes.directoryIn(directory),
-                staged -> S3Attributes.setImplicit(fs, staged));
+                S3Attributes.ofImplicitDirectory());
       } catch (LeaseFsException failure) {
         if (!Lookups.isOccupied(failure)) {
           throw failure;
@@ -109,10 +110,10 @@ final class ImplicitDirectories {
             || !isDisposable(directory)) {
           return;
         }
-        fs.delete(prepareDelete(path), false, true);
+        deleteIfUnchanged(directory);
       }
     } catch (LeaseFsException kept) {
-      // Another request has filled or removed it, or the caller may not remove it.
+      // Another request has filled, changed or removed it, or the caller may not remove it.
       LOG.debug("directory not pruned path={}", start, kept);
     }
   }
@@ -134,16 +135,35 @@ final class ImplicitDirectories {
           return false;
         }
       }
-      fs.delete(prepareDelete(path), false, true);
+      // Deleting its entries has marked it.
+      FileStatus emptied = fs.stat(path.text());
+      if (!emptied.isDirectory() || S3Attributes.hasOthersThanImplicit(emptied)) {
+        return false;
+      }
+      deleteIfUnchanged(emptied);
       return true;
     } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.NOT_EMPTY || failure.code() == ErrorCode.PERMISSION) {
+      if (failure.code() == ErrorCode.NOT_EMPTY
+          || failure.code() == ErrorCode.ALREADY_EXISTS
+          || failure.code() == ErrorCode.PERMISSION) {
         return false;
       }
       if (failure.code() == ErrorCode.NOT_FOUND) {
         return true;
       }
       throw failure;
+    }
+  }
+
+  /** Fails with ALREADY_EXISTS if a request has replaced the directory or made it an object. */
+  private void deleteIfUnchanged(FileStatus directory) {
+    FilePath path = FilePath.parse(prepareDelete(directory.path()));
+    PathChange unchanged =
+        new PathChange.Require(
+            directory.id(), Optional.empty(), Optional.of(directory.details().xattrs()));
+    PathChange delete = new PathChange.Delete(false, true, false);
+    if (fs.tryAtomically(List.of(unchanged.at(path), delete.at(path))).isEmpty()) {
+      fs.delete(path.text(), false, true);
     }
   }
 

@@ -35,9 +35,7 @@ public final class MultipartUploads {
     Fields fields = Upload.toFields(key, headers, algorithm, fullObject);
     FileStatus directory =
         publisher.inNearestDirectory(
-            key,
-            nearest ->
-                Staging.create(fs, key, nearest, path -> S3Attributes.setUpload(fs, path, fields)));
+            key, nearest -> Staging.create(fs, key, nearest, S3Attributes.ofUpload(fields)));
     return new Upload(key, directory, headers, algorithm, fullObject);
   }
 

@@ -81,7 +81,7 @@ final class Publisher {
   Optional<StoredObject> clone(
       StoredObject source, ObjectKey key, ObjectMetadata metadata, WriteCondition condition) {
     FileStatus staging =
-        inNearestDirectory(key, nearest -> Staging.create(fs, key, nearest, _ -> {}));
+        inNearestDirectory(key, nearest -> Staging.create(fs, key, nearest, Xattrs.NONE));
     String path = staging.path().child("copy").text();
     try {
       if (!tryClone(source.status(), path)) {

@@ -81,6 +81,10 @@ final class S3Attributes {
     return directory.isDirectory() && directory.details().xattrs().get(IMPLICIT).isPresent();
   }
 
+  static Xattrs ofImplicitDirectory() {
+    return Xattrs.NONE.with(IMPLICIT, new byte[0]);
+  }
+
   static void setImplicit(LeaseFs fs, String path) {
     fs.setXattr(path, IMPLICIT, new byte[0]);
   }
@@ -93,16 +97,16 @@ final class S3Attributes {
     return read(directory, UPLOAD);
   }
 
-  static void setUpload(LeaseFs fs, String path, Fields fields) {
-    fs.setXattr(path, UPLOAD, fields.encode());
+  static Xattrs ofUpload(Fields fields) {
+    return Xattrs.NONE.with(UPLOAD, fields.encode());
   }
 
   static String location(FileStatus bucket) {
     return read(bucket, BUCKET).map(fields -> fields.get("location")).orElse("");
   }
 
-  static void setLocation(LeaseFs fs, String path, String location) {
-    fs.setXattr(path, BUCKET, new Fields().put("location", location).encode());
+  static Xattrs ofBucket(String location) {
+    return Xattrs.NONE.with(BUCKET, new Fields().put("location", location).encode());
   }
 
   private static Optional<Fields> read(FileStatus status, String name) {

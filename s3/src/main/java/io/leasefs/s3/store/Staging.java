@@ -1,10 +1,12 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.Xattrs;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -12,7 +14,6 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,8 +36,7 @@ final class Staging {
    * Creates a private directory. It begins in the key's nearest directory, which checks the
    * caller's permission there and gives the directory and its files the right group.
    */
-  static FileStatus create(
-      LeaseFs fs, ObjectKey key, FileStatus nearest, Consumer<String> prepare) {
+  static FileStatus create(LeaseFs fs, ObjectKey key, FileStatus nearest, Xattrs attribute) {
     FilePath home =
         key.directories().stream()
             .filter(
@@ -46,19 +46,32 @@ final class Staging {
             .orElseThrow();
     String path = StagingName.path(home, StagingName.newId());
     try {
-      return createDirectory(fs, nearest.path(), path, 0700, prepare);
+      return createDirectory(fs, nearest.path(), path, 0700, attribute);
     } catch (LeaseFsException failure) {
       throw renamed(failure, path, key.path());
     }
   }
 
-  /** Creates a directory under a staging name, prepares it there and renames it to its path. */
+  /** Creates a directory with at most one attribute in {@code parent}, and moves it to its path. */
   static FileStatus createDirectory(
-      LeaseFs fs, FilePath parent, String path, int mode, Consumer<String> prepare) {
+      LeaseFs fs, FilePath parent, String path, int mode, Xattrs attribute) {
     String staged = StagingName.newDirectory(parent);
     try {
+      FilePath at = FilePath.parse(staged);
+      List<PathChange.At> changes = new ArrayList<>();
+      changes.add(new PathChange.Mkdir(false, mode).at(at));
+      if (!attribute.isEmpty()) {
+        changes.add(new PathChange.SetXattr(attribute, true, true).at(at));
+      }
+      changes.add(new PathChange.Rename(FilePath.parse(path), false).at(at));
+      Optional<List<FileStatus>> created = fs.tryAtomically(changes);
+      if (created.isPresent()) {
+        return created.get().getLast();
+      }
       fs.mkdir(staged, false, mode);
-      prepare.accept(staged);
+      attribute
+          .names()
+          .forEach(name -> fs.setXattr(staged, name, attribute.get(name).orElseThrow()));
       return fs.rename(staged, path, false);
     } catch (LeaseFsException failure) {
       abandon(fs, staged);
