@@ -11,6 +11,7 @@ import io.leasefs.common.model.RequestId;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.model.ServerId;
 import io.leasefs.simulator.rules.MessageObserver;
+import io.leasefs.simulator.runtime.ProcessDied;
 import io.leasefs.simulator.runtime.SimulatedNetwork;
 import io.leasefs.simulator.runtime.SimulatedProcess;
 import java.lang.reflect.InvocationTargetException;
@@ -94,8 +95,11 @@ final class MasterStub implements ClusterApi {
                       if (given.length > 0 && given[0] instanceof RequestId id) {
                         var _ =
                             answer.whenComplete(
-                                (reply, failure) ->
-                                    watch.replies().replied(method.getName(), id, reply, failure));
+                                (reply, failure) -> {
+                                  if (!ProcessDied.caused(failure)) {
+                                    watch.replies().replied(method.getName(), id, reply, failure);
+                                  }
+                                });
                       }
                       return answer;
                     } catch (InvocationTargetException e) {
