@@ -88,7 +88,8 @@ final class ChangeService {
       BiFunction<StateView, Value, T> reply) {
     Set<ChunkHandle> open = new LinkedHashSet<>();
     List<CompletableFuture<Boolean>> seals = new ArrayList<>();
-    return loop.mutate(
+    CompletableFuture<T> logged =
+        loop.mutate(
             id,
             (leader, call) -> {
               Operation made = operation.apply(leader, call);
@@ -102,11 +103,18 @@ final class ChangeService {
             (leader, value) -> {
               open.forEach(chunk -> seals.add(sealIfDeleted(leader, chunk)));
               return leader.context().read(view -> reply.apply(view, value));
-            })
-        .thenCompose(
+            });
+    // A caller can withdraw a queued request only by cancelling the control loop's own future.
+    return changes.stream().noneMatch(ChangeService::deletesPermanently)
+        ? logged
+        : logged.thenCompose(
             answer ->
                 CompletableFuture.allOf(seals.toArray(CompletableFuture<?>[]::new))
                     .thenApply(_ -> answer));
+  }
+
+  private static boolean deletesPermanently(SmallFiles.Change change) {
+    return change instanceof PathChange.At(_, PathChange.Delete delete) && delete.skipTrash();
   }
 
   /** Checks the limits that are not part of the log. Returns the open chunks that it may delete. */
