@@ -13,6 +13,7 @@ import io.leasefs.tools.torture.Change.IfExists;
 import io.leasefs.tools.torture.Reply.Outcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -31,6 +32,7 @@ final class CheckedDirectory {
   static final CreateOptions OPTIONS = CreateOptions.DEFAULT.withChunkBytes(MIB);
 
   private static final int RESOLVE_ATTEMPTS = 3;
+  private static final Duration CLOSE_LIMIT = Duration.ofMinutes(3);
 
   /** A call of the client library. */
   interface Request {
@@ -134,10 +136,16 @@ final class CheckedDirectory {
     }
   }
 
-  /** Truncates to a random length. */
-  void truncate(String name) {
+  /**
+   * Truncates to a random length. The call succeeds even if its close gets no answer, so the file
+   * may stay open until that session expires.
+   */
+  void truncate(String name) throws InterruptedException {
     int length = random.nextInt(length(name) + 1);
     change(new Change.Truncate(name, length), () -> client.truncate(path(name), length));
+    Violation.unless(
+        Waiting.until(CLOSE_LIMIT, () -> client.stat(path(name)).openWriters() == 0),
+        name + " is still open " + CLOSE_LIMIT.toSeconds() + " s after a truncate");
   }
 
   /** Takes a snapshot of the directory and returns its name. */
