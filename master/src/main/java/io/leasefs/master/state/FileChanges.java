@@ -407,7 +407,7 @@ final class FileChanges {
       }
       boolean free =
           switch (inode) {
-            case Inode.File file -> isFree(file);
+            case Inode.File file -> isFree(chunks, file);
             case Inode.Directory directory -> directory.children.size() == 0;
           };
       if (free) {
@@ -422,7 +422,7 @@ final class FileChanges {
   }
 
   /** Whether all the file's chunks are sealed, with no lease and no pending change. */
-  boolean isFree(Inode.File file) {
+  static boolean isFree(ChunkTable chunks, Inode.File file) {
     for (long handle : file.chunks) {
       ChunkEntry chunk = chunks.get(new ChunkHandle(handle));
       if (!chunk.isSealed() || chunk.lease().isPresent() || chunk.pending().isPresent()) {

@@ -1,21 +1,11 @@
 package io.leasefs.master.state;
 
-import io.leasefs.common.api.MasterApi.TrashPage;
-import io.leasefs.common.api.MasterApi.Trashed;
-import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
-import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
-import io.leasefs.common.model.FilePath;
-import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Ordinal;
-import io.leasefs.common.model.QuotaUsage;
-import io.leasefs.common.model.RequestId;
-import io.leasefs.common.model.ServerId;
 import io.leasefs.common.model.SessionId;
-import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.Operation;
 import io.leasefs.master.log.Operation.AbandonCopy;
 import io.leasefs.master.log.Operation.Barrier;
@@ -49,67 +39,38 @@ import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkReference;
 import io.leasefs.master.state.chunk.ChunkTable;
-import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.format.StateSink;
 import io.leasefs.master.state.format.StateSnapshot;
 import io.leasefs.master.state.format.StateSource;
-import io.leasefs.master.state.namespace.ChunkReferences;
-import io.leasefs.master.state.namespace.Evictions;
-import io.leasefs.master.state.namespace.FileAccess;
-import io.leasefs.master.state.namespace.FileEntry;
-import io.leasefs.master.state.namespace.FileEntry.Place;
-import io.leasefs.master.state.namespace.FileReads;
-import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.SnapshotChanges;
 import io.leasefs.master.state.namespace.SnapshotGuard;
-import io.leasefs.master.state.namespace.SnapshotReads;
-import io.leasefs.master.state.session.ClientEntry;
 import io.leasefs.master.state.session.RequestHistory;
-import io.leasefs.master.state.session.Reservations;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
 import io.leasefs.master.state.session.SessionTable;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * All replicated state of the master. It changes only through {@link #apply}, which is
  * deterministic and the same for live entries, catch-up and restart.
  */
-public final class MetadataState implements StateView {
+public final class MetadataState extends StateView {
   /** More than a cluster issues on average, and few enough to last beyond the year 2100. */
   private static final long ORDINALS_PER_MILLI = 32;
 
-  private final Namespace namespace;
-  private final ChunkTable chunks;
   private List<ChunkHandle> freedChunks = List.of();
   private List<ChunkHandle> chunksToSeal = List.of();
-  private final SessionTable sessions;
-  private final RequestHistory history;
-  private final ChunkChanges chunkChanges;
   private final SessionChanges sessionChanges;
   private final FileChanges fileChanges;
   private final SmallFileChanges smallFiles;
   private final ChangeApplier changes;
   private final RestoreChanges restoreChanges;
-  private final FileReads files;
   private final SnapshotChanges snapshotChanges;
   private final CopyOnWriteChanges copyOnWrite;
   private final SnapshotGuard guard;
-  private final IdentityTable identities = new IdentityTable();
-  private final LockTable locks = new LockTable(identities);
-  private final CacheSessionTable cacheSessions = new CacheSessionTable(identities);
-  private String clusterId = "";
-  private int generation;
-  private long forgotten;
-  private long lastApplied;
 
   /** The state before the first entry. */
   public MetadataState() {
@@ -122,13 +83,7 @@ public final class MetadataState implements StateView {
 
   private MetadataState(
       Namespace namespace, ChunkTable chunks, SessionTable sessions, RequestHistory history) {
-    this.namespace = namespace;
-    this.chunks = chunks;
-    this.sessions = sessions;
-    this.history = history;
-    namespace.writers().setFirstLockToken(locks::firstToken);
-    files = new FileReads(namespace, chunks);
-    chunkChanges = new ChunkChanges(namespace, chunks, sessions);
+    super(namespace, chunks, sessions, history);
     sessionChanges =
         new SessionChanges(sessions, history, identities, namespace, chunks, chunkChanges);
     fileChanges = new FileChanges(namespace, chunks, chunkChanges, sessionChanges);
@@ -459,362 +414,5 @@ public final class MetadataState implements StateView {
     if (!holds) {
       throw new IllegalStateException(what + ": " + value);
     }
-  }
-
-  // ---------------------------------------------------------------- reads: servers, sessions
-
-  @Override
-  public long lastApplied() {
-    return lastApplied;
-  }
-
-  @Override
-  public Optional<String> clusterId() {
-    return clusterId.isEmpty() ? Optional.empty() : Optional.of(clusterId);
-  }
-
-  @Override
-  public int generation() {
-    return generation;
-  }
-
-  @Override
-  public RestoreTable restores() {
-    return namespace.restores();
-  }
-
-  @Override
-  public long newestForgetting() {
-    return forgotten;
-  }
-
-  @Override
-  public Optional<ServerEntry> server(ServerId server) {
-    return Optional.ofNullable(sessions.server(server));
-  }
-
-  @Override
-  public List<ServerEntry> servers() {
-    return List.copyOf(sessions.servers().values());
-  }
-
-  @Override
-  public Optional<SessionEntry> session(SessionId session) {
-    return Optional.ofNullable(sessions.session(session));
-  }
-
-  @Override
-  public List<SessionEntry> sessions() {
-    return List.copyOf(sessions.sessions().values());
-  }
-
-  @Override
-  public List<CacheSessionEntry> cacheSessions() {
-    return cacheSessions.all();
-  }
-
-  @Override
-  public LockTable locks() {
-    return locks;
-  }
-
-  @Override
-  public IdentityTable identities() {
-    return identities;
-  }
-
-  @Override
-  public Optional<ClientEntry> client(ClientId client) {
-    return Optional.ofNullable(history.client(client));
-  }
-
-  @Override
-  public int clientCount() {
-    return history.size();
-  }
-
-  @Override
-  public List<ClientEntry> endedClients() {
-    return history.ended();
-  }
-
-  @Override
-  public Optional<OperationResult> result(RequestId id) {
-    return Optional.ofNullable(history.find(id));
-  }
-
-  // ---------------------------------------------------------------- reads: chunks
-
-  @Override
-  public Optional<ChunkEntry> chunk(ChunkHandle chunk) {
-    return Optional.ofNullable(chunks.find(chunk));
-  }
-
-  @Override
-  public Reservations.Status reservation(ChunkHandle chunk, ServerId server) {
-    return sessions.reservations().status(chunk, server);
-  }
-
-  @Override
-  public Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk) {
-    return sessions.reservations().findActive(chunk);
-  }
-
-  @Override
-  public List<ChunkHandle> reservedCopies() {
-    return sessions.reservations().copies();
-  }
-
-  @Override
-  public List<ChunkHandle> chunksAt(ServerId server) {
-    List<ChunkHandle> found = new ArrayList<>();
-    chunks.forEach(
-        chunk -> {
-          if (chunk.active().memberAt(server).isPresent() || chunk.learnerAt(server).isPresent()) {
-            found.add(chunk.handle());
-          }
-        });
-    return found;
-  }
-
-  @Override
-  public int chunkCountAt(ServerId server) {
-    return chunks.countAt(server);
-  }
-
-  @Override
-  public long bytesAt(ServerId server) {
-    return chunks.bytesAt(server);
-  }
-
-  @Override
-  public List<ChunkHandle> leasesOf(SessionId session) {
-    return List.copyOf(chunks.leasesOf(session));
-  }
-
-  @Override
-  public List<ChunkHandle> leases() {
-    return List.copyOf(chunks.leased());
-  }
-
-  @Override
-  public List<ChunkHandle> unsealedChunks() {
-    return List.copyOf(chunks.unsealed());
-  }
-
-  @Override
-  public List<ChunkHandle> fixedChunks() {
-    return List.copyOf(chunks.fixed());
-  }
-
-  @Override
-  public Optional<ChunkEntry> chunkAt(FileId file, long offset) {
-    return files.chunkAt(file, offset);
-  }
-
-  @Override
-  public boolean wasTruncated(FileId file) {
-    return namespace.writers().wasTruncated(file);
-  }
-
-  @Override
-  public List<ChunkHandle> pendingChanges() {
-    return List.copyOf(chunks.changing());
-  }
-
-  @Override
-  public List<ChunkHandle> chunksWithLearners() {
-    return List.copyOf(chunks.learning());
-  }
-
-  @Override
-  public List<ChunkHandle> chunksToClose() {
-    List<ChunkHandle> found = new ArrayList<>();
-    for (ChunkHandle handle : chunks.unsealed()) {
-      if (namespace.writers().openings(chunks.get(handle).spec().file()).isEmpty()) {
-        found.add(handle);
-      }
-    }
-    return found;
-  }
-
-  @Override
-  public List<ChunkEntry> chunksAfter(ChunkHandle after, int limit) {
-    return chunks.after(after, limit);
-  }
-
-  @Override
-  public long chunkCount() {
-    return chunks.size();
-  }
-
-  @Override
-  public long memberCount() {
-    return chunks.memberCount();
-  }
-
-  // ---------------------------------------------------------------- reads: files
-
-  @Override
-  public FileId lookUp(FilePath path) {
-    return new FileId(namespace.require(path).id);
-  }
-
-  @Override
-  public FilePath canonical(FilePath path) {
-    return namespace.canonical(path);
-  }
-
-  @Override
-  public boolean exists(FilePath path) {
-    return files.find(path) != null;
-  }
-
-  @Override
-  public boolean isCacheable(FilePath path) {
-    return files.isCacheable(path);
-  }
-
-  @Override
-  public FileStatus stat(FilePath path) {
-    return files.status(namespace.canonical(path), namespace.require(path));
-  }
-
-  @Override
-  public Optional<FileStatus> stat(FileId file) {
-    return Optional.ofNullable(namespace.find(file))
-        .map(inode -> files.status(namespace.pathOf(inode), inode));
-  }
-
-  @Override
-  public Optional<FileEntry> file(FileId id) {
-    return files.file(id);
-  }
-
-  @Override
-  public Optional<FilePath> path(FileId file) {
-    Inode inode = namespace.find(file);
-    return inode == null || namespace.placeOf(inode) != Place.VISIBLE
-        ? Optional.empty()
-        : Optional.of(namespace.pathOf(inode));
-  }
-
-  @Override
-  public long fileOffset(FileId file, int index) {
-    return files.offset(namespace.requireFile(file), index);
-  }
-
-  @Override
-  public List<FileStatus> list(FilePath path, String after, int limit) {
-    return files.list(path, after, limit);
-  }
-
-  @Override
-  public Usage usage(FilePath path) {
-    return namespace.usage(namespace.require(path));
-  }
-
-  @Override
-  public Usage usageWithOpenChunks(FilePath path) {
-    return files.usageWithOpenChunks(path);
-  }
-
-  @Override
-  public QuotaUsage quota(FilePath directory) {
-    return namespace.quotas().usage(namespace.requireDirectory(directory));
-  }
-
-  @Override
-  public Optional<LeaseFsException> quotaErrorOnReopen(ChunkEntry chunk) {
-    return chunkChanges.quotaErrorOnReopen(chunk);
-  }
-
-  @Override
-  public Evictions evictions() {
-    return new Evictions(namespace);
-  }
-
-  @Override
-  public boolean hasCurrentRules() {
-    return namespace.hasCurrentRules();
-  }
-
-  @Override
-  public FileAccess access(Optional<Identity> caller) {
-    return new FileAccess(namespace, caller, identities()::owner);
-  }
-
-  @Override
-  public List<FileId> openFiles(SessionId session) {
-    return List.copyOf(namespace.writers().openFiles(session));
-  }
-
-  @Override
-  public long fileCount() {
-    return usage(FilePath.ROOT).files();
-  }
-
-  @Override
-  public long inodeCount() {
-    return namespace.inodeCount();
-  }
-
-  @Override
-  public long directoryCount() {
-    return usage(FilePath.ROOT).folders() - 1;
-  }
-
-  @Override
-  public List<Trashed> trash(Optional<Identity> caller) {
-    return files.trash(FileAccess.trashOwner(caller));
-  }
-
-  @Override
-  public TrashPage trash(long cursor, Optional<Identity> caller) {
-    return files.trash(cursor, FileAccess.trashOwner(caller));
-  }
-
-  @Override
-  public OptionalLong oldestTrashMillis() {
-    return namespace.trash().oldestMillis();
-  }
-
-  @Override
-  public int trashCount() {
-    return namespace.trash().size();
-  }
-
-  @Override
-  public SnapshotReads snapshots() {
-    return new SnapshotReads(namespace, chunks);
-  }
-
-  @Override
-  public ChunkReferences references() {
-    return namespace.references();
-  }
-
-  @Override
-  public List<FileId> purgeable(int limit, Predicate<FileId> kept) {
-    return namespace.purgeable(
-        limit, file -> !kept.test(new FileId(file.id)) && fileChanges.isFree(file));
-  }
-
-  @Override
-  public List<ChunkHandle> deletedChunksInUse(int limit) {
-    List<ChunkHandle> found = new ArrayList<>();
-    NavigableSet<ChunkHandle> inUse = new TreeSet<>(chunks.unsealed());
-    inUse.addAll(chunks.leased());
-    inUse.addAll(chunks.changing());
-    for (ChunkHandle handle : inUse) {
-      if (found.size() >= limit) {
-        break;
-      }
-      Inode file = namespace.find(chunks.get(handle).spec().file());
-      if (file != null && namespace.placeOf(file) == Place.DELETING) {
-        found.add(handle);
-      }
-    }
-    return found;
   }
 }

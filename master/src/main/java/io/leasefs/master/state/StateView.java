@@ -16,19 +16,29 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.log.OperationResult;
 import io.leasefs.master.state.chunk.ChunkEntry;
+import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.chunk.RestoreTable;
 import io.leasefs.master.state.namespace.ChunkReferences;
 import io.leasefs.master.state.namespace.Evictions;
 import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.state.namespace.FileEntry;
+import io.leasefs.master.state.namespace.FileEntry.Place;
+import io.leasefs.master.state.namespace.FileReads;
+import io.leasefs.master.state.namespace.Inode;
+import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.namespace.SnapshotReads;
 import io.leasefs.master.state.session.ClientEntry;
+import io.leasefs.master.state.session.RequestHistory;
 import io.leasefs.master.state.session.Reservations;
 import io.leasefs.master.state.session.ServerEntry;
 import io.leasefs.master.state.session.SessionEntry;
+import io.leasefs.master.state.session.SessionTable;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
@@ -36,200 +46,384 @@ import java.util.function.Predicate;
  * but the values that it returns may be kept. Lookups by path throw NOT_FOUND or NOT_A_DIRECTORY.
  * Lists are in ascending order unless stated otherwise.
  */
-public interface StateView {
+public abstract sealed class StateView permits MetadataState {
+  // Only MetadataState changes these.
+  final Namespace namespace;
+  final ChunkTable chunks;
+  final SessionTable sessions;
+  final RequestHistory history;
+  private final FileReads files;
+  final ChunkChanges chunkChanges;
+  final IdentityTable identities = new IdentityTable();
+  final LockTable locks = new LockTable(identities);
+  final CacheSessionTable cacheSessions = new CacheSessionTable(identities);
+  String clusterId = "";
+  int generation;
+  long forgotten;
+  long lastApplied;
+
+  StateView(Namespace namespace, ChunkTable chunks, SessionTable sessions, RequestHistory history) {
+    this.namespace = namespace;
+    this.chunks = chunks;
+    this.sessions = sessions;
+    this.history = history;
+    namespace.writers().setFirstLockToken(locks::firstToken);
+    files = new FileReads(namespace, chunks);
+    chunkChanges = new ChunkChanges(namespace, chunks, sessions);
+  }
+
   /** Ordinal of the last applied entry; 0 = none. */
-  long lastApplied();
+  public long lastApplied() {
+    return lastApplied;
+  }
 
   /** Empty before FoundCluster. */
-  Optional<String> clusterId();
+  public Optional<String> clusterId() {
+    return clusterId.isEmpty() ? Optional.empty() : Optional.of(clusterId);
+  }
 
   /** The cluster generation, which prefixes the ordinals of new entries. */
-  int generation();
+  public int generation() {
+    return generation;
+  }
 
   /** The state of the latest restore from a backup. */
-  RestoreTable restores();
+  public RestoreTable restores() {
+    return namespace.restores();
+  }
 
   /** Clients whose session ended at or before this ordinal may have been forgotten. */
-  long newestForgetting();
+  public long newestForgetting() {
+    return forgotten;
+  }
 
   // ---------------------------------------------------------------- servers, sessions, clients
 
-  Optional<ServerEntry> server(ServerId server);
+  public Optional<ServerEntry> server(ServerId server) {
+    return Optional.ofNullable(sessions.server(server));
+  }
 
-  List<ServerEntry> servers();
+  public List<ServerEntry> servers() {
+    return List.copyOf(sessions.servers().values());
+  }
 
   /** A live session. */
-  Optional<SessionEntry> session(SessionId session);
+  public Optional<SessionEntry> session(SessionId session) {
+    return Optional.ofNullable(sessions.session(session));
+  }
 
   /** All live sessions. */
-  List<SessionEntry> sessions();
+  public List<SessionEntry> sessions() {
+    return List.copyOf(sessions.sessions().values());
+  }
 
   /** The locks. The table itself must not be kept beyond the read. */
-  LockTable locks();
+  public LockTable locks() {
+    return locks;
+  }
 
   /** Owners of sessions, and revoked names. */
-  IdentityTable identities();
+  public IdentityTable identities() {
+    return identities;
+  }
 
   /** The clients that may hold cache leases. */
-  List<CacheSessionEntry> cacheSessions();
+  public List<CacheSessionEntry> cacheSessions() {
+    return cacheSessions.all();
+  }
 
-  Optional<ClientEntry> client(ClientId client);
+  public Optional<ClientEntry> client(ClientId client) {
+    return Optional.ofNullable(history.client(client));
+  }
 
   /** Clients whose session has ended and that are not forgotten. */
-  List<ClientEntry> endedClients();
+  public List<ClientEntry> endedClients() {
+    return history.ended();
+  }
 
   /** The number of client ids, with or without a session. */
-  int clientCount();
+  public int clientCount() {
+    return history.size();
+  }
 
   /** The result of a request that was applied before, while it is kept. */
-  Optional<OperationResult> result(RequestId id);
+  public Optional<OperationResult> result(RequestId id) {
+    return Optional.ofNullable(history.find(id));
+  }
 
   // ---------------------------------------------------------------- chunks
 
-  Optional<ChunkEntry> chunk(ChunkHandle chunk);
+  public Optional<ChunkEntry> chunk(ChunkHandle chunk) {
+    return Optional.ofNullable(chunks.find(chunk));
+  }
 
   /** Whether a replica of an unknown chunk at this server may still be committed. */
-  Reservations.Status reservation(ChunkHandle chunk, ServerId server);
+  public Reservations.Status reservation(ChunkHandle chunk, ServerId server) {
+    return sessions.reservations().status(chunk, server);
+  }
 
-  Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk);
+  public Optional<OperationResult.Reserved> activeReservation(ChunkHandle chunk) {
+    return sessions.reservations().findActive(chunk);
+  }
 
   /** The handles that are reserved for copies on write. */
-  List<ChunkHandle> reservedCopies();
+  public List<ChunkHandle> reservedCopies() {
+    return sessions.reservations().copies();
+  }
 
   /**
    * Chunks with a member or learner on the server. Scans all chunks: not for a request or a tick.
    */
-  List<ChunkHandle> chunksAt(ServerId server);
+  public List<ChunkHandle> chunksAt(ServerId server) {
+    List<ChunkHandle> found = new ArrayList<>();
+    chunks.forEach(
+        chunk -> {
+          if (chunk.active().memberAt(server).isPresent() || chunk.learnerAt(server).isPresent()) {
+            found.add(chunk.handle());
+          }
+        });
+    return found;
+  }
 
   /** The size of {@link #chunksAt}, without a scan. */
-  int chunkCountAt(ServerId server);
+  public int chunkCountAt(ServerId server) {
+    return chunks.countAt(server);
+  }
 
   /** The total length of the sealed chunks in {@link #chunksAt}. */
-  long bytesAt(ServerId server);
+  public long bytesAt(ServerId server) {
+    return chunks.bytesAt(server);
+  }
 
   /** Chunks whose lease, revoked or not, is this session's. */
-  List<ChunkHandle> leasesOf(SessionId session);
+  public List<ChunkHandle> leasesOf(SessionId session) {
+    return List.copyOf(chunks.leasesOf(session));
+  }
 
   /** All chunks with a lease. */
-  List<ChunkHandle> leases();
+  public List<ChunkHandle> leases() {
+    return List.copyOf(chunks.leased());
+  }
 
   /** All chunks without a logged seal. */
-  List<ChunkHandle> unsealedChunks();
+  public List<ChunkHandle> unsealedChunks() {
+    return List.copyOf(chunks.unsealed());
+  }
 
   /** Chunks with a {@link ChunkEntry#fixedLength}. */
-  List<ChunkHandle> fixedChunks();
+  public List<ChunkHandle> fixedChunks() {
+    return List.copyOf(chunks.fixed());
+  }
 
   /**
    * The chunk that holds the byte at this offset, or else the last one, as it appears in the file.
    */
-  Optional<ChunkEntry> chunkAt(FileId file, long offset);
+  public Optional<ChunkEntry> chunkAt(FileId file, long offset) {
+    return files.chunkAt(file, offset);
+  }
 
   /** Whether a truncation has ever removed a chunk of the file. */
-  boolean wasTruncated(FileId file);
+  public boolean wasTruncated(FileId file) {
+    return namespace.writers().wasTruncated(file);
+  }
 
   /** All chunks with a pending change. */
-  List<ChunkHandle> pendingChanges();
+  public List<ChunkHandle> pendingChanges() {
+    return List.copyOf(chunks.changing());
+  }
 
   /** All chunks with learners. */
-  List<ChunkHandle> chunksWithLearners();
+  public List<ChunkHandle> chunksWithLearners() {
+    return List.copyOf(chunks.learning());
+  }
 
   /** The unsealed last chunks of files that have no writer; the leader must seal them. */
-  List<ChunkHandle> chunksToClose();
+  public List<ChunkHandle> chunksToClose() {
+    List<ChunkHandle> found = new ArrayList<>();
+    for (ChunkHandle handle : chunks.unsealed()) {
+      if (namespace.writers().openings(chunks.get(handle).spec().file()).isEmpty()) {
+        found.add(handle);
+      }
+    }
+    return found;
+  }
 
   /** At most {@code limit} chunks above {@code after}, for scans. */
-  List<ChunkEntry> chunksAfter(ChunkHandle after, int limit);
+  public List<ChunkEntry> chunksAfter(ChunkHandle after, int limit) {
+    return chunks.after(after, limit);
+  }
 
-  long chunkCount();
+  public long chunkCount() {
+    return chunks.size();
+  }
 
   /** The total number of members of all chunks, excluding learners. */
-  long memberCount();
+  public long memberCount() {
+    return chunks.memberCount();
+  }
 
   // ---------------------------------------------------------------- files
 
   /** The id of the file or directory at this path. */
-  FileId lookUp(FilePath path);
+  public FileId lookUp(FilePath path) {
+    return new FileId(namespace.require(path).id);
+  }
 
   /** Whether a file or directory has this path. Never throws. */
-  boolean exists(FilePath path);
+  public boolean exists(FilePath path) {
+    return files.find(path) != null;
+  }
 
   /** False while a write in progress can change the path's status without naming the path. */
-  boolean isCacheable(FilePath path);
+  public boolean isCacheable(FilePath path) {
+    return files.isCacheable(path);
+  }
 
-  FileStatus stat(FilePath path);
+  public FileStatus stat(FilePath path) {
+    return files.status(namespace.canonical(path), namespace.require(path));
+  }
 
   /** The status by id. A deleted file has the path that it had before deletion. */
-  Optional<FileStatus> stat(FileId file);
+  public Optional<FileStatus> stat(FileId file) {
+    return Optional.ofNullable(namespace.find(file))
+        .map(inode -> files.status(namespace.pathOf(inode), inode));
+  }
 
   /** A file, but not a directory, by id, even if it has been deleted. */
-  Optional<FileEntry> file(FileId file);
+  public Optional<FileEntry> file(FileId id) {
+    return files.file(id);
+  }
 
   /** The path of a file or directory; empty unless it is visible. */
-  Optional<FilePath> path(FileId file);
+  public Optional<FilePath> path(FileId file) {
+    Inode inode = namespace.find(file);
+    return inode == null || namespace.placeOf(inode) != Place.VISIBLE
+        ? Optional.empty()
+        : Optional.of(namespace.pathOf(inode));
+  }
 
   /** The offset of a chunk in its file: the sum of the logged lengths before it. */
-  long fileOffset(FileId file, int index);
+  public long fileOffset(FileId file, int index) {
+    return files.offset(namespace.requireFile(file), index);
+  }
 
   /** The children whose names sort after {@code after} as unsigned UTF-8; for a file, the file. */
-  List<FileStatus> list(FilePath path, String after, int limit);
+  public List<FileStatus> list(FilePath path, String after, int limit) {
+    return files.list(path, after, limit);
+  }
 
-  Usage usage(FilePath path);
+  public Usage usage(FilePath path) {
+    return namespace.usage(namespace.require(path));
+  }
 
   /** Like {@link #usage}, and lists the open chunks, whose appended bytes the totals leave out. */
-  Usage usageWithOpenChunks(FilePath path);
+  public Usage usageWithOpenChunks(FilePath path) {
+    return files.usageWithOpenChunks(path);
+  }
 
-  QuotaUsage quota(FilePath directory);
+  public QuotaUsage quota(FilePath directory) {
+    return namespace.quotas().usage(namespace.requireDirectory(directory));
+  }
 
   /** Present if a quota keeps writers from reopening this chunk in order to extend it. */
-  Optional<LeaseFsException> quotaErrorOnReopen(ChunkEntry chunk);
+  public Optional<LeaseFsException> quotaErrorOnReopen(ChunkEntry chunk) {
+    return chunkChanges.quotaErrorOnReopen(chunk);
+  }
 
   /** The result must not be kept beyond the read. */
-  Evictions evictions();
+  public Evictions evictions() {
+    return new Evictions(namespace);
+  }
 
   /** Whether a logged call has upgraded the rules; see {@code ClientCall.upgradesRules}. */
-  boolean hasCurrentRules();
+  public boolean hasCurrentRules() {
+    return namespace.hasCurrentRules();
+  }
 
   /** What a caller may do. The result must not be kept beyond the read. */
-  FileAccess access(Optional<Identity> caller);
+  public FileAccess access(Optional<Identity> caller) {
+    return new FileAccess(namespace, caller, identities()::owner);
+  }
 
   /** Files that this session has open for writing. */
-  List<FileId> openFiles(SessionId session);
+  public List<FileId> openFiles(SessionId session) {
+    return List.copyOf(namespace.writers().openFiles(session));
+  }
 
   /** The number of visible files, which excludes the trash and permanently deleted files. */
-  long fileCount();
+  public long fileCount() {
+    return usage(FilePath.ROOT).files();
+  }
 
-  long directoryCount();
+  public long directoryCount() {
+    return usage(FilePath.ROOT).folders() - 1;
+  }
 
   /** All files and directories in memory, including the trash and those not yet purged. */
-  long inodeCount();
+  public long inodeCount() {
+    return namespace.inodeCount();
+  }
 
   /** The caller's whole trash, newest first. Throws if it cannot fit in one message. */
-  List<Trashed> trash(Optional<Identity> caller);
+  public List<Trashed> trash(Optional<Identity> caller) {
+    return files.trash(FileAccess.trashOwner(caller));
+  }
 
   /** One page of the trash, newest first; cursor 0 is the first page. */
-  TrashPage trash(long cursor, Optional<Identity> caller);
+  public TrashPage trash(long cursor, Optional<Identity> caller) {
+    return files.trash(cursor, FileAccess.trashOwner(caller));
+  }
 
   /** The earliest deletion time in the trash; empty if the trash is empty. */
-  OptionalLong oldestTrashMillis();
+  public OptionalLong oldestTrashMillis() {
+    return namespace.trash().oldestMillis();
+  }
 
-  int trashCount();
+  public int trashCount() {
+    return namespace.trash().size();
+  }
 
   /** Permanently deleted files and directories that are ready to purge, children before parents. */
-  default List<FileId> purgeable(int limit) {
+  public List<FileId> purgeable(int limit) {
     return purgeable(limit, _ -> false);
   }
 
   /** As above, without the files that the leader still needs. */
-  List<FileId> purgeable(int limit, Predicate<FileId> kept);
+  public List<FileId> purgeable(int limit, Predicate<FileId> kept) {
+    return namespace.purgeable(
+        limit, file -> !kept.test(new FileId(file.id)) && FileChanges.isFree(chunks, file));
+  }
 
   /** Snapshots and copies. The result must not be kept beyond the read. */
-  SnapshotReads snapshots();
+  public SnapshotReads snapshots() {
+    return new SnapshotReads(namespace, chunks);
+  }
 
   /** The files that contain each chunk. The result must not be kept beyond the read. */
-  ChunkReferences references();
+  public ChunkReferences references() {
+    return namespace.references();
+  }
 
   /** The chunks that keep deleted files from being purged: unsealed, leased or changing ones. */
-  List<ChunkHandle> deletedChunksInUse(int limit);
+  public List<ChunkHandle> deletedChunksInUse(int limit) {
+    List<ChunkHandle> found = new ArrayList<>();
+    NavigableSet<ChunkHandle> inUse = new TreeSet<>(chunks.unsealed());
+    inUse.addAll(chunks.leased());
+    inUse.addAll(chunks.changing());
+    for (ChunkHandle handle : inUse) {
+      if (found.size() >= limit) {
+        break;
+      }
+      Inode file = namespace.find(chunks.get(handle).spec().file());
+      if (file != null && namespace.placeOf(file) == Place.DELETING) {
+        found.add(handle);
+      }
+    }
+    return found;
+  }
 
   /** Replaces the id at the start of a path by the current path of that inode, if it has one. */
-  FilePath canonical(FilePath path);
+  public FilePath canonical(FilePath path) {
+    return namespace.canonical(path);
+  }
 }
