@@ -775,7 +775,8 @@ class ChunkServerTest {
         version,
         member(source),
         new ServerAddress(source.name(), 1),
-        seal);
+        seal,
+        Optional.empty());
   }
 
   private Heartbeat.ReplicaReport awaitReport(Heartbeat.ReplicaState state, ReplicaId replica) {
@@ -826,7 +827,8 @@ class ChunkServerTest {
             order.version(),
             order.source(),
             order.sourceAddress(),
-            order.seal()));
+            order.seal(),
+            Optional.empty()));
     time.pass(2_000);
     assertThat(server(CS3).copies()).isEmpty();
 

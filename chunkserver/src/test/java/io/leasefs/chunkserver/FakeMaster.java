@@ -83,7 +83,8 @@ final class FakeMaster implements ClusterApi {
             terms.driftPpm(),
             terms.readingErrorNanos(),
             terms.guardNanos(),
-            terms.stallNanos()));
+            terms.stallNanos(),
+            List.of()));
   }
 
   @Override
@@ -143,7 +144,8 @@ final class FakeMaster implements ClusterApi {
             0,
             link.reportedIn.equals(link.session)
                 ? Optional.empty()
-                : Optional.of(new PageRequest(ReportPage.START, 10_000)));
+                : Optional.of(new PageRequest(ReportPage.START, 10_000)),
+            List.of());
     link.grants.clear();
     link.revocations.clear();
     link.commands.clear();

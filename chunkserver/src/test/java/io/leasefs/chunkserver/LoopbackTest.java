@@ -141,7 +141,8 @@ class LoopbackTest {
             Optional.empty());
     Servers listener = keep(new Servers("listen-" + id, 1));
     ServerAddress bound =
-        listener.listen(ServerAddress.parse("127.0.0.1:0"), new ChunkServerEndpoint(server));
+        listener.listen(
+            ServerAddress.parse("127.0.0.1:0"), new ChunkServerEndpoint(server, Optional.empty()));
     DiskId diskId = store.diskId();
     addresses.put(id, bound);
     members.put(id, new Member(id, diskId, new ReplicaId(10 + members.size())));

@@ -8,6 +8,7 @@ import io.leasefs.server.rpc.ChunkServerEndpoint;
 import io.leasefs.server.rpc.MasterServer;
 import io.leasefs.server.rpc.Servers;
 import java.lang.reflect.Proxy;
+import java.util.Optional;
 
 /** A {@link MemoryCluster} behind real listeners on loopback. */
 public final class MemoryServers implements AutoCloseable {
@@ -22,7 +23,8 @@ public final class MemoryServers implements AutoCloseable {
         masters.listen(
             ANY,
             new MasterServer(cluster.master, notAsked(AdminApi.class), notAsked(ClusterApi.class)));
-    cluster.at(chunkServers.listen(ANY, new ChunkServerEndpoint(cluster.chunkServer)));
+    cluster.at(
+        chunkServers.listen(ANY, new ChunkServerEndpoint(cluster.chunkServer, Optional.empty())));
   }
 
   private static <T> T notAsked(Class<T> api) {

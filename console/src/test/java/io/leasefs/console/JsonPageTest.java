@@ -6,6 +6,7 @@ import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.server.admin.AdminRequest;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class JsonPageTest {
@@ -26,6 +27,7 @@ class JsonPageTest {
             _ -> {
               throw new LeaseFsException(code, "failed");
             });
-    return page.answer(new AdminRequest("GET", "/console/files", Map.of(), "")).status();
+    return page.answer(new AdminRequest("GET", "/console/files", Map.of(), "", Optional.empty()))
+        .status();
   }
 }

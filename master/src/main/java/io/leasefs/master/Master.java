@@ -50,29 +50,6 @@ public final class Master {
   private final ControlLoop loop;
   private final Optional<TokenSigner> signer;
 
-  /** A master without a heap limit or access tokens. */
-  public Master(
-      ControlSettings settings,
-      Clock clock,
-      Executor queue,
-      Scheduler scheduler,
-      RandomSource random,
-      OperationLog log,
-      ReplicatedState state,
-      EventLog events) {
-    this(
-        settings,
-        clock,
-        queue,
-        scheduler,
-        random,
-        log,
-        state,
-        events,
-        () -> false,
-        Optional.empty());
-  }
-
   /**
    * @param queue runs one task at a time, in order: the control loop's thread
    * @param log applies to {@code state}

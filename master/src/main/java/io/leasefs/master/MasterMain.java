@@ -180,7 +180,8 @@ public final class MasterMain {
         mine.replication(),
         mine.trashExpiryMillis(),
         mine.quarantineNanos(),
-        MAX_PENDING);
+        MAX_PENDING,
+        ControlSettings.COPY_SLICE);
   }
 
   private static Master master(

@@ -81,7 +81,9 @@ class HeldLeasesTest {
             List.of(),
             0,
             List.of(),
-            0));
+            0,
+            Optional.empty(),
+            List.of()));
   }
 
   @Test
@@ -286,7 +288,9 @@ class HeldLeasesTest {
                       List.of(),
                       0,
                       List.of(),
-                      0));
+                      0,
+                      Optional.empty(),
+                      List.of()));
           if (outcome.accepted() && ttl > 0) {
             bound = Math.max(bound, sent[(int) answered] + ttl - TERMS.guardNanos());
           }

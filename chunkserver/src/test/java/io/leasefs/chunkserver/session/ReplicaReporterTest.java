@@ -48,7 +48,8 @@ class ReplicaReporterTest {
             0,
             List.of(),
             0,
-            page));
+            page,
+            List.of()));
   }
 
   private static Optional<PageRequest> twoAfter(long handle) {

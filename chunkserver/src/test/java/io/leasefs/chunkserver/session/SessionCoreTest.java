@@ -102,7 +102,8 @@ class SessionCoreTest {
         TERMS.driftPpm(),
         TERMS.readingErrorNanos(),
         TERMS.guardNanos(),
-        TERMS.stallNanos());
+        TERMS.stallNanos(),
+        List.of());
   }
 
   private void answer(Status status) {
@@ -128,7 +129,9 @@ class SessionCoreTest {
                 List.of(),
                 0,
                 List.of(),
-                appliedOrdinal)));
+                appliedOrdinal,
+                Optional.empty(),
+                List.of())));
   }
 
   private static LeaseGrant grant(long version) {
@@ -269,7 +272,9 @@ class SessionCoreTest {
                 List.of(),
                 0,
                 List.of(),
-                appliedOrdinal)));
+                appliedOrdinal,
+                Optional.empty(),
+                List.of())));
     pass(200);
     assertThat(lastSent().released()).hasSize(1);
   }
@@ -321,7 +326,8 @@ class SessionCoreTest {
     return switch (kind.getSimpleName()) {
       case "SealCommand" -> new Heartbeat.SealCommand(spec, self, 9, Optional.empty());
       case "RecoverCommand" -> new Heartbeat.RecoverCommand(spec, 9, List.of(), false, false, 0);
-      case "CopyCommand" -> new Heartbeat.CopyCommand(spec, self, 9, self, M1, Optional.empty());
+      case "CopyCommand" ->
+          new Heartbeat.CopyCommand(spec, self, 9, self, M1, Optional.empty(), Optional.empty());
       case "RepairCommand" -> new Heartbeat.RepairCommand(CHUNK, self, List.of());
       case "DeleteCommand" -> new Heartbeat.DeleteCommand(CHUNK, new ReplicaId(9), 8);
       case "CloseCommand" -> new Heartbeat.CloseCommand(CHUNK, 8);
@@ -348,7 +354,9 @@ class SessionCoreTest {
                 List.of(command),
                 77,
                 List.of(),
-                0)));
+                0,
+                Optional.empty(),
+                List.of())));
   }
 
   /**

@@ -260,6 +260,9 @@ class ThreeMastersTest {
                       List.of(),
                       0,
                       0,
+                      0,
+                      0,
+                      Optional.empty(),
                       0));
               LockSupport.parkNanos(200_000_000);
             }

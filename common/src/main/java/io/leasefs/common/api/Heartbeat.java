@@ -49,55 +49,7 @@ public final class Heartbeat {
       long highestOrdinal,
       long inventoryEpoch,
       Optional<ReportPage> page,
-      long knownDeadWatermark) {
-    /** A request from a server that does not support paged reports. */
-    public Request(
-        String clusterId,
-        ServerId server,
-        long incarnation,
-        long sequence,
-        long highestTerm,
-        SessionId session,
-        long heldDigest,
-        Optional<List<HeldLease>> heldInFull,
-        List<LeaseName> released,
-        List<LeaseName> revocationsAcknowledged,
-        List<SealAnswer> sealAnswers,
-        List<VersionStarted> versionStarts,
-        List<FailedMember> failedMembers,
-        boolean fullReport,
-        List<ReplicaReport> replicas,
-        List<ChunkHandle> replicasGone,
-        List<DiskReport> disks,
-        long openChunks,
-        long pausesSeen,
-        long highestOrdinal) {
-      this(
-          clusterId,
-          server,
-          incarnation,
-          sequence,
-          highestTerm,
-          session,
-          heldDigest,
-          heldInFull,
-          released,
-          revocationsAcknowledged,
-          sealAnswers,
-          versionStarts,
-          failedMembers,
-          fullReport,
-          replicas,
-          replicasGone,
-          disks,
-          openChunks,
-          pausesSeen,
-          highestOrdinal,
-          0,
-          Optional.empty(),
-          0);
-    }
-  }
+      long knownDeadWatermark) {}
 
   /** Requests the next page of a full report: about {@code limit} replicas above {@code after}. */
   public record PageRequest(ChunkHandle after, int limit) {}
@@ -241,41 +193,6 @@ public final class Heartbeat {
       long appliedOrdinal,
       Optional<PageRequest> pageRequest,
       List<ChunkTokens.SigningKey> tokenKeys) {
-    /** A response without token keys. */
-    public Response(
-        String clusterId,
-        long term,
-        ServerId leader,
-        long number,
-        long answersSequence,
-        Status status,
-        Optional<ServerAddress> leaderHint,
-        long ttlNanos,
-        List<LeaseGrant> grants,
-        List<LeaseName> revocations,
-        List<Command> commands,
-        long deadWatermark,
-        List<SessionId> deadExceptions,
-        long appliedOrdinal,
-        Optional<PageRequest> pageRequest) {
-      this(
-          clusterId,
-          term,
-          leader,
-          number,
-          answersSequence,
-          status,
-          leaderHint,
-          ttlNanos,
-          grants,
-          revocations,
-          commands,
-          deadWatermark,
-          deadExceptions,
-          appliedOrdinal,
-          pageRequest,
-          List.of());
-    }
 
     public Response withTokenKeys(List<ChunkTokens.SigningKey> keys) {
       return new Response(
@@ -295,40 +212,6 @@ public final class Heartbeat {
           appliedOrdinal,
           pageRequest,
           keys);
-    }
-
-    /** A response that requests no report page. */
-    public Response(
-        String clusterId,
-        long term,
-        ServerId leader,
-        long number,
-        long answersSequence,
-        Status status,
-        Optional<ServerAddress> leaderHint,
-        long ttlNanos,
-        List<LeaseGrant> grants,
-        List<LeaseName> revocations,
-        List<Command> commands,
-        long deadWatermark,
-        List<SessionId> deadExceptions,
-        long appliedOrdinal) {
-      this(
-          clusterId,
-          term,
-          leader,
-          number,
-          answersSequence,
-          status,
-          leaderHint,
-          ttlNanos,
-          grants,
-          revocations,
-          commands,
-          deadWatermark,
-          deadExceptions,
-          appliedOrdinal,
-          Optional.empty());
     }
   }
 
@@ -392,16 +275,6 @@ public final class Heartbeat {
       Optional<ChunkSeal> seal,
       Optional<ChunkHandle> original)
       implements Command {
-    /** A copy of another server's replica. */
-    public CopyCommand(
-        ChunkSpec spec,
-        Member learner,
-        long version,
-        Member source,
-        ServerAddress sourceAddress,
-        Optional<ChunkSeal> seal) {
-      this(spec, learner, version, source, sourceAddress, seal, Optional.empty());
-    }
 
     @Override
     public ChunkHandle chunk() {

@@ -49,33 +49,6 @@ public final class Registration {
       long guardNanos,
       long stallNanos,
       List<ChunkTokens.SigningKey> tokenKeys) {
-    /** A response without token keys. */
-    public Response(
-        String clusterId,
-        int generation,
-        SessionId session,
-        long term,
-        long ttlNanos,
-        long heartbeatNanos,
-        long rpcTimeoutNanos,
-        long driftPpm,
-        long readingErrorNanos,
-        long guardNanos,
-        long stallNanos) {
-      this(
-          clusterId,
-          generation,
-          session,
-          term,
-          ttlNanos,
-          heartbeatNanos,
-          rpcTimeoutNanos,
-          driftPpm,
-          readingErrorNanos,
-          guardNanos,
-          stallNanos,
-          List.of());
-    }
 
     public Response withTokenKeys(List<ChunkTokens.SigningKey> keys) {
       return new Response(

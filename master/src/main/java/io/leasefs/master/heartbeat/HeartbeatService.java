@@ -240,7 +240,9 @@ public final class HeartbeatService {
         List.of(),
         0,
         List.of(),
-        0);
+        0,
+        Optional.empty(),
+        List.of());
   }
 
   private void applyReports(Server server, Request request) {
@@ -385,7 +387,8 @@ public final class HeartbeatService {
             ended.watermark(),
             ended.living(),
             context.read(StateView::lastApplied),
-            reports.pageRequest(request.server())));
+            reports.pageRequest(request.server()),
+            List.of()));
   }
 
   private List<LeaseGrant> grants(Answer answer) {

@@ -154,7 +154,8 @@ final class ServerRegistrar {
                   terms.driftPpm(),
                   terms.readingErrorNanos(),
                   terms.guardNanos(),
-                  terms.stallNanos()));
+                  terms.stallNanos(),
+                  List.of()));
         });
   }
 

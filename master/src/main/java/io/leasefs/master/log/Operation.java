@@ -157,11 +157,7 @@ public sealed interface Operation {
    * @param wallMillis determines where the generation's ordinals begin; 0 in older entries, which
    *     neither end client sessions nor allow {@link AdoptReplicas}
    */
-  record RaiseGeneration(int generation, long wallMillis) implements Operation {
-    public RaiseGeneration(int generation) {
-      this(generation, 0);
-    }
-  }
+  record RaiseGeneration(int generation, long wallMillis) implements Operation {}
 
   /** The log was created from a backup. Leaders are read-only until the generation is raised. */
   record MarkRestored() implements RestoreOperation {}
@@ -280,11 +276,7 @@ public sealed interface Operation {
    */
   record OpenForWrite(
       ClientCall call, FilePath path, long token, long wallMillis, Optional<FileId> expected)
-      implements FileOperation {
-    public OpenForWrite(ClientCall call, FilePath path, long token, long wallMillis) {
-      this(call, path, token, wallMillis, Optional.empty());
-    }
-  }
+      implements FileOperation {}
 
   /**
    * Adds a chunk after chunk {@code afterIndex} (-1 for an empty file), logging that chunk's seal
@@ -305,16 +297,6 @@ public sealed interface Operation {
     public AddChunk {
       placements = List.copyOf(placements);
     }
-
-    public AddChunk(
-        ClientCall call,
-        FileId file,
-        int afterIndex,
-        Optional<ChunkSeal> seal,
-        List<Placement> placements,
-        long wallMillis) {
-      this(call, file, afterIndex, seal, placements, wallMillis, 0);
-    }
   }
 
   /**
@@ -333,19 +315,7 @@ public sealed interface Operation {
       boolean endSession,
       long wallMillis,
       Optional<Long> writtenMillis)
-      implements FileOperation {
-    /** A close by a writer that does not report when it last wrote. */
-    public CloseFile(
-        ClientCall call,
-        FileId file,
-        long openNumber,
-        Optional<SealedChunk> sealed,
-        Optional<Publication> publication,
-        boolean endSession,
-        long wallMillis) {
-      this(call, file, openNumber, sealed, publication, endSession, wallMillis, Optional.empty());
-    }
-  }
+      implements FileOperation {}
 
   /** Reserves handles and file ids for small chunks that the client stores on these servers. */
   record ReserveChunks(ClientCall call, int count, List<Placement> placements)
@@ -386,10 +356,6 @@ public sealed interface Operation {
       implements FileOperation {
     public Concat {
       sources = List.copyOf(sources);
-    }
-
-    public Concat(ClientCall call, FilePath target, List<FilePath> sources, long wallMillis) {
-      this(call, target, sources, wallMillis, true);
     }
   }
 
@@ -534,12 +500,7 @@ public sealed interface Operation {
    */
   record OrderReplica(
       long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces, boolean sealed)
-      implements ChunkOperation {
-    public OrderReplica(
-        long term, ChunkHandle chunk, Placement place, Optional<ReplicaId> replaces) {
-      this(term, chunk, place, replaces, false);
-    }
-  }
+      implements ChunkOperation {}
 
   /** Promotes a learner of a sealed chunk to a member, if it has the logged length and checksum. */
   record JoinReplica(
@@ -651,11 +612,7 @@ public sealed interface Operation {
 
   /** Opens a lock session whose id is the ordinal. */
   record OpenLockSession(String owner, long ttlNanos, boolean detached, Optional<Identity> creator)
-      implements Operation {
-    public OpenLockSession(String owner, long ttlNanos, boolean detached) {
-      this(owner, ttlNanos, detached, Optional.empty());
-    }
-  }
+      implements Operation {}
 
   /** Applies the changes in order, then grants each free lock with the ordinal as its token. */
   record ChangeLocks(long term, List<LockChange> changes, long wallMillis) implements Operation {

@@ -31,11 +31,7 @@ public interface OperationLog extends AutoCloseable {
       long term,
       OperationResult result,
       List<ChunkHandle> freed,
-      List<ChunkHandle> toSeal) {
-    public Committed(long ordinal, long term, OperationResult result) {
-      this(ordinal, term, result, List.of(), List.of());
-    }
-  }
+      List<ChunkHandle> toSeal) {}
 
   /**
    * Completes once a quorum has confirmed, after this call, that this master is the leader, so that

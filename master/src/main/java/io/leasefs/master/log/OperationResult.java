@@ -81,12 +81,7 @@ public sealed interface OperationResult {
       Optional<ChunkHandle> chunk,
       boolean born,
       Optional<FileStatus> created)
-      implements Value {
-    /** The opening of an existing file. */
-    public Opened(FileId file, SessionId session, long openNumber, Optional<ChunkHandle> chunk) {
-      this(file, session, openNumber, chunk, false, Optional.empty());
-    }
-  }
+      implements Value {}
 
   /** The result of AddChunk: the next chunk. {@code born} is true if this entry created it. */
   record Added(ChunkHandle chunk, int index, boolean born) implements Value {}

@@ -123,7 +123,8 @@ final class LearnerTracker {
                     entry.active().version(),
                     source,
                     context.address(source.server()),
-                    entry.seal()));
+                    entry.seal(),
+                    Optional.empty()));
   }
 
   /**

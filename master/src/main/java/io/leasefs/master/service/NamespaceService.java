@@ -39,7 +39,7 @@ final class NamespaceService {
             id,
             (_, call) -> {
               Concatenation.checkSize(sources);
-              return new Operation.Concat(call, target, sources, wallMillis.getAsLong());
+              return new Operation.Concat(call, target, sources, wallMillis.getAsLong(), true);
             }));
   }
 

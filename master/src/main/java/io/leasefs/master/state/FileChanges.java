@@ -155,9 +155,9 @@ final class FileChanges {
       namespace.writers().checkNoWriter(operation.path(), id);
     }
     checkToken(file, operation.token());
-    namespace.writers().open(file, new Opening(session, ordinal, operation.token()));
+    namespace.writers().open(file, new Opening(session, ordinal, operation.token(), false));
     namespace.newContentVersion(file, ordinal);
-    return new Opened(id, session, ordinal, lastChunk(file));
+    return new Opened(id, session, ordinal, lastChunk(file), false, Optional.empty());
   }
 
   Value openExclusive(Operation.OpenExclusive operation, SessionId session, long ordinal) {
@@ -171,7 +171,7 @@ final class FileChanges {
     }
     namespace.writers().open(file, new Opening(session, ordinal, 0, true));
     namespace.newContentVersion(file, ordinal);
-    return new Opened(id, session, ordinal, lastChunk(file));
+    return new Opened(id, session, ordinal, lastChunk(file), false, Optional.empty());
   }
 
   Value recoverLease(Operation.RecoverLease operation) {

@@ -31,33 +31,7 @@ public record ControlSettings(
     int maxPending,
     int copySlice) {
   /** Takes some tens of milliseconds to apply. */
-  private static final int COPY_SLICE = 8192;
-
-  /** Settings with the default slice. */
-  public ControlSettings(
-      ServerId self,
-      String clusterId,
-      String version,
-      LeaseTerms terms,
-      long clientTtlNanos,
-      long chunkBytes,
-      int replication,
-      long trashExpiryMillis,
-      long quarantineNanos,
-      int maxPending) {
-    this(
-        self,
-        clusterId,
-        version,
-        terms,
-        clientTtlNanos,
-        chunkBytes,
-        replication,
-        trashExpiryMillis,
-        quarantineNanos,
-        maxPending,
-        COPY_SLICE);
-  }
+  public static final int COPY_SLICE = 8192;
 
   public ControlSettings withCopySlice(int slice) {
     return new ControlSettings(

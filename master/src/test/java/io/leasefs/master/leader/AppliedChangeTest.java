@@ -115,7 +115,7 @@ class AppliedChangeTest {
   void createOfAFileThatWasFencedMeanwhileSucceedsButCannotWrite() {
     RequestId id = world.request();
     OpenFile first = world.get(client.create(id, newFile(true)));
-    world.log.follow(new Operation.OpenForWrite(otherClient(), NEXT, 5, 0));
+    world.log.follow(new Operation.OpenForWrite(otherClient(), NEXT, 5, 0, Optional.empty()));
 
     OpenFile retried = world.get(client.create(id, newFile(true)));
 

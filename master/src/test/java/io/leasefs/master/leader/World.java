@@ -125,17 +125,17 @@ final class World {
   World() {
     settings =
         new ControlSettings(
-                new ServerId("m1"),
-                "c1",
-                "test",
-                terms,
-                ControlSettings.CLIENT_TTL_NANOS,
-                64 << 20,
-                3,
-                6 * 3_600_000L,
-                QUARANTINE,
-                1000)
-            .withCopySlice(COPY_SLICE);
+            new ServerId("m1"),
+            "c1",
+            "test",
+            terms,
+            ControlSettings.CLIENT_TTL_NANOS,
+            64 << 20,
+            3,
+            6 * 3_600_000L,
+            QUARANTINE,
+            1000,
+            COPY_SLICE);
     Clock clock =
         new Clock() {
           @Override
@@ -419,7 +419,12 @@ final class World {
     }
 
     private Committed committedBarrier() {
-      return new Committed(index, term, new OperationResult.Applied(OperationResult.Done.DONE));
+      return new Committed(
+          index,
+          term,
+          new OperationResult.Applied(OperationResult.Done.DONE),
+          List.of(),
+          List.of());
     }
 
     @Override
@@ -695,7 +700,10 @@ final class World {
               List.of(new Heartbeat.DiskReport(disk, freeBytes, 1L << 41, false, false)),
               copies.size(),
               0,
-              highestOrdinal);
+              highestOrdinal,
+              0,
+              Optional.empty(),
+              0);
       sendFull = false;
       released.clear();
       acknowledged.clear();

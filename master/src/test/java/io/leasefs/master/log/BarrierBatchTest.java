@@ -21,7 +21,9 @@ class BarrierBatchTest {
           });
 
   private void commit(int which) {
-    appended.get(which).complete(new Committed(which + 1, 1, new Applied(Done.DONE)));
+    appended
+        .get(which)
+        .complete(new Committed(which + 1, 1, new Applied(Done.DONE), List.of(), List.of()));
   }
 
   @Test

@@ -23,7 +23,7 @@ class GroupCommitTest {
           });
 
   private static Operation operation(int number) {
-    return new Operation.RaiseGeneration(number);
+    return new Operation.RaiseGeneration(number, 0);
   }
 
   private CompletableFuture<Committed> append(int number) {
@@ -43,7 +43,9 @@ class GroupCommitTest {
     assertThat(sent)
         .extracting(batch -> LogEntryCodec.decode(batch.encode()))
         .containsExactly(List.of(operation(1)), List.of(operation(2), operation(3)));
-    Committed second = new Committed(2, 1, new OperationResult.Applied(OperationResult.Done.DONE));
+    Committed second =
+        new Committed(
+            2, 1, new OperationResult.Applied(OperationResult.Done.DONE), List.of(), List.of());
     sent.getLast().applied(0, second);
     assertThat(results.get(1)).isCompletedWithValue(second);
     assertThat(results.get(2)).isNotDone();

@@ -44,10 +44,11 @@ class OperationCodecTest {
         Map.of(
             new Operation.Concat(call, path, List.of(path), 0, false), OperationCase.CONCAT,
             new Operation.Concat(call, path, List.of(path), 0, true), OperationCase.COUNTED_CONCAT,
-            new Operation.OpenForWrite(call, path, 0, 0), OperationCase.OPEN_FOR_WRITE,
+            new Operation.OpenForWrite(call, path, 0, 0, Optional.empty()),
+                OperationCase.OPEN_FOR_WRITE,
             new Operation.OpenForWrite(call, path, 0, 0, Optional.of(new FileId(1))),
                 OperationCase.REOPEN_FOR_WRITE,
-            new Operation.RaiseGeneration(1), OperationCase.RAISE_GENERATION,
+            new Operation.RaiseGeneration(1, 0), OperationCase.RAISE_GENERATION,
             new Operation.RaiseGeneration(1, 7), OperationCase.TIMED_RAISE_GENERATION);
     for (var expected : tags.entrySet()) {
       var encoded = OperationCodec.encode(expected.getKey());

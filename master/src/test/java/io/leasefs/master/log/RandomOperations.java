@@ -261,7 +261,7 @@ public final class RandomOperations {
   private Operation reserveCopy() {
     List<ChunkEntry> shared = sharedAndOpen();
     if (shared.isEmpty()) {
-      return new Operation.OpenForWrite(call(), writtenPath(), 0, wall);
+      return new Operation.OpenForWrite(call(), writtenPath(), 0, wall, Optional.empty());
     }
     reservedCopy = new ChunkHandle(state.lastApplied() + 1);
     FileEntry file = state.file(shared.getFirst().spec().file()).orElseThrow();
@@ -641,7 +641,7 @@ public final class RandomOperations {
     return switch (random.nextInt(6)) {
       case 0 -> new Operation.OpenExclusive(call(), writtenPath());
       case 1 -> new Operation.RecoverLease(call(), writtenPath());
-      case 2, 3 -> new Operation.Concat(call(), writtenPath(), List.of(writtenPath()), wall);
+      case 2, 3 -> new Operation.Concat(call(), writtenPath(), List.of(writtenPath()), wall, true);
       default ->
           new Operation.ChangePath(
               call(),
@@ -897,7 +897,8 @@ public final class RandomOperations {
   private Operation lockOperation() {
     List<LockTable.Session> sessions = state.locks().sessions();
     if (sessions.size() < 2) {
-      return new Operation.OpenLockSession("été", 5_000_000_000L, random.nextBoolean());
+      return new Operation.OpenLockSession(
+          "été", 5_000_000_000L, random.nextBoolean(), Optional.empty());
     }
     List<LockChange> changes = new ArrayList<>();
     for (int left = 1 + random.nextInt(4); left > 0; left--) {

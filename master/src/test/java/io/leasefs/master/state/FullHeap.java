@@ -194,7 +194,7 @@ final class FullHeap {
     for (int i = 0; i < count; i++) {
       Optional<ChunkSeal> seal =
           i == 0 ? Optional.empty() : Optional.of(new ChunkSeal(2, 1 << 20, i));
-      apply(new Operation.AddChunk(load.call(), file.file(), i - 1, seal, load.places(), 0));
+      apply(new Operation.AddChunk(load.call(), file.file(), i - 1, seal, load.places(), 0, 0));
     }
     return file;
   }
@@ -207,7 +207,14 @@ final class FullHeap {
             : Optional.of(new SealedChunk(chunks.getLast(), new ChunkSeal(2, 1, 0)));
     apply(
         new Operation.CloseFile(
-            load.call(), file.file(), file.openNumber(), last, Optional.empty(), false, 0));
+            load.call(),
+            file.file(),
+            file.openNumber(),
+            last,
+            Optional.empty(),
+            false,
+            0,
+            Optional.empty()));
   }
 
   private void setXattr(String file, String name, int bytes) {
@@ -226,7 +233,8 @@ final class FullHeap {
     if (number % 100 == 0) {
       lockSession =
           ((OperationResult.Registered)
-                  apply(new Operation.OpenLockSession(LONG, 1, false)).valueOrThrow())
+                  apply(new Operation.OpenLockSession(LONG, 1, false, Optional.empty()))
+                      .valueOrThrow())
               .session();
     }
     var request =

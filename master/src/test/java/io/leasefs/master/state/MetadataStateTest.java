@@ -229,11 +229,12 @@ class MetadataStateTest {
         seal.map(it -> new SealedChunk(chunk, it)),
         Optional.empty(),
         false,
-        0);
+        0,
+        Optional.empty());
   }
 
   private Operation adding(FileId file, int after, Optional<ChunkSeal> seal) {
-    return new Operation.AddChunk(call(WRITER), file, after, seal, places(B, C, D), 0);
+    return new Operation.AddChunk(call(WRITER), file, after, seal, places(B, C, D), 0, 0);
   }
 
   private List<String> names(String folder) {
@@ -594,7 +595,8 @@ class MetadataStateTest {
         Optional.of(new SealedChunk(opened.chunk().orElseThrow(), seal)),
         Optional.of(new Publication(FILE, replace, Optional.of(77L))),
         false,
-        5);
+        5,
+        Optional.empty());
   }
 
   @Test
@@ -742,8 +744,9 @@ class MetadataStateTest {
   @Test
   void aSmallerTokenIsFenced() {
     Opened opened = create(FILE, A, B, C);
-    done(new Operation.OpenForWrite(call(OTHER), FILE, 34, 0));
-    refused(ErrorCode.FENCED, new Operation.OpenForWrite(call(OTHER), FILE, 33, 0));
+    done(new Operation.OpenForWrite(call(OTHER), FILE, 34, 0, Optional.empty()));
+    refused(
+        ErrorCode.FENCED, new Operation.OpenForWrite(call(OTHER), FILE, 33, 0, Optional.empty()));
     refused(ErrorCode.FENCED, adding(opened.file(), 0, Optional.of(seal(5, 50))));
   }
 
@@ -753,7 +756,7 @@ class MetadataStateTest {
   void aCopyJoinsOnlyWithTheLoggedLengthAndChecksum() {
     ChunkHandle chunk = chunkAt(A, B, C);
     Ordered ordered =
-        (Ordered) done(new Operation.OrderReplica(TERM, chunk, place(D), Optional.empty()));
+        (Ordered) done(new Operation.OrderReplica(TERM, chunk, place(D), Optional.empty(), false));
     refused(
         ErrorCode.STALE_VERSION, new Operation.JoinReplica(chunk, D, ordered.replica(), 1, 50, 77));
     done(sealing(chunk, 1, seal(5, 50)));
@@ -775,15 +778,15 @@ class MetadataStateTest {
     ChunkHandle chunk = chunkAt(A, B, C);
     Member lost = chunk(chunk).active().memberAt(B).orElseThrow();
     Operation order =
-        new Operation.OrderReplica(TERM, chunk, place(B), Optional.of(lost.replica()));
+        new Operation.OrderReplica(TERM, chunk, place(B), Optional.of(lost.replica()), false);
     refused(ErrorCode.STALE_VERSION, order);
     begin(chunk, ChangeReason.MEMBER_FAILED, false);
     refused(
         ErrorCode.STALE_VERSION,
-        new Operation.OrderReplica(TERM, chunk, place(B), Optional.empty()));
+        new Operation.OrderReplica(TERM, chunk, place(B), Optional.empty(), false));
     refused(
         ErrorCode.STALE_VERSION,
-        new Operation.OrderReplica(TERM, chunk, place(D), Optional.of(lost.replica())));
+        new Operation.OrderReplica(TERM, chunk, place(D), Optional.of(lost.replica()), false));
     Ordered ordered = (Ordered) done(order);
     refused(ErrorCode.STALE_VERSION, order);
     assertThat(chunk(chunk).isReplaced(lost)).isTrue();
@@ -812,7 +815,9 @@ class MetadataStateTest {
     done(sealing(chunk, 1, seal(5, 50)));
     refused(ErrorCode.STALE_VERSION, order);
     begin(chunk, ChangeReason.REOPEN, false);
-    refused(ErrorCode.STALE_VERSION, new Operation.OrderReplica(TERM, chunk, place(B), replaces));
+    refused(
+        ErrorCode.STALE_VERSION,
+        new Operation.OrderReplica(TERM, chunk, place(B), replaces, false));
     done(order);
     assertThat(chunk(chunk).isReplaced(lost)).isTrue();
   }
@@ -825,7 +830,7 @@ class MetadataStateTest {
     done(recovery(chunk, A, C));
     refused(
         ErrorCode.STALE_VERSION,
-        new Operation.OrderReplica(TERM, chunk, place(B), Optional.of(lost.replica())));
+        new Operation.OrderReplica(TERM, chunk, place(B), Optional.of(lost.replica()), false));
   }
 
   /**
@@ -838,13 +843,13 @@ class MetadataStateTest {
   void aCopyOfAnOrderThatWasReplacedIsNotTakenIn() {
     ChunkHandle chunk = chunkAt(A, B);
     Ordered slow =
-        (Ordered) done(new Operation.OrderReplica(TERM, chunk, place(D), Optional.empty()));
+        (Ordered) done(new Operation.OrderReplica(TERM, chunk, place(D), Optional.empty(), false));
     begin(chunk, ChangeReason.MEMBER_FAILED, false);
     done(recovery(chunk, A, B));
     done(activation(chunk, A, B));
     done(new Operation.RemoveReplica(TERM, chunk, D, slow.replica()));
     Ordered newer =
-        (Ordered) done(new Operation.OrderReplica(TERM, chunk, place(D), Optional.empty()));
+        (Ordered) done(new Operation.OrderReplica(TERM, chunk, place(D), Optional.empty(), false));
     done(sealing(chunk, 2, seal(25, 50)));
 
     refused(
@@ -892,7 +897,7 @@ class MetadataStateTest {
     refused(
         ErrorCode.UNKNOWN_SESSION,
         new Operation.AddChunk(
-            call(WRITER), mine.file(), 0, Optional.of(seal(5, 50)), places(B, C, D), 0));
+            call(WRITER), mine.file(), 0, Optional.of(seal(5, 50)), places(B, C, D), 0, 0));
   }
 
   @Test
@@ -913,7 +918,7 @@ class MetadataStateTest {
     refused(ErrorCode.NOT_LEADER, new Operation.RemoveReplica(TERM - 1, chunk, A, replica));
     refused(
         ErrorCode.NOT_LEADER,
-        new Operation.OrderReplica(TERM - 1, chunk, place(D), Optional.empty()));
+        new Operation.OrderReplica(TERM - 1, chunk, place(D), Optional.empty(), false));
     assertThat(chunk(chunk).active().members()).hasSize(2);
     assertThat(chunk(chunk).learners()).isEmpty();
   }
@@ -932,7 +937,7 @@ class MetadataStateTest {
   @Test
   void aCaughtUpLearnerJoinsWithTheNextVersion() {
     ChunkHandle chunk = chunkAt(A, B);
-    done(new Operation.OrderReplica(TERM, chunk, place(D), Optional.empty()));
+    done(new Operation.OrderReplica(TERM, chunk, place(D), Optional.empty(), false));
     begin(chunk, ChangeReason.MEMBER_JOINS, false);
     done(recovery(chunk, A, B, D));
     done(activation(chunk, A, B, D));
@@ -1019,7 +1024,7 @@ class MetadataStateTest {
     Opened opened = create(FILE, A, B, C);
     closeWithoutSeal(opened, Optional.empty());
     setTime(FILE, 7);
-    done(new Operation.OpenForWrite(call(WRITER), FILE, 0, 0));
+    done(new Operation.OpenForWrite(call(WRITER), FILE, 0, 0, Optional.empty()));
     done(lateSeal(opened));
     assertThat(state.stat(FILE).modifiedMillis()).isEqualTo(99);
   }
@@ -1036,7 +1041,8 @@ class MetadataStateTest {
   @Test
   void everyWriterChangesTheTimeAndMovesItBackOnlyFromTheFuture() {
     Opened opened = create(FILE, A, B, C);
-    Opened second = (Opened) done(new Operation.OpenForWrite(call(WRITER), FILE, 0, 0));
+    Opened second =
+        (Opened) done(new Operation.OpenForWrite(call(WRITER), FILE, 0, 0, Optional.empty()));
     setTime(FILE, 1_000_000);
     closeWritten(second, 30);
     closeWritten(opened, 20);
@@ -1081,7 +1087,8 @@ class MetadataStateTest {
             Optional.empty(),
             publication,
             false,
-            50));
+            50,
+            Optional.empty()));
   }
 
   private static Operation lateSeal(Opened opened) {
@@ -1257,8 +1264,8 @@ class MetadataStateTest {
   @Test
   void aRaisedGenerationLeadsAllLaterOrdinals() {
     long before = state.lastApplied();
-    done(new Operation.RaiseGeneration(3));
-    refused(ErrorCode.INVALID_ARGUMENT, new Operation.RaiseGeneration(3));
+    done(new Operation.RaiseGeneration(3, 0));
+    refused(ErrorCode.INVALID_ARGUMENT, new Operation.RaiseGeneration(3, 0));
     assertThat(state.lastApplied()).isGreaterThan(Ordinal.of(3, 0));
     for (ServerId server : List.of(A, B, C)) {
       register(server, 2, 20);
@@ -1276,7 +1283,7 @@ class MetadataStateTest {
     done(
         new Operation.BeginChange(chunk, 2, ChangeReason.HAND_OVER, true, false, Optional.empty()));
 
-    done(new Operation.RaiseGeneration(1));
+    done(new Operation.RaiseGeneration(1, 0));
 
     ChunkEntry raised = state.chunk(chunk).orElseThrow();
     assertThat(raised.pending()).isEmpty();

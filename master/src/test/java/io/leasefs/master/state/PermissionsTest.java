@@ -94,7 +94,14 @@ class PermissionsTest {
         guest.run(
             call ->
                 new Operation.CloseFile(
-                    call, admin.stat("/tmp/h").id(), 1, Optional.empty(), publication, false, 0)));
+                    call,
+                    admin.stat("/tmp/h").id(),
+                    1,
+                    Optional.empty(),
+                    publication,
+                    false,
+                    0,
+                    Optional.empty())));
     ok(guest.delete("/tmp/g"), admin.chown("/tmp", "guest", "data"), guest.delete("/tmp/f"));
   }
 

@@ -125,6 +125,7 @@ class QuotasTest {
                 0,
                 Optional.of(new ChunkSeal(4, length, 0)),
                 client.places,
+                0,
                 0));
   }
 

@@ -111,7 +111,7 @@ class SmallFileChangesTest {
   @Test
   void afterALogRollbackNoReservedReplicaIsGarbage() {
     Reserved reserved = reserve(1);
-    apply(new Operation.RaiseGeneration(1));
+    apply(new Operation.RaiseGeneration(1, 0));
     apply(new Operation.EndSessions(TERM, List.of(reserved.session()), 0));
     assertThat(state.reservation(handle(reserved, 0), FIRST)).isEqualTo(Status.NONE);
   }
@@ -149,7 +149,8 @@ class SmallFileChangesTest {
     Close close = createForClose("/a");
     var other =
         (OperationResult.Opened)
-            apply(new Operation.OpenForWrite(call(2), new FilePath("/a"), 5, 0)).valueOrThrow();
+            apply(new Operation.OpenForWrite(call(2), new FilePath("/a"), 5, 0, Optional.empty()))
+                .valueOrThrow();
     apply(new Operation.EndSessions(TERM, List.of(other.session()), 0));
     assertThat(write(close)).containsExactly("NOT_EMPTY");
     assertThat(stat("/a").chunkCount()).isZero();

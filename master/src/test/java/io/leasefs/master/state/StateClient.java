@@ -116,7 +116,7 @@ final class StateClient {
   }
 
   String open(String path) {
-    return run(call -> new Operation.OpenForWrite(call, path(path), 0, 0));
+    return run(call -> new Operation.OpenForWrite(call, path(path), 0, 0, Optional.empty()));
   }
 
   /** Closes a file whose opening has ended, adding this much content. */
@@ -131,7 +131,7 @@ final class StateClient {
   }
 
   String concat(String target, String source) {
-    return run(call -> new Operation.Concat(call, path(target), List.of(path(source)), 0));
+    return run(call -> new Operation.Concat(call, path(target), List.of(path(source)), 0, true));
   }
 
   String delete(String path) {

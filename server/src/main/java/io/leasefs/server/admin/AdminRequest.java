@@ -16,9 +16,6 @@ import java.util.Optional;
  */
 public record AdminRequest(
     String method, String path, Map<String, String> query, String body, Optional<Identity> caller) {
-  public AdminRequest(String method, String path, Map<String, String> query, String body) {
-    this(method, path, query, body, Optional.empty());
-  }
 
   public AdminRequest {
     query = new LinkedHashMap<>(query);

@@ -46,10 +46,6 @@ public final class ChunkServerEndpoint extends RpcService {
   private final LongAdder directBytes = new LongAdder();
   private final LongAdder grpcBytes = new LongAdder();
 
-  public ChunkServerEndpoint(ChunkApi chunks) {
-    this(chunks, Optional.empty());
-  }
-
   /** With a verifier, clients need access tokens. */
   public ChunkServerEndpoint(ChunkApi chunks, Optional<TokenVerifier> tokens) {
     this.tokenCheck = tokens.isPresent() ? new TokenCheck(tokens.get()) : request -> {};

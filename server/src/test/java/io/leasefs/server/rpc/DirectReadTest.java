@@ -33,6 +33,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -64,7 +65,9 @@ class DirectReadTest {
   DirectReadTest() throws Exception {
     new Random(1).nextBytes(content);
     server = new DirectPort(ANY, 128, (range, reply) -> provider.serve(range, reply));
-    address = servers.listen(ANY, server.offeredBy(new ChunkServerEndpoint(new FakeChunks())));
+    address =
+        servers.listen(
+            ANY, server.offeredBy(new ChunkServerEndpoint(new FakeChunks(), Optional.empty())));
   }
 
   @BeforeEach
@@ -194,7 +197,9 @@ class DirectReadTest {
       DirectReadOffer offer =
           ChunkFixture.offer(
               channels,
-              servers.listen(ANY, small.offeredBy(new ChunkServerEndpoint(new FakeChunks()))),
+              servers.listen(
+                  ANY,
+                  small.offeredBy(new ChunkServerEndpoint(new FakeChunks(), Optional.empty()))),
               DirectReadServiceGrpc.getOfferMethod());
       ByteBuffer request = ByteBuffer.allocate(DirectReadFormat.REQUEST_BYTES);
       DirectReadFormat.putRequest(request, offer.getToken().toByteArray(), range(0, 1));
@@ -224,7 +229,8 @@ class DirectReadTest {
 
   @Test
   void serverWithoutDirectReadsIsNotTakenForTheWrongServer() {
-    ServerAddress plain = servers.listen(ANY, new ChunkServerEndpoint(new FakeChunks()));
+    ServerAddress plain =
+        servers.listen(ANY, new ChunkServerEndpoint(new FakeChunks(), Optional.empty()));
     var call =
         new RemoteChunkServer(channels, plain, PATIENT, new ServerId("cs1"), "")
             .calls()

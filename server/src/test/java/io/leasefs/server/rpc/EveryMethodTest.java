@@ -21,6 +21,7 @@ import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -59,7 +60,7 @@ class EveryMethodTest {
                 recording(AdminApi.class),
                 recording(ClusterApi.class)));
     ServerAddress chunksAt =
-        servers.listen(ANY, new ChunkServerEndpoint(recording(ChunkApi.class)));
+        servers.listen(ANY, new ChunkServerEndpoint(recording(ChunkApi.class), Optional.empty()));
     master = new RemoteMaster(channels, masterAt, TIMEOUT_NANOS);
     chunkServer = new RemoteChunkServer(channels, chunksAt, TIMEOUT_NANOS);
   }

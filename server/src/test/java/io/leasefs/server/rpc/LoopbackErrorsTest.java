@@ -24,6 +24,7 @@ import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.CallHeaders;
 import io.leasefs.common.rpc.codec.StatusMapper;
 import io.leasefs.common.rpc.table.ChunkRpcs;
+import io.leasefs.common.rpc.tls.ExpectedPeer;
 import io.leasefs.proto.v1.SyncRequest;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -32,6 +33,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.channels.ClosedChannelException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -296,7 +298,7 @@ class LoopbackErrorsTest {
     ServerId cs1 = new ServerId("cs1");
     try (Servers named = new Servers("named", 1, new ServerIdentity(cs1, () -> "a", List.of()))) {
       ChunkApi chunks = api(ChunkApi.class, () -> CompletableFuture.completedFuture(List.of()));
-      ServerAddress at = named.listen(ANY, new ChunkServerEndpoint(chunks));
+      ServerAddress at = named.listen(ANY, new ChunkServerEndpoint(chunks, Optional.empty()));
       assertThat(new RemoteChunkServer(channels, at, 10 * SECOND, cs1, "a").events(0, 1).get())
           .isEmpty();
       assertThat(new RemoteChunkServer(channels, at, 10 * SECOND).events(0, 1).get()).isEmpty();
@@ -335,7 +337,7 @@ class LoopbackErrorsTest {
     ServerIdentity identity = new ServerIdentity(new ServerId("a"), () -> "", List.of("cs1"));
     try (Servers named = new Servers("named", 1, identity)) {
       ChunkApi chunks = api(ChunkApi.class, () -> CompletableFuture.completedFuture(null));
-      ServerAddress at = named.listen(ANY, new ChunkServerEndpoint(chunks));
+      ServerAddress at = named.listen(ANY, new ChunkServerEndpoint(chunks, Optional.empty()));
       assertThat(syncAs("CS1", at).get()).isNull();
       assertThat(failure(syncAs("cs2", at))).hasMessageContaining("answered instead of cs2");
     }
@@ -345,7 +347,7 @@ class LoopbackErrorsTest {
     Metadata callee = new Metadata();
     callee.put(CallHeaders.HOST, host);
     return ChunkRpcs.SYNC.call(
-        new RemoteCalls(channels, at, 10 * SECOND, 1024, callee),
+        new RemoteCalls(channels, at, 10 * SECOND, 1024, callee, ExpectedPeer.ANY),
         SyncRequest.newBuilder().setChunk(1).setVersion(1).build());
   }
 }

@@ -53,7 +53,9 @@ class StreamsTest {
 
   private RemoteChunkServer remote(ChunkApi chunks) {
     return new RemoteChunkServer(
-        channels, servers.listen(ANY, new ChunkServerEndpoint(chunks)), 10 * SECOND);
+        channels,
+        servers.listen(ANY, new ChunkServerEndpoint(chunks, Optional.empty())),
+        10 * SECOND);
   }
 
   // ---- reads
@@ -222,7 +224,7 @@ class StreamsTest {
             return new CompletableFuture<>();
           }
         };
-    ServerAddress at = servers.listen(ANY, new ChunkServerEndpoint(silent));
+    ServerAddress at = servers.listen(ANY, new ChunkServerEndpoint(silent, Optional.empty()));
     // Connects first, so that the short timeout covers only the read.
     new RemoteChunkServer(channels, at, 60 * SECOND).events(0, 1).join();
     List<ChunkApi.ReadPart> parts = new CopyOnWriteArrayList<>();

@@ -27,6 +27,7 @@ import io.leasefs.simulator.runtime.SimulatedProcess;
 import io.leasefs.simulator.runtime.Swarm;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -268,7 +269,8 @@ public final class SimulatedMasters {
             swarm.replication(),
             6 * 3_600_000L,
             10_000_000_000L,
-            10_000);
+            10_000,
+            ControlSettings.COPY_SLICE);
     if (copySlice > 0) {
       settings = settings.withCopySlice(copySlice);
     }
@@ -281,7 +283,9 @@ public final class SimulatedMasters {
             process,
             newLog,
             fresh,
-            events.newLog(self, process));
+            events.newLog(self, process),
+            () -> false,
+            Optional.empty());
     AdminApi ofThisMaster = master.operators(Endpoints::internal);
     process.offer(
         new MasterStub.Services(

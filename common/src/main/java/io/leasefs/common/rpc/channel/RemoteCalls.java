@@ -28,15 +28,6 @@ public final class RemoteCalls {
   private final Callee identity;
   private final BatchClient batches = new BatchClient(this);
 
-  public RemoteCalls(
-      Channels channels,
-      ServerAddress address,
-      long timeoutNanos,
-      int maxMessageBytes,
-      @Nullable Metadata headers) {
-    this(channels, address, timeoutNanos, maxMessageBytes, headers, ExpectedPeer.ANY);
-  }
-
   /** Sends headers that name the intended server; see {@code ServerIdentity}. */
   public RemoteCalls(
       Channels channels,

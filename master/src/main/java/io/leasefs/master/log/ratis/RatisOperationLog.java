@@ -340,7 +340,9 @@ public final class RatisOperationLog implements OperationLog {
                 new Committed(
                     state.lastApplied(),
                     term,
-                    new OperationResult.Applied(OperationResult.Done.DONE)));
+                    new OperationResult.Applied(OperationResult.Done.DONE),
+                    List.of(),
+                    List.of()));
   }
 
   public MasterGroup group() {

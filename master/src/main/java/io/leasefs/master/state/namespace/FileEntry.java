@@ -38,9 +38,5 @@ public record FileEntry(
   }
 
   /** One opening for writing. An exclusive one is the file's only opening. */
-  public record Opening(SessionId session, long openNumber, long token, boolean exclusive) {
-    public Opening(SessionId session, long openNumber, long token) {
-      this(session, openNumber, token, false);
-    }
-  }
+  public record Opening(SessionId session, long openNumber, long token, boolean exclusive) {}
 }
