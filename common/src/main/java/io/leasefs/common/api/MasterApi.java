@@ -448,30 +448,25 @@ public interface MasterApi extends LockApi, SnapshotApi {
    * small.
    */
   default CompletableFuture<FileLayout> locateWrite(FileId file, long openNumber, long offset) {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(
-            ErrorCode.INTERNAL, "this master does not support writes at an offset"));
+    return unsupported("writes at an offset");
   }
 
   /**
    * Atomically shortens a file that the client has open. INVALID_ARGUMENT if it is shorter already.
    */
   default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support truncate"));
+    return unsupported("truncate");
   }
 
   /** Changes the owner and the group, where present. */
   default CompletableFuture<FileStatus> setOwner(
       RequestId id, FilePath path, Optional<String> owner, Optional<String> group) {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support owners"));
+    return unsupported("owners");
   }
 
   /** Fails with PERMISSION unless the caller has this access, a sum of {@code FileMode} bits. */
   default CompletableFuture<Void> checkAccess(FilePath path, int access) {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support permissions"));
+    return unsupported("permissions");
   }
 
   /** Fails if permissions or snapshots would refuse a recursive delete. Changes nothing. */
@@ -490,13 +485,11 @@ public interface MasterApi extends LockApi, SnapshotApi {
 
   /** Replaces a directory's quota. */
   default CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support quotas"));
+    return unsupported("quotas");
   }
 
   /** Returns a directory's quota and usage. */
   default CompletableFuture<QuotaUsage> quota(FilePath path) {
-    return CompletableFuture.failedFuture(
-        new LeaseFsException(ErrorCode.INTERNAL, "this master does not support quotas"));
+    return unsupported("quotas");
   }
 }

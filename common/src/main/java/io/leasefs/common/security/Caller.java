@@ -31,12 +31,7 @@ public final class Caller {
     return CURRENT.get().via();
   }
 
-  /** Runs {@code work} on this thread on behalf of {@code caller}. */
-  public static <T> T callAs(Optional<Identity> caller, Supplier<T> work) {
-    return callAs(caller, Optional.empty(), work);
-  }
-
-  /** Like {@link #callAs(Optional, Supplier)}, and sets {@link #via}. */
+  /** Runs {@code work} on this thread on behalf of {@code caller}, and sets {@link #via}. */
   public static <T> T callAs(Optional<Identity> caller, Optional<Identity> via, Supplier<T> work) {
     Context previous = CURRENT.get();
     CURRENT.set(new Context(caller, via));
@@ -48,11 +43,6 @@ public final class Caller {
   }
 
   /** Like {@link #callAs}, without a result. */
-  public static void runAs(Optional<Identity> caller, Runnable work) {
-    runAs(caller, Optional.empty(), work);
-  }
-
-  /** Like {@link #runAs(Optional, Runnable)}, and sets {@link #via}. */
   public static void runAs(Optional<Identity> caller, Optional<Identity> via, Runnable work) {
     Context previous = CURRENT.get();
     CURRENT.set(new Context(caller, via));

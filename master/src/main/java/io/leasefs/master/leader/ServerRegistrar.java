@@ -137,7 +137,7 @@ final class ServerRegistrar {
             return;
           }
           if (committed.result() instanceof OperationResult.Rejected rejected) {
-            answer.completeExceptionally(new LeaseFsException(rejected.code(), rejected.message()));
+            answer.completeExceptionally(rejected.toException());
             return;
           }
           SessionId session = ((Registered) committed.result().valueOrThrow()).session();

@@ -204,14 +204,6 @@ public final class LeaseTable {
     return expired;
   }
 
-  /** Clears the ending mark, because the entry that would end the session will never be applied. */
-  public void notEnded(SessionId id) {
-    Session session = sessions.get(id);
-    if (session != null) {
-      session.ending = false;
-    }
-  }
-
   /** The earliest expiry time of the sessions that are not ending, if there are any. */
   public Optional<Long> nextEnd() {
     Long next = null;

@@ -1,6 +1,6 @@
 package io.leasefs.master.log;
 
-import static io.leasefs.master.log.SharedFieldsCodec.each;
+import static io.leasefs.common.rpc.codec.ProtoCodec.each;
 
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FileId;

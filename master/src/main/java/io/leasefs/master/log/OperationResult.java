@@ -39,15 +39,17 @@ public sealed interface OperationResult {
           e.reason(),
           requireNonNullElse(e.path(), ""));
     }
+
+    public LeaseFsException toException() {
+      return new LeaseFsException(code, reason, path, message, null, null);
+    }
   }
 
   /** Returns the value, or throws the rejection. */
   default Value valueOrThrow() {
     return switch (this) {
       case Applied applied -> applied.value();
-      case Rejected rejected ->
-          throw new LeaseFsException(
-              rejected.code(), rejected.reason(), rejected.path(), rejected.message(), null, null);
+      case Rejected rejected -> throw rejected.toException();
     };
   }
 

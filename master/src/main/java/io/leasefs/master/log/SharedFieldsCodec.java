@@ -9,9 +9,6 @@ import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.master.log.Operation.ClientCall;
 import io.leasefs.master.log.Operation.Placement;
 import io.leasefs.proto.v1.OperationProto;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.function.Function;
 
 /** Encodes the messages that several kinds of operation contain. */
 final class SharedFieldsCodec {
@@ -56,13 +53,5 @@ final class SharedFieldsCodec {
         new DiskId(from.getDisk()),
         from.getIncarnation(),
         new SessionId(from.getSession()));
-  }
-
-  static <A, B> List<B> each(List<A> values, Function<? super A, ? extends B> translation) {
-    List<B> result = new ArrayList<>(values.size());
-    for (A value : values) {
-      result.add(translation.apply(value));
-    }
-    return result;
   }
 }

@@ -127,7 +127,7 @@ public final class AdminService implements AdminApi {
           if (committed == null) {
             reply.completeExceptionally(failure);
           } else if (committed.result() instanceof Rejected rejected) {
-            reply.completeExceptionally(new LeaseFsException(rejected.code(), rejected.message()));
+            reply.completeExceptionally(rejected.toException());
           } else {
             onApplied.run();
             reply.complete(null);

@@ -14,6 +14,7 @@ import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.Endpoints;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.LockRange;
@@ -29,6 +30,11 @@ import io.leasefs.common.model.SessionId;
 import io.leasefs.common.security.Caller;
 import io.leasefs.common.security.Identity;
 import io.leasefs.master.leader.ControlLoop;
+import io.leasefs.master.log.Operation;
+import io.leasefs.master.log.Operation.EmptyTrash;
+import io.leasefs.master.log.OperationResult.Counted;
+import io.leasefs.master.state.Concatenation;
+import io.leasefs.master.state.namespace.FileAccess;
 import io.leasefs.master.term.ControlSettings;
 import io.leasefs.master.term.StateReads;
 import io.leasefs.server.security.TokenSigner;
@@ -39,8 +45,9 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * The client API of one listener, which passes each request to the service for its kind. Changes
- * run on the control loop; lookups do not. Thread-safe and non-blocking.
+ * The client API of one listener, which answers simple requests and passes the others to the
+ * service for their kind. Changes run on the control loop; lookups do not. Thread-safe and
+ * non-blocking.
  */
 public final class ClientService implements MasterApi {
   private final ControlLoop loop;
@@ -54,7 +61,7 @@ public final class ClientService implements MasterApi {
   private final Ownership ownership;
   private final OpenFileService openFiles;
   private final LayoutService chunks;
-  private final NamespaceService names;
+  private final LongSupplier wallMillis;
   private final Requests requests;
   private final SnapshotService snapshots;
 
@@ -87,7 +94,7 @@ public final class ClientService implements MasterApi {
     this.openFiles =
         new OpenFileService(loop, settings, state, wallMillis, layouts, edits, ownership, requests);
     this.chunks = new LayoutService(loop, state, layouts, signer, requests);
-    this.names = new NamespaceService(loop, wallMillis, requests);
+    this.wallMillis = wallMillis;
   }
 
   @Override
@@ -208,7 +215,13 @@ public final class ClientService implements MasterApi {
   @Override
   public CompletableFuture<FileStatus> concat(
       RequestId id, FilePath target, List<FilePath> sources) {
-    return names.concat(id, target, sources);
+    return EditService.retriedWhileBusy(
+        requests.mutateFile(
+            id,
+            (_, call) -> {
+              Concatenation.checkSize(sources);
+              return new Operation.Concat(call, target, sources, wallMillis.getAsLong(), true);
+            }));
   }
 
   @Override
@@ -343,12 +356,26 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<FileStatus> stat(FilePath path) {
-    return names.stat(path);
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUpUnderLease(
+        view -> {
+          FileAccess access = view.access(caller);
+          access.check(path, 0);
+          return access.withXattrs(view.stat(path));
+        });
   }
 
   @Override
   public CompletableFuture<List<FileStatus>> list(FilePath path, String after, int limit) {
-    return names.list(path, after, limit);
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUpUnderLease(
+        view -> {
+          FileAccess access = view.access(caller);
+          access.checkList(path);
+          return view.list(path, after, Math.clamp(limit, 1, 10_000)).stream()
+              .map(access::withXattrs)
+              .toList();
+        });
   }
 
   @Override
@@ -392,22 +419,35 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<List<Trashed>> trash() {
-    return names.trash();
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(view -> view.trash(caller));
   }
 
   @Override
   public CompletableFuture<TrashPage> listTrash(long cursor) {
-    return names.listTrash(cursor);
+    Optional<Identity> caller = Caller.current();
+    return requests.lookUp(view -> view.trash(cursor, caller));
   }
 
   @Override
   public CompletableFuture<Integer> emptyTrash(RequestId id, long olderThanMillis) {
-    return names.emptyTrash(id, olderThanMillis);
+    return loop.mutate(
+        id,
+        (_, call) ->
+            new EmptyTrash(
+                Optional.of(call),
+                // An earlier leader's clock may have been ahead of this one.
+                olderThanMillis <= 0
+                    ? Long.MAX_VALUE
+                    : wallMillis.getAsLong() - olderThanMillis + 1),
+        (_, value) -> (int) ((Counted) value).count());
   }
 
   @Override
   public CompletableFuture<Usage> usage(FilePath path) {
-    return names.usage(path);
+    return requests.lookUp(
+        Requests.checked(
+            access -> access.checkUsage(path), view -> view.usageWithOpenChunks(path)));
   }
 
   @Override
@@ -418,12 +458,18 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<Void> checkAccess(FilePath path, int bits) {
-    return names.checkAccess(path, bits);
+    return (bits & ~FileMode.ALL) != 0
+        ? Requests.invalid("access is 0 to 7, not " + bits)
+        : requests
+            .lookUp(Requests.checked(access -> access.check(path, bits), view -> view.lookUp(path)))
+            .thenAccept(_ -> {});
   }
 
   @Override
   public CompletableFuture<Void> checkDelete(FilePath path) {
-    return names.checkDelete(path);
+    return requests
+        .lookUp(Requests.checked(access -> access.checkDelete(path), _ -> true))
+        .thenAccept(_ -> {});
   }
 
   @Override
@@ -439,7 +485,8 @@ public final class ClientService implements MasterApi {
 
   @Override
   public CompletableFuture<QuotaUsage> quota(FilePath path) {
-    return names.quota(path);
+    return requests.lookUp(
+        Requests.checked(access -> access.checkQuotaUsage(path), view -> view.quota(path)));
   }
 
   @Override

@@ -57,11 +57,7 @@ final class ExclusiveWriterService {
 
   /** Checks the opening in the same view, so a former writer never learns of a newer version. */
   OpenFile opening(StateView view, FileId id, long openNumber) {
-    FileEntry file =
-        view.file(id)
-            .orElseThrow(
-                () ->
-                    new LeaseFsException(ErrorCode.NOT_FOUND, "file " + id + ": no longer exists"));
+    FileEntry file = view.file(id).orElseThrow(() -> Requests.gone(id));
     FileEntry.Opening opening =
         file.openings().stream()
             .filter(held -> held.openNumber() == openNumber)

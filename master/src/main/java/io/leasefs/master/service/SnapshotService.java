@@ -119,8 +119,7 @@ final class SnapshotService implements SnapshotApi {
                         switch (result) {
                           case null -> reply.completeExceptionally(failure);
                           case OperationResult.Rejected rejected ->
-                              reply.completeExceptionally(
-                                  new LeaseFsException(rejected.code(), rejected.message()));
+                              reply.completeExceptionally(rejected.toException());
                           case OperationResult.Applied(OperationResult.Touched touched)
                               when touched.status().isPresent() ->
                               reply.complete(touched.status().get());

@@ -203,10 +203,7 @@ final class FileChanges {
     if (index + 1 < count) {
       return new Added(new ChunkHandle(file.chunks[index + 1]), index + 1, false);
     }
-    if (namespace.placeOf(file) == Place.DELETING) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, "file " + operation.file() + ": has been deleted");
-    }
+    checkNotDeleted(file);
     if (operation.placements().isEmpty()) {
       throw new LeaseFsException(
           ErrorCode.TOO_FEW_SERVERS, "file " + operation.file() + ": no server for its next chunk");
@@ -277,10 +274,7 @@ final class FileChanges {
 
   Value truncate(Operation.Truncate operation, SessionId session, long ordinal) {
     Inode.File file = requireOpen(operation.file(), session);
-    if (namespace.placeOf(file) == Place.DELETING) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, "file " + operation.file() + ": has been deleted");
-    }
+    checkNotDeleted(file);
     Truncation.apply(namespace, chunks, file, operation, ordinal);
     return Done.DONE;
   }
@@ -357,6 +351,13 @@ final class FileChanges {
         .map(SealedChunk::chunk)
         .filter(chunk -> chunk.equals(UNNAMED) || chunk.equals(last.handle()))
         .isPresent();
+  }
+
+  void checkNotDeleted(Inode.File file) {
+    if (namespace.placeOf(file) == Place.DELETING) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, "file " + new FileId(file.id) + ": has been deleted");
+    }
   }
 
   private Inode.File requireOpen(FileId id, SessionId session) {

@@ -22,7 +22,6 @@ import io.leasefs.master.log.OperationResult.Value;
 import io.leasefs.master.state.chunk.ChunkEntry;
 import io.leasefs.master.state.chunk.ChunkTable;
 import io.leasefs.master.state.namespace.FileEntry.Opening;
-import io.leasefs.master.state.namespace.FileEntry.Place;
 import io.leasefs.master.state.namespace.Inode;
 import io.leasefs.master.state.namespace.Namespace;
 import io.leasefs.master.state.session.ServerEntry;
@@ -199,9 +198,7 @@ final class SmallFileChanges {
   /** Concurrent writers and fencing tokens need a primary to order the writes. */
   private void checkOnlyWriter(Inode.File file, Opening opening) {
     FileId id = new FileId(file.id);
-    if (namespace.placeOf(file) == Place.DELETING) {
-      throw new LeaseFsException(ErrorCode.NOT_FOUND, "file " + id + ": has been deleted");
-    }
+    fileChanges.checkNotDeleted(file);
     if (opening.exclusive() && !namespace.writers().openings(id).contains(opening)) {
       throw new LeaseFsException(
           ErrorCode.FENCED, "file " + id + ": the writer has lost its lease");

@@ -171,26 +171,12 @@ public abstract sealed class StateView permits MetadataState {
     return sessions.reservations().copies();
   }
 
-  /**
-   * Chunks with a member or learner on the server. Scans all chunks: not for a request or a tick.
-   */
-  public List<ChunkHandle> chunksAt(ServerId server) {
-    List<ChunkHandle> found = new ArrayList<>();
-    chunks.forEach(
-        chunk -> {
-          if (chunk.active().memberAt(server).isPresent() || chunk.learnerAt(server).isPresent()) {
-            found.add(chunk.handle());
-          }
-        });
-    return found;
-  }
-
-  /** The size of {@link #chunksAt}, without a scan. */
+  /** The number of chunks with a member or learner on the server. */
   public int chunkCountAt(ServerId server) {
     return chunks.countAt(server);
   }
 
-  /** The total length of the sealed chunks in {@link #chunksAt}. */
+  /** The total length of the sealed chunks that {@link #chunkCountAt} counts. */
   public long bytesAt(ServerId server) {
     return chunks.bytesAt(server);
   }
@@ -200,14 +186,14 @@ public abstract sealed class StateView permits MetadataState {
     return List.copyOf(chunks.leasesOf(session));
   }
 
-  /** All chunks with a lease. */
-  public List<ChunkHandle> leases() {
-    return List.copyOf(chunks.leased());
-  }
-
   /** All chunks without a logged seal. */
   public List<ChunkHandle> unsealedChunks() {
     return List.copyOf(chunks.unsealed());
+  }
+
+  /** All chunks with a lease. */
+  public List<ChunkHandle> leases() {
+    return List.copyOf(chunks.leased());
   }
 
   /** Chunks with a {@link ChunkEntry#fixedLength}. */

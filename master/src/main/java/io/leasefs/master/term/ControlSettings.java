@@ -33,21 +33,6 @@ public record ControlSettings(
   /** Takes some tens of milliseconds to apply. */
   public static final int COPY_SLICE = 8192;
 
-  public ControlSettings withCopySlice(int slice) {
-    return new ControlSettings(
-        self,
-        clusterId,
-        version,
-        terms,
-        clientTtlNanos,
-        chunkBytes,
-        replication,
-        trashExpiryMillis,
-        quarantineNanos,
-        maxPending,
-        slice);
-  }
-
   /** Time to live of a client's session. */
   public static final long CLIENT_TTL_NANOS = 60_000_000_000L;
 

@@ -42,12 +42,14 @@ class ClientRequestsTest {
 
     Caller.runAs(
         Optional.of(new Identity("etl", Role.USER)),
+        Optional.empty(),
         () ->
             assertThatThrownBy(() -> world.client.closeLockSession(session))
                 .hasMessageContaining("belongs to the administrators"));
     world.get(
         Caller.callAs(
             Optional.of(new Identity("ops", Role.ADMIN)),
+            Optional.empty(),
             () -> world.client.closeLockSession(session)));
     assertThat(world.state.locks().session(session)).isEmpty();
   }

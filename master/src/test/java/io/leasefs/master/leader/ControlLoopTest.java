@@ -386,7 +386,7 @@ class ControlLoopTest {
     world.get(world.operator.drain(leaving.id, false));
     world.pass(10 * SECOND);
 
-    assertThat(world.state.chunksAt(leaving.id)).isEmpty();
+    assertThat(world.state.chunkCountAt(leaving.id)).isZero();
     assertThat(leaving.copies).isEmpty();
     assertThat(world.chunk(chunk).active().members()).hasSize(3);
     assertThat(world.get(world.operator.nodes()))

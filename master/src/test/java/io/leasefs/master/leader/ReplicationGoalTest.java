@@ -69,7 +69,7 @@ class ReplicationGoalTest {
     ServerId primary = world.chunk(chunk).active().primary().orElseThrow();
     drain(primary.name());
 
-    assertThat(world.state.chunksAt(primary)).isEmpty();
+    assertThat(world.state.chunkCountAt(primary)).isZero();
     assertThat(members(chunk)).isEqualTo(3);
   }
 

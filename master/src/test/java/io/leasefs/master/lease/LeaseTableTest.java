@@ -67,15 +67,6 @@ class LeaseTableTest {
   }
 
   @Test
-  void endThatIsNeverAppliedGivesTheSessionBack() {
-    table.open(S, 10 * SECOND, 0);
-    table.expire(grantorNanos);
-    table.notEnded(S);
-
-    assertThat(table.heard(S, grantorNanos + 1)).isTrue();
-  }
-
-  @Test
   void newLeaderTakesEverySessionAsAliveFromReady() {
     table.adopt(S, 10 * SECOND, 50 * SECOND);
 

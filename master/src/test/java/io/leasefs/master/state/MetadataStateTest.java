@@ -438,7 +438,7 @@ class MetadataStateTest {
     assertThat(chunk(chunk).active().primary()).contains(B);
     assertThat(chunk(chunk).active().version()).isEqualTo(2);
     assertThat(chunk(chunk).pending()).isEmpty();
-    assertThat(state.chunksAt(A)).isEmpty();
+    assertThat(state.chunkCountAt(A)).isZero();
   }
 
   @Test

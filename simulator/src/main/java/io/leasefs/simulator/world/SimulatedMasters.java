@@ -270,10 +270,7 @@ public final class SimulatedMasters {
             6 * 3_600_000L,
             10_000_000_000L,
             10_000,
-            ControlSettings.COPY_SLICE);
-    if (copySlice > 0) {
-      settings = settings.withCopySlice(copySlice);
-    }
+            copySlice > 0 ? copySlice : ControlSettings.COPY_SLICE);
     Master master =
         new Master(
             settings,

@@ -11,16 +11,11 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** Counts the gRPC messages and bytes of one {@link Channels}. Thread-safe. */
 public final class Traffic {
-  private final LongAdder messagesSent = new LongAdder();
   private final LongAdder messagesReceived = new LongAdder();
   private final LongAdder bytesSent = new LongAdder();
   private final LongAdder bytesReceived = new LongAdder();
 
   Traffic() {}
-
-  public long messagesSent() {
-    return messagesSent.sum();
-  }
 
   public long messagesReceived() {
     return messagesReceived.sum();
@@ -56,11 +51,6 @@ public final class Traffic {
   }
 
   private final class Tracer extends ClientStreamTracer {
-    @Override
-    public void outboundMessage(int number) {
-      messagesSent.increment();
-    }
-
     @Override
     public void inboundMessage(int number) {
       messagesReceived.increment();

@@ -93,12 +93,10 @@ public interface AdminRpcs extends AdminApi {
   }
 
   Rpc<DrainRequest, Void> DRAIN =
-      TABLE.add(
+      TABLE.addVoid(
           AdminServiceGrpc.getDrainMethod(),
           Access.ADMINS.withAudit(),
-          (admin, request) -> admin.drain(new ServerId(request.getServer()), request.getUndo()),
-          MethodTable::done,
-          MethodTable::nothing);
+          (admin, request) -> admin.drain(new ServerId(request.getServer()), request.getUndo()));
 
   @Override
   default CompletableFuture<Void> drain(ServerId server, boolean undo) {
@@ -107,12 +105,10 @@ public interface AdminRpcs extends AdminApi {
   }
 
   Rpc<RemoveNodeRequest, Void> REMOVE_NODE =
-      TABLE.add(
+      TABLE.addVoid(
           AdminServiceGrpc.getRemoveNodeMethod(),
           Access.ADMINS.withAudit(),
-          (admin, request) -> admin.removeNode(new ServerId(request.getServer())),
-          MethodTable::done,
-          MethodTable::nothing);
+          (admin, request) -> admin.removeNode(new ServerId(request.getServer())));
 
   @Override
   default CompletableFuture<Void> removeNode(ServerId server) {
@@ -155,16 +151,14 @@ public interface AdminRpcs extends AdminApi {
   }
 
   Rpc<MoveLeaseRequest, Void> MOVE_LEASE =
-      TABLE.add(
+      TABLE.addVoid(
           AdminServiceGrpc.getMoveLeaseMethod(),
           Access.ADMINS.withAudit(),
           (admin, request) ->
               admin.moveLease(
                   new ChunkHandle(request.getChunk()),
                   request.getVersion(),
-                  request.hasTo() ? Optional.of(new ServerId(request.getTo())) : Optional.empty()),
-          MethodTable::done,
-          MethodTable::nothing);
+                  request.hasTo() ? Optional.of(new ServerId(request.getTo())) : Optional.empty()));
 
   @Override
   default CompletableFuture<Void> moveLease(
@@ -295,12 +289,10 @@ public interface AdminRpcs extends AdminApi {
   }
 
   Rpc<AcceptMixedFilesRequest, Void> ACCEPT_MIXED_FILES =
-      TABLE.add(
+      TABLE.addVoid(
           AdminServiceGrpc.getAcceptMixedFilesMethod(),
           Access.ADMINS.withAudit(),
-          (admin, request) -> admin.acceptMixedFiles(new FilePath(request.getPath())),
-          MethodTable::done,
-          MethodTable::nothing);
+          (admin, request) -> admin.acceptMixedFiles(new FilePath(request.getPath())));
 
   @Override
   default CompletableFuture<Void> acceptMixedFiles(FilePath path) {
@@ -309,16 +301,14 @@ public interface AdminRpcs extends AdminApi {
   }
 
   Rpc<DeleteQuarantinedRequest, Void> DELETE_QUARANTINED =
-      TABLE.add(
+      TABLE.addVoid(
           AdminServiceGrpc.getDeleteQuarantinedMethod(),
           Access.ADMINS.withAudit(),
           (admin, request) ->
               admin.deleteQuarantined(
                   new AdminApi.CopyName(
                       new ServerId(request.getServer()), new ChunkHandle(request.getChunk())),
-                  new ReplicaId(request.getReplica())),
-          MethodTable::done,
-          MethodTable::nothing);
+                  new ReplicaId(request.getReplica())));
 
   @Override
   default CompletableFuture<Void> deleteQuarantined(CopyName copy, ReplicaId replica) {

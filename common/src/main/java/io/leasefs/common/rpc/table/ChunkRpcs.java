@@ -116,15 +116,13 @@ public interface ChunkRpcs extends ChunkApi {
   }
 
   Rpc<StoreChunksRequest, Void> STORE_CHUNKS =
-      TABLE.add(
+      TABLE.addVoid(
           ChunkServiceGrpc.getStoreChunksMethod(),
           Access.CLIENTS,
           (chunks, request) ->
               chunks.storeChunks(
                   new DiskId(request.getDisk()),
-                  ProtoCodec.each(request.getChunksList(), SmallFilesCodec::toModel)),
-          MethodTable::done,
-          MethodTable::nothing);
+                  ProtoCodec.each(request.getChunksList(), SmallFilesCodec::toModel)));
 
   @Override
   default CompletableFuture<Void> storeChunks(DiskId disk, List<SmallFiles.Chunk> chunks) {

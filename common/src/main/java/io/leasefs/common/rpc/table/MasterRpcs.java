@@ -234,12 +234,8 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<CloseRequest, FileStatus> CLOSE =
-      TABLE.add(
-          MasterServiceGrpc.getCloseMethod(),
-          Access.CLIENTS.withAudit(),
-          MasterRpcs::serveClose,
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+      TABLE.addStatus(
+          MasterServiceGrpc.getCloseMethod(), Access.CLIENTS.withAudit(), MasterRpcs::serveClose);
 
   private static CompletableFuture<FileStatus> serveClose(MasterApi master, CloseRequest request) {
     RequestId id = ProtoCodec.toModel(request.getId());
@@ -369,16 +365,14 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<ReportSilentRequest, Void> REPORT_SILENT =
-      TABLE.add(
+      TABLE.addVoid(
           MasterServiceGrpc.getReportSilentMethod(),
           Access.CLIENTS,
           (master, request) ->
               master.reportSilent(
                   new ChunkHandle(request.getChunk()),
                   request.getVersion(),
-                  request.getConnectionReset()),
-          MethodTable::done,
-          MethodTable::nothing);
+                  request.getConnectionReset()));
 
   @Override
   default CompletableFuture<Void> reportSilent(
@@ -393,16 +387,14 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<ReportDamagedRequest, Void> REPORT_DAMAGED =
-      TABLE.add(
+      TABLE.addVoid(
           MasterServiceGrpc.getReportDamagedMethod(),
           Access.CLIENTS,
           (master, request) ->
               master.reportDamaged(
                   new ChunkHandle(request.getChunk()),
                   new ServerId(request.getServer()),
-                  request.getBlock()),
-          MethodTable::done,
-          MethodTable::nothing);
+                  request.getBlock()));
 
   @Override
   default CompletableFuture<Void> reportDamaged(ChunkHandle chunk, ServerId server, long block) {
@@ -436,12 +428,10 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<StatRequest, FileStatus> STAT =
-      TABLE.add(
+      TABLE.addStatus(
           MasterServiceGrpc.getStatMethod(),
           Access.CLIENTS,
-          (master, request) -> master.stat(new FilePath(request.getPath())),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+          (master, request) -> master.stat(new FilePath(request.getPath())));
 
   @Override
   default CompletableFuture<FileStatus> stat(FilePath path) {
@@ -466,7 +456,7 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<MkdirRequest, FileStatus> MKDIR =
-      TABLE.add(
+      TABLE.addStatus(
           MasterServiceGrpc.getMkdirMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
@@ -474,9 +464,7 @@ public interface MasterRpcs extends MasterApi {
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getPath()),
                   request.getParents(),
-                  request.getMode()),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+                  request.getMode()));
 
   @Override
   default CompletableFuture<FileStatus> mkdir(
@@ -492,7 +480,7 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<RenameRequest, FileStatus> RENAME =
-      TABLE.add(
+      TABLE.addStatus(
           MasterServiceGrpc.getRenameMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
@@ -500,9 +488,7 @@ public interface MasterRpcs extends MasterApi {
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getFrom()),
                   new FilePath(request.getTo()),
-                  request.getReplace()),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+                  request.getReplace()));
 
   @Override
   default CompletableFuture<FileStatus> rename(
@@ -518,7 +504,7 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<DeleteRequest, Void> DELETE =
-      TABLE.add(
+      TABLE.addVoid(
           MasterServiceGrpc.getDeleteMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
@@ -529,9 +515,7 @@ public interface MasterRpcs extends MasterApi {
                       ProtoCodec.toModel(request.getId()),
                       new FilePath(request.getPath()),
                       request.getRecursive(),
-                      request.getSkipTrash()),
-          MethodTable::done,
-          MethodTable::nothing);
+                      request.getSkipTrash()));
 
   @Override
   default CompletableFuture<Void> delete(
@@ -558,13 +542,11 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<RestoreRequest, FileStatus> RESTORE =
-      TABLE.add(
+      TABLE.addStatus(
           MasterServiceGrpc.getRestoreMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
-              master.restore(ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+              master.restore(ProtoCodec.toModel(request.getId()), new FilePath(request.getPath())));
 
   @Override
   default CompletableFuture<FileStatus> restore(RequestId id, FilePath path) {
@@ -574,16 +556,14 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<SetAttributesRequest, FileStatus> SET_ATTRIBUTES =
-      TABLE.add(
+      TABLE.addStatus(
           MasterServiceGrpc.getSetAttributesMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
               master.setAttributes(
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getPath()),
-                  MasterCodec.toModel(request)),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+                  MasterCodec.toModel(request)));
 
   @Override
   default CompletableFuture<FileStatus> setAttributes(
@@ -615,16 +595,14 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<TruncateRequest, Void> TRUNCATE =
-      TABLE.add(
+      TABLE.addVoid(
           MasterServiceGrpc.getTruncateMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
               master.truncate(
                   ProtoCodec.toModel(request.getId()),
                   new FileId(request.getFile()),
-                  request.getLengthBytes()),
-          MethodTable::done,
-          MethodTable::nothing);
+                  request.getLengthBytes()));
 
   @Override
   default CompletableFuture<Void> truncate(RequestId id, FileId file, long lengthBytes) {
@@ -701,16 +679,14 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<ConcatRequest, FileStatus> CONCAT =
-      TABLE.add(
+      TABLE.addStatus(
           MasterServiceGrpc.getConcatMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
               master.concat(
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getTarget()),
-                  request.getSourcesList().stream().map(FilePath::new).toList()),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+                  request.getSourcesList().stream().map(FilePath::new).toList()));
 
   @Override
   default CompletableFuture<FileStatus> concat(
@@ -725,7 +701,7 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<MoveRequest, FileStatus> MOVE =
-      TABLE.add(
+      TABLE.addStatus(
           MasterServiceGrpc.getMoveMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
@@ -733,9 +709,7 @@ public interface MasterRpcs extends MasterApi {
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getFrom()),
                   new FilePath(request.getTo()),
-                  ProtoCodec.toModel(request.getMode())),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+                  ProtoCodec.toModel(request.getMode())));
 
   @Override
   default CompletableFuture<FileStatus> move(
@@ -803,7 +777,7 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<SetOwnerRequest, FileStatus> SET_OWNER =
-      TABLE.add(
+      TABLE.addStatus(
           MasterServiceGrpc.getSetOwnerMethod(),
           Access.CLIENTS.withAudit(),
           (master, request) ->
@@ -811,9 +785,7 @@ public interface MasterRpcs extends MasterApi {
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getPath()),
                   request.hasOwner() ? Optional.of(request.getOwner()) : Optional.empty(),
-                  request.hasGroup() ? Optional.of(request.getGroup()) : Optional.empty()),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+                  request.hasGroup() ? Optional.of(request.getGroup()) : Optional.empty()));
 
   @Override
   default CompletableFuture<FileStatus> setOwner(
@@ -826,15 +798,13 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<CheckAccessRequest, Void> CHECK_ACCESS =
-      TABLE.add(
+      TABLE.addVoid(
           MasterServiceGrpc.getCheckAccessMethod(),
           Access.CLIENTS,
           (master, request) ->
               request.getDelete()
                   ? master.checkDelete(new FilePath(request.getPath()))
-                  : master.checkAccess(new FilePath(request.getPath()), request.getAccess()),
-          MethodTable::done,
-          MethodTable::nothing);
+                  : master.checkAccess(new FilePath(request.getPath()), request.getAccess()));
 
   @Override
   default CompletableFuture<Void> checkAccess(FilePath path, int access) {
@@ -882,16 +852,14 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<SetQuotaRequest, Void> SET_QUOTA =
-      TABLE.add(
+      TABLE.addVoid(
           MasterServiceGrpc.getSetQuotaMethod(),
           Access.ADMINS.withAudit(),
           (master, request) ->
               master.setQuota(
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getPath()),
-                  ProtoCodec.toModel(request.getQuota())),
-          MethodTable::done,
-          MethodTable::nothing);
+                  ProtoCodec.toModel(request.getQuota())));
 
   @Override
   default CompletableFuture<Void> setQuota(RequestId id, FilePath path, Quota quota) {
@@ -977,12 +945,10 @@ public interface MasterRpcs extends MasterApi {
   }
 
   Rpc<CacheSessionProto, Void> CLOSE_CACHE_SESSION =
-      TABLE.add(
+      TABLE.addVoid(
           MasterServiceGrpc.getCloseCacheSessionMethod(),
           Access.CLIENTS,
-          (master, request) -> master.closeCacheSession(CachingCodec.toModel(request)),
-          MethodTable::done,
-          MethodTable::nothing);
+          (master, request) -> master.closeCacheSession(CachingCodec.toModel(request)));
 
   @Override
   default CompletableFuture<Void> closeCacheSession(Caching.Session session) {

@@ -55,13 +55,11 @@ public final class MastersRpcs implements MastersApi {
   }
 
   private static final MethodTable.Rpc<AddMasterRequest, Void> ADD =
-      TABLE.add(
+      TABLE.addVoid(
           MastersServiceGrpc.getAddMasterMethod(),
           Access.ADMINS.withAudit(),
           (api, request) ->
-              api.add(new ServerId(request.getId()), ProtoCodec.toModel(request.getRaftAddress())),
-          MethodTable::done,
-          MethodTable::nothing);
+              api.add(new ServerId(request.getId()), ProtoCodec.toModel(request.getRaftAddress())));
 
   @Override
   public CompletableFuture<Void> add(ServerId master, ServerAddress raftAddress) {
@@ -75,12 +73,10 @@ public final class MastersRpcs implements MastersApi {
   }
 
   private static final MethodTable.Rpc<RemoveMasterRequest, Void> REMOVE =
-      TABLE.add(
+      TABLE.addVoid(
           MastersServiceGrpc.getRemoveMasterMethod(),
           Access.ADMINS.withAudit(),
-          (api, request) -> api.remove(new ServerId(request.getId())),
-          MethodTable::done,
-          MethodTable::nothing);
+          (api, request) -> api.remove(new ServerId(request.getId())));
 
   @Override
   public CompletableFuture<Void> remove(ServerId master) {
@@ -88,12 +84,10 @@ public final class MastersRpcs implements MastersApi {
   }
 
   private static final MethodTable.Rpc<TransferLeaderRequest, Void> TRANSFER =
-      TABLE.add(
+      TABLE.addVoid(
           MastersServiceGrpc.getTransferLeaderMethod(),
           Access.ADMINS.withAudit(),
-          (api, request) -> api.transferLeader(new ServerId(request.getId())),
-          MethodTable::done,
-          MethodTable::nothing);
+          (api, request) -> api.transferLeader(new ServerId(request.getId())));
 
   @Override
   public CompletableFuture<Void> transferLeader(ServerId master) {

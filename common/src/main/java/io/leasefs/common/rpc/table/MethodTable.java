@@ -4,9 +4,12 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
+import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.rpc.channel.RemoteCalls;
 import io.leasefs.common.rpc.codec.Methods;
+import io.leasefs.common.rpc.codec.ProtoCodec;
 import io.leasefs.proto.v1.Done;
+import io.leasefs.proto.v1.FileStatusProto;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -84,6 +87,22 @@ public final class MethodTable<A> {
     return (calls, request, waitNanos) -> calls.unary(method, request, waitNanos, decode);
   }
 
+  /** Adds a method that returns nothing. */
+  <Q> Rpc<Q, Void> addVoid(
+      MethodDescriptor<Q, Done> method,
+      Access access,
+      BiFunction<A, Q, CompletableFuture<Void>> serve) {
+    return add(method, access, serve, nothing -> Done.getDefaultInstance(), MethodTable::nothing);
+  }
+
+  /** Adds a method that returns the status of a file. */
+  <Q> Rpc<Q, FileStatus> addStatus(
+      MethodDescriptor<Q, FileStatusProto> method,
+      Access access,
+      BiFunction<A, Q, CompletableFuture<FileStatus>> serve) {
+    return add(method, access, serve, ProtoCodec::toProto, ProtoCodec::toModel);
+  }
+
   /** Returns who may call each method, by its full name. */
   public Map<String, Access> access() {
     return Map.copyOf(accessByMethod);
@@ -99,10 +118,6 @@ public final class MethodTable<A> {
     ServerServiceDefinition.Builder builder = ServerServiceDefinition.builder(service);
     bindings.forEach(binding -> binding.addTo(builder, api, check));
     return builder;
-  }
-
-  static Done done(Void nothing) {
-    return Done.getDefaultInstance();
   }
 
   @SuppressWarnings("NullAway") // null is the only value of Void

@@ -27,16 +27,14 @@ public interface SnapshotRpcs extends SnapshotApi {
   RemoteCalls calls();
 
   Rpc<SnapshotRequest, FileStatus> CREATE_SNAPSHOT =
-      TABLE.add(
+      TABLE.addStatus(
           SnapshotServiceGrpc.getCreateSnapshotMethod(),
           Access.CLIENTS.withAudit(),
           (api, request) ->
               api.createSnapshot(
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getDirectory()),
-                  request.getName()),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+                  request.getName()));
 
   @Override
   default CompletableFuture<FileStatus> createSnapshot(
@@ -62,16 +60,14 @@ public interface SnapshotRpcs extends SnapshotApi {
   }
 
   Rpc<SnapshotRequest, FileStatus> RESTORE_SNAPSHOT =
-      TABLE.add(
+      TABLE.addStatus(
           SnapshotServiceGrpc.getRestoreSnapshotMethod(),
           Access.CLIENTS.withAudit(),
           (api, request) ->
               api.restoreSnapshot(
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getDirectory()),
-                  request.getName()),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+                  request.getName()));
 
   @Override
   default CompletableFuture<FileStatus> restoreSnapshot(
@@ -80,7 +76,7 @@ public interface SnapshotRpcs extends SnapshotApi {
   }
 
   Rpc<RenameSnapshotRequest, FileStatus> RENAME_SNAPSHOT =
-      TABLE.add(
+      TABLE.addStatus(
           SnapshotServiceGrpc.getRenameSnapshotMethod(),
           Access.CLIENTS.withAudit(),
           (api, request) ->
@@ -88,9 +84,7 @@ public interface SnapshotRpcs extends SnapshotApi {
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getDirectory()),
                   request.getFrom(),
-                  request.getTo()),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+                  request.getTo()));
 
   @Override
   default CompletableFuture<FileStatus> renameSnapshot(
@@ -155,7 +149,7 @@ public interface SnapshotRpcs extends SnapshotApi {
   }
 
   Rpc<CloneRequest, FileStatus> CLONE =
-      TABLE.add(
+      TABLE.addStatus(
           SnapshotServiceGrpc.getCloneMethod(),
           Access.CLIENTS.withAudit(),
           (api, request) ->
@@ -163,9 +157,7 @@ public interface SnapshotRpcs extends SnapshotApi {
                   ProtoCodec.toModel(request.getId()),
                   new FilePath(request.getSource()),
                   new FilePath(request.getTarget()),
-                  SnapshotsCodec.toModel(request.getMode())),
-          ProtoCodec::toProto,
-          ProtoCodec::toModel);
+                  SnapshotsCodec.toModel(request.getMode())));
 
   @Override
   default CompletableFuture<FileStatus> cloneTree(
