@@ -1,7 +1,9 @@
 package io.leasefs.simulator.workload;
 
 import io.leasefs.client.small.SmallFileClient;
+import io.leasefs.common.api.ChangeGroup;
 import io.leasefs.common.api.PathChange;
+import io.leasefs.common.api.SmallFiles;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
@@ -10,14 +12,16 @@ import io.leasefs.common.model.PublishOptions;
 import io.leasefs.common.model.Xattrs;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One client that competes with others for a conditional put, and sets extended attributes and
- * creates symbolic links where {@link CacheRules} and {@link SnapshotRules} see them.
+ * One client that competes with others for a conditional put, and sends atomic groups, sets
+ * extended attributes and creates symbolic links where {@link CacheRules} and {@link SnapshotRules}
+ * see them.
  */
 public final class AttributeWorkload extends SteppedWorkload {
   private static final String NAME = "ATTRIBUTES";
@@ -50,7 +54,7 @@ public final class AttributeWorkload extends SteppedWorkload {
   @Override
   protected CompletableFuture<?> step() {
     FilePath cached = pick(CacheWorkload.READ);
-    return switch (random.nextInt(8)) {
+    return switch (random.nextInt(10)) {
       case 0, 1 -> change(cached, setXattr());
       case 2 -> stat(cached).thenCompose(found -> change(FilePath.ofId(found.id()), setXattr()));
       case 3 -> change(cached, new PathChange.RemoveXattr("user.tag"));
@@ -58,6 +62,7 @@ public final class AttributeWorkload extends SteppedWorkload {
       case 5 ->
           stat(CONTESTED)
               .thenCompose(seen -> replace(seen).thenAcceptBoth(replace(seen), (_, _) -> {}));
+      case 6, 7 -> stat(CONTESTED).thenCompose(seen -> group(seen, cached));
       default -> stat(CONTESTED).thenCompose(this::replace);
     };
   }
@@ -70,6 +75,36 @@ public final class AttributeWorkload extends SteppedWorkload {
                 client.process.host().loop().violated(NAME, "two conditional puts replace " + seen);
               }
             });
+  }
+
+  /** Creates a directory and tags it, in a group that fails if either file has changed or gone. */
+  private CompletableFuture<?> group(FileStatus contested, FilePath cached) {
+    FilePath directory = ROOT.child(newName());
+    var group =
+        new ChangeGroup(
+            List.of(
+                new PathChange.Mkdir(false, 0755).at(directory),
+                setXattr().at(cached),
+                new PathChange.Require(contested.id(), Optional.empty(), Optional.empty())
+                    .at(CONTESTED),
+                setXattr().at(directory)));
+    var batch = new SmallFiles.Batch(List.of(group), List.of(), false);
+    return client
+        .router
+        .change("group " + directory, (master, id) -> master.writeFiles(id, batch))
+        .thenCompose(result -> stat(directory).thenAccept(found -> checkWhole(found, result)));
+  }
+
+  /** The directory exists, so the whole group must have been applied. */
+  private void checkWhole(FileStatus directory, SmallFiles.BatchResult result) {
+    if (directory.details().xattrs().isEmpty()
+        || !result.outcomes().stream().allMatch(SmallFiles.Succeeded.class::isInstance)) {
+      client
+          .process
+          .host()
+          .loop()
+          .violated(NAME, "a part of a group has left " + directory + ": " + result);
+    }
   }
 
   private CompletableFuture<?> put(boolean replace, PublishOptions options) {
