@@ -2,6 +2,7 @@ package io.leasefs.master.cluster;
 
 import static java.util.Objects.requireNonNull;
 
+import io.leasefs.master.state.format.VarintBuffer;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;

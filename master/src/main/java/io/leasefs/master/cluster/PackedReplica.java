@@ -9,6 +9,7 @@ import io.leasefs.common.model.DiskId;
 import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.ReplicaId;
+import io.leasefs.master.state.format.VarintBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

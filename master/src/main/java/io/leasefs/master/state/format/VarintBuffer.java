@@ -1,35 +1,35 @@
-package io.leasefs.master.cluster;
+package io.leasefs.master.state.format;
 
 import java.util.Arrays;
 
 /** A cursor over a byte array that reads or writes variable-length integers (LEB128). */
-final class VarintBuffer {
+public final class VarintBuffer {
   private byte[] bytes;
   private int position;
 
   /** A buffer for reading. */
-  VarintBuffer(byte[] bytes) {
+  public VarintBuffer(byte[] bytes) {
     this.bytes = bytes;
   }
 
   /** An empty buffer for writing, which grows as needed. */
-  VarintBuffer(int capacity) {
+  public VarintBuffer(int capacity) {
     this(new byte[capacity]);
   }
 
-  int position() {
+  public int position() {
     return position;
   }
 
-  boolean hasRemaining() {
+  public boolean hasRemaining() {
     return position < bytes.length;
   }
 
-  void skip(int length) {
+  public void skip(int length) {
     position += length;
   }
 
-  long read() {
+  public long read() {
     long value = 0;
     for (int shift = 0; ; shift += 7) {
       byte next = bytes[position++];
@@ -40,19 +40,19 @@ final class VarintBuffer {
     }
   }
 
-  long readSigned() {
+  public long readSigned() {
     long zigzag = read();
     return (zigzag >>> 1) ^ -(zigzag & 1);
   }
 
   /** Reads a length and that many bytes. */
-  byte[] readBytes() {
+  public byte[] readBytes() {
     int length = (int) read();
     position += length;
     return Arrays.copyOfRange(bytes, position - length, position);
   }
 
-  void write(long value) {
+  public void write(long value) {
     reserve(10);
     long rest = value;
     while ((rest & ~0x7fL) != 0) {
@@ -62,23 +62,23 @@ final class VarintBuffer {
     bytes[position++] = (byte) rest;
   }
 
-  void writeSigned(long value) {
+  public void writeSigned(long value) {
     write((value << 1) ^ (value >> 63));
   }
 
-  void writeBytes(byte[] value) {
+  public void writeBytes(byte[] value) {
     write(value.length);
     copy(value, 0, value.length);
   }
 
-  void copy(byte[] source, int from, int to) {
+  public void copy(byte[] source, int from, int to) {
     reserve(to - from);
     System.arraycopy(source, from, bytes, position, to - from);
     position += to - from;
   }
 
   /** Returns what has been written and empties the buffer. */
-  byte[] take() {
+  public byte[] take() {
     byte[] written = Arrays.copyOf(bytes, position);
     position = 0;
     return written;
