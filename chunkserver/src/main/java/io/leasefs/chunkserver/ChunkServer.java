@@ -113,6 +113,28 @@ public final class ChunkServer implements ChunkApi {
   /** The interval between rounds of flushing, disk checks and other maintenance. */
   private static final long MAINTAIN_NANOS = 1_000_000_000L;
 
+  // These limits fit in 256 MiB of heap and 256 MiB of direct memory.
+
+  /**
+   * Payload in flight above which streams apply backpressure; at twice this, frames are refused.
+   */
+  private static final long FLIGHT_BYTES = 40L << 20;
+
+  /** The maximum number of bytes queued for one peer. */
+  private static final long PEER_QUEUE_BYTES = 96L << 20;
+
+  /** The maximum number of concurrent disk reads. */
+  private static final int READ_THREADS = 32;
+
+  /** The maximum number of reads in progress. */
+  private static final int OPEN_READS = 1_024;
+
+  /** The maximum number of large chunks copied to this server at once. */
+  private static final int COPIES = 2;
+
+  /** The rate limit of each copy. */
+  private static final long COPY_BYTES_PER_SECOND = 64L << 20;
+
   private final ChunkServerConfig config;
   private final Edges edges;
   private final VolumeSet volumes;
@@ -158,8 +180,8 @@ public final class ChunkServer implements ChunkApi {
         new FaultyNetwork(faults.orElseGet(Faults::new), edges.clock, edges.scheduler);
     inboundFaults = new FaultyPeers(edges.peers, network, edges.payloads);
     clientFaults = new FaultyClients(network, edges.payloads);
-    frames = new FlightBudget(config.flightBytes());
-    forwards = new FlightBudget(config.flightBytes());
+    frames = new FlightBudget(FLIGHT_BYTES);
+    forwards = new FlightBudget(FLIGHT_BYTES);
     payloads = new PayloadReferences(edges.payloads);
     ReplicaLoop.Context context =
         new ReplicaLoop.Context(
@@ -183,7 +205,7 @@ public final class ChunkServer implements ChunkApi {
             peerService,
             forwards,
             payloads,
-            config.peerQueueBytes());
+            PEER_QUEUE_BYTES);
     peerService.replyThrough(peers);
     ChunkCopier copier =
         new ChunkCopier(
@@ -193,8 +215,8 @@ public final class ChunkServer implements ChunkApi {
             table::stripe,
             edges.scheduler,
             edges.clock,
-            config.copies(),
-            config.copyBytesPerSecond());
+            COPIES,
+            COPY_BYTES_PER_SECOND);
     ReplicaRepair repair =
         new ReplicaRepair(
             context, table, new BlockRepairer(toPeers, edges.disk, edges.scheduler, edges.clock));
@@ -235,9 +257,9 @@ public final class ChunkServer implements ChunkApi {
             commands,
             events);
     commands.reportTo(session);
-    BoundedExecutor readers = new BoundedExecutor(edges.disk, config.readThreads());
-    BufferPool buffers = new BufferPool(ReadService.BUFFER_BYTES, config.readThreads());
-    reads = new ReadService(table, volumes, readers, buffers, config.openReads());
+    BoundedExecutor readers = new BoundedExecutor(edges.disk, READ_THREADS);
+    BufferPool buffers = new BufferPool(ReadService.BUFFER_BYTES, READ_THREADS);
+    reads = new ReadService(table, volumes, readers, buffers, OPEN_READS);
     queries =
         new ReplicaQueries(
             table,

@@ -11,7 +11,6 @@ import io.leasefs.common.error.LeaseFsException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Locale;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -162,10 +161,5 @@ public final class Cli {
     LeaseFsException told = ErrorReport.explain(error);
     new ErrorReport(told, command).print(streams.err(), json);
     return told.code().exitCode();
-  }
-
-  @Override
-  public String toString() {
-    return "Cli" + Arrays.toString(catalogue.names().toArray());
   }
 }

@@ -6,6 +6,7 @@ import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
@@ -110,13 +111,8 @@ final class FailoverActions implements AutoCloseable {
       String command,
       List<String> arguments) {
     await(server.apply("ls", List.of()));
-    try {
-      await(server.apply(command, arguments));
-    } catch (LeaseFsException e) {
-      if (e.code() != ErrorCode.UNREACHABLE && e.code() != ErrorCode.TIMED_OUT) {
-        throw e;
-      }
-    }
+    Tolerated.run(
+        () -> await(server.apply(command, arguments)), ErrorCode.UNREACHABLE, ErrorCode.TIMED_OUT);
   }
 
   private NodeStatus primary(FilePath path) {

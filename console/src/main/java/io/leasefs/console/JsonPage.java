@@ -5,6 +5,7 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonPrimitive;
 import com.google.gson.JsonSerializer;
+import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClientId;
@@ -53,8 +54,7 @@ record JsonPage(String method, Function<AdminRequest, Object> handler) implement
             case INTERNAL, CORRUPT -> 500;
             default -> 400;
           };
-      return AdminAnswer.text(
-          status, e.getMessage() + (e.hint() == null ? "" : "; " + e.hint()) + "\n");
+      return AdminAnswer.text(status, IoExceptions.describe(e) + "\n");
     }
   }
 

@@ -9,6 +9,7 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ServerAddress;
 import io.leasefs.common.rpc.RemoteChunkServer;
 import io.leasefs.common.rpc.RemoteMaster;
@@ -103,26 +104,13 @@ final class Leader implements AutoCloseable {
 
   /** Like {@link #await}, but empty if the file or chunk does not exist. */
   static <T> Optional<T> find(CompletableFuture<T> reply) {
-    try {
-      return Optional.of(await(reply));
-    } catch (LeaseFsException e) {
-      if (e.code() == ErrorCode.NOT_FOUND) {
-        return Optional.empty();
-      }
-      throw e;
-    }
+    return Tolerated.get(() -> await(reply), ErrorCode.NOT_FOUND);
   }
 
   /** Empty if the caller may not see the path, or it has been removed or replaced meanwhile. */
   static <T> Optional<T> visible(Supplier<T> lookup) {
-    try {
-      return Optional.of(lookup.get());
-    } catch (LeaseFsException e) {
-      return switch (e.code()) {
-        case PERMISSION, NOT_FOUND, NOT_A_DIRECTORY -> Optional.empty();
-        default -> throw e;
-      };
-    }
+    return Tolerated.get(
+        lookup, ErrorCode.PERMISSION, ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY);
   }
 
   private RemoteMaster remote() {

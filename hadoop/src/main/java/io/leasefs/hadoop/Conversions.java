@@ -4,7 +4,6 @@ import io.leasefs.client.ChunkLocation;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.MasterApi.Greeting;
 import io.leasefs.common.api.MasterApi.Usage;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.Location;
 import io.leasefs.common.model.Quota;
 import java.io.IOException;
@@ -99,20 +98,12 @@ final class Conversions {
     return new RemoteIterator<>() {
       @Override
       public boolean hasNext() throws IOException {
-        try {
-          return entries.hasNext();
-        } catch (LeaseFsException failure) {
-          throw Failures.of(failure);
-        }
+        return Failures.call(entries::hasNext);
       }
 
       @Override
       public FileStatus next() throws IOException {
-        try {
-          return convert.apply(entries.next());
-        } catch (LeaseFsException failure) {
-          throw Failures.of(failure);
-        }
+        return Failures.call(() -> convert.apply(entries.next()));
       }
     };
   }

@@ -1,5 +1,8 @@
 package io.leasefs.hadoop;
 
+import static io.leasefs.client.blocking.IoExceptions.describe;
+import static io.leasefs.client.blocking.IoExceptions.wasInterrupted;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -7,6 +10,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.hadoop.HadoopIllegalArgumentException;
 import org.apache.hadoop.fs.ChecksumException;
 import org.apache.hadoop.fs.ClusterStorageCapacityExceededException;
@@ -15,7 +19,6 @@ import org.apache.hadoop.fs.InvalidPathException;
 import org.apache.hadoop.fs.ParentNotDirectoryException;
 import org.apache.hadoop.ipc.RemoteException;
 import org.apache.hadoop.security.AccessControlException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Translates client errors into the exceptions that HDFS throws. The exception for a path of the
@@ -48,15 +51,6 @@ final class Failures {
       return withCause(new FileNotFoundException("Path is not a file: " + path), failure);
     }
     return of(failure);
-  }
-
-  /** Runs an operation that adds a name to the namespace. */
-  static <T> T onNewEntry(String path, Function<String, T> operation) throws IOException {
-    try {
-      return operation.apply(path);
-    } catch (LeaseFsException failure) {
-      throw of(failure);
-    }
   }
 
   static boolean isMissing(LeaseFsException failure) {
@@ -96,17 +90,26 @@ final class Failures {
     }
   }
 
-  static String describe(LeaseFsException failure) {
-    return failure.getMessage() + (failure.hint() == null ? "" : "; " + failure.hint());
-  }
-
-  private static boolean wasInterrupted(@Nullable Throwable failure) {
-    return failure != null
-        && (failure instanceof InterruptedException || wasInterrupted(failure.getCause()));
-  }
-
   private static <E extends Exception> E withCause(E exception, LeaseFsException cause) {
     exception.initCause(cause);
     return exception;
+  }
+
+  /** Runs the action and translates its failure. */
+  static void run(Runnable action) throws IOException {
+    try {
+      action.run();
+    } catch (LeaseFsException failure) {
+      throw of(failure);
+    }
+  }
+
+  /** Returns the result of the call or translates its failure. */
+  static <T> T call(Supplier<T> call) throws IOException {
+    try {
+      return call.get();
+    } catch (LeaseFsException failure) {
+      throw of(failure);
+    }
   }
 }

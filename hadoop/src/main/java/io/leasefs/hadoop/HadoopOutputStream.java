@@ -61,21 +61,13 @@ final class HadoopOutputStream extends OutputStream
   @Override
   public void hflush() throws IOException {
     checkOpen();
-    try {
-      writer.flush();
-    } catch (LeaseFsException failure) {
-      throw Failures.of(failure);
-    }
+    Failures.run(writer::flush);
   }
 
   @Override
   public void hsync() throws IOException {
     checkOpen();
-    try {
-      writer.sync();
-    } catch (LeaseFsException failure) {
-      throw Failures.of(failure);
-    }
+    Failures.run(writer::sync);
   }
 
   @Override

@@ -1,7 +1,6 @@
 package io.leasefs.hadoop;
 
 import static io.leasefs.hadoop.Failures.onEntry;
-import static io.leasefs.hadoop.Failures.onNewEntry;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.FileReader;
@@ -374,8 +373,8 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
     } else if (!flags.contains(CreateFlag.CREATE)) {
       onEntry(path, name -> read().stat(name)); // OVERWRITE alone requires an existing file.
     }
-    return onNewEntry(
-        path, name -> write().createExclusive(name, options, flags.contains(CreateFlag.OVERWRITE)));
+    return Failures.call(
+        () -> write().createExclusive(path, options, flags.contains(CreateFlag.OVERWRITE)));
   }
 
   /** Always returns true: the file has its new length and can be appended to at once. */
@@ -478,7 +477,8 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
   /** As in HDFS, an existing directory is no error even without {@code parents}. */
   void mkdir(Path path, FsPermission mode, boolean parents) throws IOException {
     try {
-      onNewEntry(absolute(path), name -> write().mkdir(name, parents, mode.toShort()));
+      String name = absolute(path);
+      Failures.run(() -> write().mkdir(name, parents, mode.toShort()));
     } catch (FileAlreadyExistsException exists) {
       if (parents || !getFileStatus(path).isDirectory()) {
         throw exists;
@@ -510,19 +510,14 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
     List<Rename> given = options == null ? List.of() : Arrays.asList(options);
     boolean overwrite = given.contains(Rename.OVERWRITE);
     if (given.contains(Rename.TO_TRASH)) {
-      try {
-        read().checkDelete(from);
-      } catch (LeaseFsException failure) {
-        throw Failures.of(failure);
-      }
+      Failures.run(() -> read().checkDelete(from));
     }
     String to = absolute(target);
-    onNewEntry(
-        to,
-        name ->
+    Failures.call(
+        () ->
             overwrite
-                ? write().rename(from, name, RenameMode.OVERWRITE)
-                : write().rename(from, name, false));
+                ? write().rename(from, to, RenameMode.OVERWRITE)
+                : write().rename(from, to, false));
     if (from.equals(to)) { // Nothing has changed; a missing source takes precedence.
       throw new FileAlreadyExistsException(from + ": the source and the target are the same");
     }
@@ -675,27 +670,20 @@ public final class LeaseFileSystem extends FileSystem implements LeaseRecovery {
 
   @Override
   public void renameSnapshot(Path path, String from, String to) throws IOException {
-    onNewEntry(absolute(path), directory -> write().snapshots().rename(directory, from, to));
+    String directory = absolute(path);
+    Failures.run(() -> write().snapshots().rename(directory, from, to));
   }
 
   @Override
   public void deleteSnapshot(Path path, String name) throws IOException {
-    try {
-      write().snapshots().delete(absolute(path), name);
-    } catch (LeaseFsException failure) {
-      throw Failures.of(failure);
-    }
+    Failures.run(() -> write().snapshots().delete(absolute(path), name));
   }
 
   // The cluster
 
   @Override
   public FsStatus getStatus(@Nullable Path path) throws IOException {
-    try {
-      return Conversions.capacity(LeaseFs.join(read().admin().status()));
-    } catch (LeaseFsException failure) {
-      throw Failures.of(failure);
-    }
+    return Failures.call(() -> Conversions.capacity(LeaseFs.join(read().admin().status())));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.leasefs.hadoop;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.config.DataSize;
 import io.leasefs.common.config.DurationText;
@@ -72,11 +73,8 @@ final class Settings {
   private LeaseFsConfig masters() throws IOException {
     Optional<LeaseFsConfig> listed = parse(clusterKey("masters"), LeaseFsConfig::of);
     int port = uri.getPort() < 0 ? DEFAULT_PORT : uri.getPort();
-    try {
-      return listed.orElseGet(() -> LeaseFsConfig.of(uri.getHost() + ":" + port));
-    } catch (LeaseFsException failure) {
-      throw Failures.of(failure);
-    }
+    return Failures.call(
+        () -> listed.orElseGet(() -> LeaseFsConfig.of(uri.getHost() + ":" + port)));
   }
 
   private LeaseFsConfig withCredentials(LeaseFsConfig config) throws IOException {
@@ -105,7 +103,7 @@ final class Settings {
     try {
       return text.isEmpty() ? Optional.empty() : Optional.of(parser.apply(text));
     } catch (LeaseFsException invalid) {
-      throw new IOException(key + "=" + text + ": " + Failures.describe(invalid), invalid);
+      throw new IOException(key + "=" + text + ": " + IoExceptions.describe(invalid), invalid);
     } catch (NumberFormatException invalid) {
       throw new IOException(key + "=" + text + ": use a whole number", invalid);
     } catch (IllegalArgumentException invalid) {

@@ -282,7 +282,7 @@ class FailingMasterTest {
   }
 
   private LeaseFs connect() {
-    Network real = new RemoteNetwork(Duration.ofSeconds(10).toNanos());
+    Network real = new RemoteNetwork(Duration.ofSeconds(10).toNanos(), false, Optional.empty());
     return LeaseFs.connect(
         TestGateways.cluster.clientConfig().withTimeout(Duration.ofSeconds(10)),
         Reflection.newProxy(

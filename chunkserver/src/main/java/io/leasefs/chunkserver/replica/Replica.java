@@ -140,10 +140,6 @@ final class Replica {
     return certainty;
   }
 
-  boolean learner() {
-    return learner;
-  }
-
   /** Whether the replica is free of known corruption and disk failures. */
   boolean healthy() {
     return failure == null && certainty != Certainty.DAMAGED;

@@ -108,10 +108,6 @@ final class SeedRole {
         ByteBuffer.allocate(0));
   }
 
-  long version() {
-    return version;
-  }
-
   /** Starts the recovery of each listed target that is not being recovered yet. */
   void targets(List<Heartbeat.Target> wanted) {
     for (Heartbeat.Target each : wanted) {

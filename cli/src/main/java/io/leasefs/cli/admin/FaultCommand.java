@@ -10,6 +10,7 @@ import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -245,14 +246,7 @@ final class FaultCommand extends CommandGroup {
     @Override
     List<String> inject(ChunkApi node) {
       List<String> before = await(node.fault("ls", List.of()));
-      try {
-        return super.inject(node);
-      } catch (LeaseFsException e) {
-        if (e.code() != ErrorCode.UNREACHABLE) {
-          throw e;
-        }
-        return before;
-      }
+      return Tolerated.get(() -> super.inject(node), ErrorCode.UNREACHABLE).orElse(before);
     }
 
     @Override

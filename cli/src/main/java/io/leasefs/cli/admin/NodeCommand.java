@@ -13,6 +13,7 @@ import io.leasefs.common.api.AdminApi.NodeState;
 import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
@@ -221,14 +222,7 @@ final class NodeCommand extends CommandGroup {
 
     /** Empty if the chunk has just been deleted. */
     private Optional<AdminApi.ChunkStatus> chunk(ChunkHandle handle) {
-      try {
-        return Optional.of(await(client().admin().chunk(handle)));
-      } catch (LeaseFsException e) {
-        if (e.code() != ErrorCode.NOT_FOUND) {
-          throw e;
-        }
-        return Optional.empty();
-      }
+      return Tolerated.get(() -> await(client().admin().chunk(handle)), ErrorCode.NOT_FOUND);
     }
 
     private static String left(NodeStatus node) {

@@ -9,7 +9,7 @@ import io.leasefs.cli.output.Quantities;
 import io.leasefs.common.api.AdminApi.ClusterStatus;
 import io.leasefs.common.api.MastersApi.MasterStatus;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ClusterEvent;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -62,14 +62,10 @@ final class StatusCommand extends BaseCommand {
 
   /** Empty if the master is too old to list its group. */
   static List<MasterStatus> masters(BaseCommand command) {
-    try {
-      return command.await(command.client().admin().masters().list());
-    } catch (LeaseFsException e) {
-      if (e.code() != ErrorCode.INVALID_ARGUMENT) {
-        throw e;
-      }
-      return List.of();
-    }
+    return Tolerated.get(
+            () -> command.await(command.client().admin().masters().list()),
+            ErrorCode.INVALID_ARGUMENT)
+        .orElse(List.of());
   }
 
   /** The worst applicable health state, as one word. */

@@ -4,6 +4,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileLayout;
@@ -107,15 +108,10 @@ final class ChunkNames {
     if (mark < text.lastIndexOf('/')) {
       return -1;
     }
-    try {
-      var _ = client.list(text, "", 1);
-      return -1;
-    } catch (LeaseFsException e) {
-      if (e.code() != ErrorCode.NOT_FOUND && e.code() != ErrorCode.INVALID_PATH) {
-        throw e;
-      }
-      return mark;
-    }
+    return Tolerated.run(
+            () -> client.list(text, "", 1), ErrorCode.NOT_FOUND, ErrorCode.INVALID_PATH)
+        ? -1
+        : mark;
   }
 
   private static int index(String text, int mark) {

@@ -11,6 +11,7 @@ import io.leasefs.common.api.AdminApi.ChunkStatus;
 import io.leasefs.common.api.AdminApi.LeaseStatus;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.FilePath;
@@ -169,14 +170,8 @@ final class LeaseCommand extends CommandGroup {
     }
 
     private boolean isHeld() {
-      try {
-        return !current(this, chunk).revoked();
-      } catch (LeaseFsException e) {
-        if (e.code() != ErrorCode.NOT_FOUND) {
-          throw e;
-        }
-        return false;
-      }
+      return Tolerated.get(() -> !current(this, chunk).revoked(), ErrorCode.NOT_FOUND)
+          .orElse(false);
     }
   }
 

@@ -52,7 +52,7 @@ public abstract class BaseCommand implements Callable<Integer> {
   public final Integer call() {
     ClusterUris.resolve(Objects.requireNonNull(spec).args(), this::isClusterPath, options());
     // Invalid settings are reported before anything is done.
-    output = new Output(streams().out(), format(), colour(), streams().outIsTerminal());
+    output = new Output(streams().out(), format(), streams().outIsTerminal());
     timeoutNanos = settings().timeoutNanos();
     long deadline = settings().deadlineNanos();
     try (Cancellation current = new Cancellation(cleanUpLimit())) {
@@ -182,12 +182,6 @@ public abstract class BaseCommand implements Callable<Integer> {
   /** Standard output in the requested format. */
   public Output out() {
     return Objects.requireNonNull(output);
-  }
-
-  private boolean colour() {
-    return streams().outIsTerminal()
-        && !options().noColor
-        && !streams().environment().containsKey("NO_COLOR");
   }
 
   private OutputFormat format() {

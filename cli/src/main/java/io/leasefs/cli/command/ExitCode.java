@@ -20,7 +20,6 @@ public final class ExitCode {
 
   public static final int INTERRUPTED = 130;
   public static final int CLOSED_PIPE = 141;
-  public static final int TERMINATED = 143;
 
   /** For the help pages. */
   public static final List<String> LIST =

@@ -4,7 +4,7 @@ import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -64,15 +64,12 @@ final class TestCommand extends BaseCommand {
   }
 
   private boolean check() {
-    FileStatus status;
-    try {
-      status = client().stat(path);
-    } catch (LeaseFsException e) {
-      if (e.code() == ErrorCode.NOT_FOUND || e.code() == ErrorCode.NOT_A_DIRECTORY) {
-        return false;
-      }
-      throw e;
-    }
+    return Tolerated.get(() -> client().stat(path), ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY)
+        .filter(this::matches)
+        .isPresent();
+  }
+
+  private boolean matches(FileStatus status) {
     if (question.exists) {
       return true;
     }

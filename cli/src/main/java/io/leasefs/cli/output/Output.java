@@ -11,13 +11,12 @@ import java.util.Map;
 public final class Output {
   private final OutputStream out;
   private final OutputFormat format;
-  private final boolean colour;
   private final boolean terminal;
 
-  public Output(OutputStream out, OutputFormat format, boolean colour, boolean terminal) {
+  public Output(OutputStream out, OutputFormat format, boolean terminal) {
     this.out = out;
     this.format = format;
-    this.colour = colour;
+
     this.terminal = terminal;
   }
 
@@ -27,22 +26,16 @@ public final class Output {
 
   /** Returns this output with the additional table columns enabled. */
   public Output wide() {
-    return new Output(
-        out, format == OutputFormat.TABLE ? OutputFormat.WIDE : format, colour, terminal);
+    return new Output(out, format == OutputFormat.TABLE ? OutputFormat.WIDE : format, terminal);
   }
 
   public Output names() {
-    return new Output(out, isJson() ? format : OutputFormat.NAME, colour, terminal);
+    return new Output(out, isJson() ? format : OutputFormat.NAME, terminal);
   }
 
   /** Whether the format is JSON or JSON Lines. */
   public boolean isJson() {
     return format == OutputFormat.JSON || format == OutputFormat.JSONL;
-  }
-
-  /** Whether colour is enabled. Colour is never the only way that something is shown. */
-  public boolean colour() {
-    return colour;
   }
 
   public void line(String text) {

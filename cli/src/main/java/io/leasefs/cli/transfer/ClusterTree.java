@@ -12,6 +12,7 @@ import io.leasefs.common.api.MasterApi;
 import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import java.io.ByteArrayInputStream;
@@ -294,15 +295,8 @@ final class ClusterTree implements FileTree<FilePath> {
   }
 
   private void setIfPermitted(FilePath path, int mode, Optional<Long> modifiedMillis) {
-    try {
-      FileStatus _ =
-          client.setAttributes(
-              path.text(),
-              new MasterApi.Attributes(Optional.empty(), Optional.of(mode), modifiedMillis));
-    } catch (LeaseFsException e) {
-      if (e.code() != ErrorCode.PERMISSION) {
-        throw e;
-      }
+    var change = new MasterApi.Attributes(Optional.empty(), Optional.of(mode), modifiedMillis);
+    if (!Tolerated.run(() -> client.setAttributes(path.text(), change), ErrorCode.PERMISSION)) {
       attributeFailures.report(path, "only its owner may set them");
     }
   }

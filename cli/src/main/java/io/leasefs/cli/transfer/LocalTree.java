@@ -8,6 +8,7 @@ import com.google.common.collect.Iterators;
 import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.transfer.TreeEntry.Kind;
 import io.leasefs.client.CreateOptions;
+import io.leasefs.client.nio.Modes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
@@ -169,7 +170,7 @@ final class LocalTree implements FileTree<Path> {
         attributes.isDirectory() ? Kind.DIRECTORY : Kind.FILE,
         attributes.size(),
         attributes.lastModifiedTime().toMillis(),
-        CreateOptions.DEFAULT.withMode(LocalModes.toBits(attributes.permissions())),
+        CreateOptions.DEFAULT.withMode(Modes.with(0, attributes.permissions())),
         "",
         null);
   }
@@ -267,7 +268,7 @@ final class LocalTree implements FileTree<Path> {
             FileChannel.open(
                 partial,
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(LocalModes.ofBits(0600))))) {
+                PosixFilePermissions.asFileAttribute(Modes.permissions(0600))))) {
       length = Contents.copy(in, out, progress);
     }
     verifier.verify(source, partial);
@@ -312,7 +313,7 @@ final class LocalTree implements FileTree<Path> {
       Files.createDirectories(parent);
     }
     Files.createDirectory(
-        path, PosixFilePermissions.asFileAttribute(LocalModes.ofBits(mode | OWNER_ALL)));
+        path, PosixFilePermissions.asFileAttribute(Modes.permissions(mode | OWNER_ALL)));
   }
 
   @Override
@@ -344,7 +345,7 @@ final class LocalTree implements FileTree<Path> {
 
   private void setMode(Path path, int mode, Path finalName) throws IOException {
     try {
-      Files.setPosixFilePermissions(path, LocalModes.ofBits(mode));
+      Files.setPosixFilePermissions(path, Modes.permissions(mode));
     } catch (FileSystemException e) {
       attributeFailed(finalName, e);
     }

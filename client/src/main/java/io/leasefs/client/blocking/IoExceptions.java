@@ -34,7 +34,13 @@ public final class IoExceptions {
     return checked;
   }
 
-  private static boolean wasInterrupted(@Nullable Throwable failure) {
+  /** Returns the message, followed by the hint if there is one. */
+  public static String describe(LeaseFsException failure) {
+    return failure.getMessage() + (failure.hint() == null ? "" : "; " + failure.hint());
+  }
+
+  /** Whether an interrupt caused the failure. */
+  public static boolean wasInterrupted(@Nullable Throwable failure) {
     return failure != null
         && (failure instanceof InterruptedException || wasInterrupted(failure.getCause()));
   }

@@ -29,19 +29,6 @@ public final class RemoteNetwork implements Network {
   private final long callTimeoutNanos;
   private final boolean staleLookups;
 
-  /**
-   * @param callTimeoutNanos after which one call counts as failed; whether it is made again is the
-   *     caller's
-   */
-  public RemoteNetwork(long callTimeoutNanos) {
-    this(callTimeoutNanos, false);
-  }
-
-  /** With {@code staleLookups}, any master may answer lookups. */
-  public RemoteNetwork(long callTimeoutNanos, boolean staleLookups) {
-    this(callTimeoutNanos, staleLookups, Optional.empty());
-  }
-
   /** With credentials, all connections use mutual TLS. Unusable files are INVALID_ARGUMENT. */
   public RemoteNetwork(
       long callTimeoutNanos, boolean staleLookups, Optional<Credentials> credentials) {

@@ -11,7 +11,7 @@ import io.leasefs.common.api.MasterApi.TrashPage;
 import io.leasefs.common.api.MasterApi.Trashed;
 import io.leasefs.common.api.MasterApi.Usage;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -47,14 +47,8 @@ public final class Lookups {
   }
 
   public boolean exists(String path) {
-    try {
-      return ifFound(() -> loggedStatus(path)).isPresent();
-    } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.NOT_A_DIRECTORY) {
-        return false;
-      }
-      throw failure;
-    }
+    return Tolerated.get(() -> loggedStatus(path), ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY)
+        .isPresent();
   }
 
   /** The master's view, without the bytes appended to an open last chunk. */
@@ -148,14 +142,7 @@ public final class Lookups {
 
   /** Returns empty if the lookup fails with NOT_FOUND. */
   public static Optional<FileStatus> ifFound(Supplier<FileStatus> lookup) {
-    try {
-      return Optional.of(lookup.get());
-    } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.NOT_FOUND) {
-        return Optional.empty();
-      }
-      throw failure;
-    }
+    return Tolerated.get(lookup, ErrorCode.NOT_FOUND);
   }
 
   private final class Listing implements Iterator<FileStatus> {

@@ -2,7 +2,7 @@ package io.leasefs.client.nio;
 
 import io.leasefs.client.FileHandle;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
@@ -239,14 +239,8 @@ final class ClusterFileChannel extends FileChannel {
   }
 
   private void deleteIfRequested() {
-    try {
-      if (flags.deleteOnClose()) {
-        path.client().delete(stablePath, false, true);
-      }
-    } catch (LeaseFsException failure) {
-      if (failure.code() != ErrorCode.NOT_FOUND) {
-        throw failure;
-      }
+    if (flags.deleteOnClose()) {
+      Tolerated.run(() -> path.client().delete(stablePath, false, true), ErrorCode.NOT_FOUND);
     }
   }
 

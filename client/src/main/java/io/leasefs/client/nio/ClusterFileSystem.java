@@ -2,6 +2,7 @@ package io.leasefs.client.nio;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFs;
+import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.common.error.LeaseFsException;
 import java.io.Closeable;
 import java.io.IOException;
@@ -49,7 +50,7 @@ final class ClusterFileSystem extends FileSystem {
           authority,
           new Settings(authority, given, System.getProperties(), System.getenv()));
     } catch (LeaseFsException invalid) {
-      throw new IllegalArgumentException(Failures.describe(invalid), invalid);
+      throw new IllegalArgumentException(IoExceptions.describe(invalid), invalid);
     }
   }
 

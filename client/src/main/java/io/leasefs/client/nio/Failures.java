@@ -1,5 +1,8 @@
 package io.leasefs.client.nio;
 
+import static io.leasefs.client.blocking.IoExceptions.describe;
+import static io.leasefs.client.blocking.IoExceptions.wasInterrupted;
+
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
@@ -92,10 +95,6 @@ final class Failures {
     return new FileSystemException(path.toString(), null, reason);
   }
 
-  static String describe(LeaseFsException failure) {
-    return failure.getMessage() + (failure.hint() == null ? "" : "; " + failure.hint());
-  }
-
   /** Runs every step and throws the first failure, with later ones suppressed. */
   static void closeAll(List<? extends Closeable> steps) throws IOException {
     IOException first = null;
@@ -123,10 +122,5 @@ final class Failures {
       failure.addSuppressed(second);
     }
     return failure;
-  }
-
-  private static boolean wasInterrupted(@Nullable Throwable failure) {
-    return failure != null
-        && (failure instanceof InterruptedException || wasInterrupted(failure.getCause()));
   }
 }

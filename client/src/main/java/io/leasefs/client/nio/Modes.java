@@ -7,17 +7,17 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
 /** Converts between permission bits and sets of {@link PosixFilePermission}. */
-final class Modes {
+public final class Modes {
   private static final int PERMISSION_BITS = 0777;
 
   private Modes() {}
 
-  static Set<PosixFilePermission> permissions(int mode) {
+  public static Set<PosixFilePermission> permissions(int mode) {
     return PosixFilePermissions.fromString(FileMode.format(mode & PERMISSION_BITS));
   }
 
   /** Replaces the permissions in a mode. The sticky bit, which Java cannot express, stays. */
-  static int with(int mode, Set<?> permissions) {
+  public static int with(int mode, Set<?> permissions) {
     int bits = mode & ~PERMISSION_BITS;
     for (Object permission : permissions) {
       bits |= bit((PosixFilePermission) permission);

@@ -2,6 +2,7 @@ package io.leasefs.client.nio;
 
 import io.leasefs.client.CreateOptions;
 import io.leasefs.client.LeaseFsConfig;
+import io.leasefs.client.blocking.IoExceptions;
 import io.leasefs.common.config.Credentials;
 import io.leasefs.common.config.DurationText;
 import io.leasefs.common.error.LeaseFsException;
@@ -58,7 +59,7 @@ final class Settings {
       try {
         return parser.apply(text);
       } catch (LeaseFsException invalid) {
-        throw new IllegalArgumentException(name + ": " + Failures.describe(invalid), invalid);
+        throw new IllegalArgumentException(name + ": " + IoExceptions.describe(invalid), invalid);
       } catch (IllegalArgumentException invalid) {
         throw new IllegalArgumentException(
             name + "=" + text + ": " + invalid.getMessage(), invalid);

@@ -15,6 +15,7 @@ import io.leasefs.common.api.SnapshotApi.CloneMode;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.PublishOptions;
@@ -244,12 +245,6 @@ final class Transfer {
 
   /** Like {@code cp -p}, keeps the caller's ownership if the caller may not change it. */
   private void setOwnerIfPermitted(@Nullable String owner, @Nullable String group) {
-    try {
-      target.client().setOwner(to.path(), owner, group);
-    } catch (LeaseFsException failure) {
-      if (failure.code() != ErrorCode.PERMISSION) {
-        throw failure;
-      }
-    }
+    Tolerated.run(() -> target.client().setOwner(to.path(), owner, group), ErrorCode.PERMISSION);
   }
 }

@@ -24,6 +24,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -37,7 +38,7 @@ class DirectReadClusterTest {
   private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
   private final byte[] content = new byte[(4 << 20) + 12_345];
-  private final RemoteNetwork network = new RemoteNetwork(TIMEOUT_NANOS);
+  private final RemoteNetwork network = new RemoteNetwork(TIMEOUT_NANOS, false, Optional.empty());
 
   @Test
   void readsStayCorrectThroughFaultsCorruptionAndAFrozenServer(@TempDir Path directory)

@@ -3,7 +3,7 @@ package io.leasefs.fuse.fs;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.Quota;
 import io.leasefs.common.model.QuotaUsage;
 import io.leasefs.fuse.kernel.Operations;
@@ -42,13 +42,7 @@ final class Capacity {
 
   /** Without a quota, a user may see the totals only of a tree that it can read entirely. */
   private static QuotaUsage usage(LeaseFs fs, Inode root) {
-    try {
-      return fs.quota(root.address());
-    } catch (LeaseFsException failure) {
-      if (failure.code() != ErrorCode.PERMISSION) {
-        throw failure;
-      }
-      return new QuotaUsage(Quota.NONE, 0, 0);
-    }
+    return Tolerated.get(() -> fs.quota(root.address()), ErrorCode.PERMISSION)
+        .orElse(new QuotaUsage(Quota.NONE, 0, 0));
   }
 }

@@ -2,7 +2,8 @@ package io.leasefs.fuse.fs;
 
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
-import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.ErrorCode;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
 import java.util.Optional;
@@ -76,13 +77,11 @@ final class Lookups {
 
   /** Returns empty for every failure that a concurrent rename can cause. */
   private static <T> Optional<T> ifPresent(Supplier<T> byPath) {
-    try {
-      return Optional.of(byPath.get());
-    } catch (LeaseFsException failure) {
-      return switch (failure.code()) {
-        case NOT_FOUND, NOT_A_DIRECTORY, IS_A_DIRECTORY, PERMISSION -> Optional.empty();
-        default -> throw failure;
-      };
-    }
+    return Tolerated.get(
+        byPath,
+        ErrorCode.NOT_FOUND,
+        ErrorCode.NOT_A_DIRECTORY,
+        ErrorCode.IS_A_DIRECTORY,
+        ErrorCode.PERMISSION);
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.client.FileHandle;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.fuse.kernel.Errno;
@@ -112,14 +113,8 @@ final class OpenFileTable {
 
   private void hold(OpenInode file) {
     file.held = true;
-    try {
-      fs.hold(file.inode.id);
-    } catch (LeaseFsException failure) {
-      // If another client has just removed the file, the removal decides the result.
-      if (failure.code() != ErrorCode.NOT_FOUND) {
-        throw failure;
-      }
-    }
+    // If another client has just removed the file, the removal decides the result.
+    Tolerated.run(() -> fs.hold(file.inode.id), ErrorCode.NOT_FOUND);
   }
 
   /** Never fails, because the change that it follows has been applied. */

@@ -3,7 +3,7 @@ package io.leasefs.fuse.fs;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
@@ -79,16 +79,10 @@ final class Owners {
    * directory that has the setgid bit.
    */
   FileStatus assign(FileStatus created, Operations.Caller caller, boolean setgid) {
-    try {
-      return assignment(created.owner(), created.group(), caller, setgid)
-          .map(change -> apply(created.id(), change))
-          .orElse(created);
-    } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.NOT_FOUND) {
-        return created; // It was created, and another client has removed it already.
-      }
-      throw failure;
-    }
+    // Another client may have removed it already.
+    return assignment(created.owner(), created.group(), caller, setgid)
+        .flatMap(change -> Tolerated.get(() -> apply(created.id(), change), ErrorCode.NOT_FOUND))
+        .orElse(created);
   }
 
   private Optional<PathChange.SetOwner> assignment(

@@ -4,6 +4,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.PathChange;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.common.model.Quota;
@@ -90,14 +91,11 @@ final class ImplicitDirectories {
     if (!directory.isDirectory() || S3Attributes.isImplicit(directory)) {
       return;
     }
-    try {
-      S3Attributes.setImplicit(fs, FilePath.ofId(directory.id()).text());
-    } catch (LeaseFsException failure) {
-      // Another user's sticky directory, or one with no room for the mark, was not made by S3.
-      if (failure.code() != ErrorCode.PERMISSION && failure.code() != ErrorCode.INVALID_ARGUMENT) {
-        throw failure;
-      }
-    }
+    // Another user's sticky directory, or one with no room for the mark, was not made by S3.
+    Tolerated.run(
+        () -> S3Attributes.setImplicit(fs, FilePath.ofId(directory.id()).text()),
+        ErrorCode.PERMISSION,
+        ErrorCode.INVALID_ARGUMENT);
   }
 
   /** Removes a directory and those above it while they are implicit and empty. Never fails. */

@@ -2,7 +2,7 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -81,14 +81,10 @@ final class KeyCursor {
     if (!status.isDirectory() || status.chunkCount() == 0) {
       return false;
     }
-    try {
-      return new KeyCursor(fs, bucket, key, key, true, 1).next().isPresent();
-    } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.PERMISSION) {
-        return true;
-      }
-      throw failure;
-    }
+    return Tolerated.get(
+            () -> new KeyCursor(fs, bucket, key, key, true, 1).next().isPresent(),
+            ErrorCode.PERMISSION)
+        .orElse(true);
   }
 
   private DirectoryCursor open(String directory) {

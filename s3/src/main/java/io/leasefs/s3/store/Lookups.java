@@ -3,6 +3,7 @@ package io.leasefs.s3.store;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -22,26 +23,15 @@ final class Lookups {
 
   /** Whether a path exists and grants the caller these {@link FileMode} bits. */
   static boolean permits(LeaseFs fs, String path, int access) {
-    try {
-      fs.checkAccess(path, access);
-      return true;
-    } catch (LeaseFsException failure) {
-      if (failure.code() == ErrorCode.PERMISSION || isMissing(failure)) {
-        return false;
-      }
-      throw failure;
-    }
+    return Tolerated.run(
+        () -> fs.checkAccess(path, access),
+        ErrorCode.PERMISSION,
+        ErrorCode.NOT_FOUND,
+        ErrorCode.NOT_A_DIRECTORY);
   }
 
   static <T> Optional<T> ifPresent(Supplier<T> lookup) {
-    try {
-      return Optional.of(lookup.get());
-    } catch (LeaseFsException failure) {
-      if (isMissing(failure)) {
-        return Optional.empty();
-      }
-      throw failure;
-    }
+    return Tolerated.get(lookup, ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY);
   }
 
   static Optional<FileStatus> find(LeaseFs fs, String path) {
@@ -60,12 +50,7 @@ final class Lookups {
 
   /** Deletes a file or a tree permanently, if it exists. */
   static void discard(LeaseFs fs, String path) {
-    try {
-      fs.delete(path, true, true);
-    } catch (LeaseFsException failure) {
-      if (!isMissing(failure)) {
-        throw failure;
-      }
-    }
+    Tolerated.run(
+        () -> fs.delete(path, true, true), ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY);
   }
 }

@@ -5,6 +5,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.ErrorReason;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
 import io.leasefs.s3.protocol.S3Error;
@@ -154,12 +155,7 @@ public final class ObjectStore {
   }
 
   private void deleteDirectory(FileStatus directory, String path) {
-    try {
-      fs.delete(path, false, true);
-    } catch (LeaseFsException failure) {
-      if (failure.code() != ErrorCode.NOT_EMPTY) {
-        throw failure;
-      }
+    if (!Tolerated.run(() -> fs.delete(path, false, true), ErrorCode.NOT_EMPTY)) {
       directories.mark(directory);
       S3Attributes.removeMetadata(fs, path);
     }

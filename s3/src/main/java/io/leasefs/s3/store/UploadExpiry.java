@@ -2,7 +2,7 @@ package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
 import java.time.Instant;
 import org.slf4j.Logger;
@@ -37,12 +37,6 @@ public final class UploadExpiry {
 
   /** Skips what belongs to another identity or has just been deleted. */
   private static void unlessForeign(Runnable step) {
-    try {
-      step.run();
-    } catch (LeaseFsException failure) {
-      if (failure.code() != ErrorCode.PERMISSION && !Lookups.isMissing(failure)) {
-        throw failure;
-      }
-    }
+    Tolerated.run(step, ErrorCode.PERMISSION, ErrorCode.NOT_FOUND, ErrorCode.NOT_A_DIRECTORY);
   }
 }

@@ -9,6 +9,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ChunkLayout;
@@ -235,13 +236,8 @@ public final class Demo {
   private String createDirectory() {
     for (int i = 1; ; i++) {
       String path = i == 1 ? "/demo" : "/demo-" + i;
-      try {
-        var _ = client.mkdir(path, false, 0755);
+      if (Tolerated.run(() -> client.mkdir(path, false, 0755), ErrorCode.ALREADY_EXISTS)) {
         return path;
-      } catch (LeaseFsException e) {
-        if (e.code() != ErrorCode.ALREADY_EXISTS) {
-          throw e;
-        }
       }
     }
   }

@@ -6,6 +6,7 @@ import io.leasefs.common.api.AdminApi.NodeStatus;
 import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ClusterEvent;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -145,14 +146,8 @@ final class RunningDemoCluster implements DemoCluster {
       return MiniDemoCluster.readAll(directory.get());
     }
     for (NodeStatus node : LeaseFs.join(client.admin().nodes())) {
-      try {
-        fetch(node.server().name());
-      } catch (LeaseFsException e) {
-        if (!isUnreachable(e)) {
-          throw e;
-        }
-        // The server is down, so use the events fetched earlier.
-      }
+      // If the server is down, use the events fetched earlier.
+      Tolerated.run(() -> fetch(node.server().name()), ErrorCode.UNREACHABLE, ErrorCode.TIMED_OUT);
     }
     List<ClusterEvent> events = new ArrayList<>();
     fetched.values().forEach(events::addAll);

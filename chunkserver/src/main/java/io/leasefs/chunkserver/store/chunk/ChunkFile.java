@@ -152,10 +152,6 @@ public final class ChunkFile {
     return new Standing(certainty, learner);
   }
 
-  long promised() {
-    return promised;
-  }
-
   /** Whether the journal is worth compacting although the chunk is in use. */
   boolean journalIsLarge() {
     return journal.end() > Math.max(tailLength, 16 * SMALL_JOURNAL);
