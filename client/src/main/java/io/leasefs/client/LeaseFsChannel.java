@@ -160,11 +160,7 @@ public final class LeaseFsChannel implements SeekableByteChannel {
 
   @Override
   public void close() throws IOException {
-    try {
-      closeUnchecked();
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    IoExceptions.run(this::closeUnchecked);
   }
 
   synchronized void closeUnchecked() {

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Client settings. Start with {@link #of(String)} and use the {@code with} methods.
@@ -131,122 +132,42 @@ public record LeaseFsConfig(
 
   /** Returns a copy that accepts only this cluster. */
   public LeaseFsConfig withClusterId(String id) {
-    return new LeaseFsConfig(
-        masters,
-        Optional.of(id),
-        timeout,
-        writeWindowBytes,
-        readAheadParts,
-        readMode,
-        shortLived,
-        writesOn,
-        cache,
-        credentials);
+    return with(copy -> copy.clusterId = Optional.of(id));
   }
 
   /** Returns a copy whose client uses mutual TLS and acts as the identity in the certificate. */
   public LeaseFsConfig withCredentials(Credentials files) {
-    return new LeaseFsConfig(
-        masters,
-        clusterId,
-        timeout,
-        writeWindowBytes,
-        readAheadParts,
-        readMode,
-        shortLived,
-        writesOn,
-        cache,
-        Optional.of(files));
+    return with(copy -> copy.credentials = Optional.of(files));
   }
 
   /** Returns a copy with this timeout. */
   public LeaseFsConfig withTimeout(Duration bound) {
-    return new LeaseFsConfig(
-        masters,
-        clusterId,
-        bound,
-        writeWindowBytes,
-        readAheadParts,
-        readMode,
-        shortLived,
-        writesOn,
-        cache,
-        credentials);
+    return with(copy -> copy.timeout = bound);
   }
 
   /** Returns a copy with this write window. */
   public LeaseFsConfig withWriteWindowBytes(long bytes) {
-    return new LeaseFsConfig(
-        masters,
-        clusterId,
-        timeout,
-        bytes,
-        readAheadParts,
-        readMode,
-        shortLived,
-        writesOn,
-        cache,
-        credentials);
+    return with(copy -> copy.writeWindowBytes = bytes);
   }
 
   /** Returns a copy that prefetches this many 1 MiB parts. */
   public LeaseFsConfig withReadAheadParts(int parts) {
-    return new LeaseFsConfig(
-        masters,
-        clusterId,
-        timeout,
-        writeWindowBytes,
-        parts,
-        readMode,
-        shortLived,
-        writesOn,
-        cache,
-        credentials);
+    return with(copy -> copy.readAheadParts = parts);
   }
 
   /** Returns a copy with this read consistency. */
   public LeaseFsConfig withReadMode(ReadMode mode) {
-    return new LeaseFsConfig(
-        masters,
-        clusterId,
-        timeout,
-        writeWindowBytes,
-        readAheadParts,
-        mode,
-        shortLived,
-        writesOn,
-        cache,
-        credentials);
+    return with(copy -> copy.readMode = mode);
   }
 
   /** Returns a copy with this value of {@link #writesOn()}. */
   public LeaseFsConfig withWritesOn(boolean goOn) {
-    return new LeaseFsConfig(
-        masters,
-        clusterId,
-        timeout,
-        writeWindowBytes,
-        readAheadParts,
-        readMode,
-        shortLived,
-        goOn,
-        cache,
-        credentials);
+    return with(copy -> copy.writesOn = goOn);
   }
 
   /** Returns a copy with this value of {@link #shortLived()}. */
   public LeaseFsConfig withShortLived(boolean isShort) {
-    return new LeaseFsConfig(
-        masters,
-        clusterId,
-        timeout,
-        writeWindowBytes,
-        readAheadParts,
-        readMode,
-        isShort,
-        writesOn,
-        cache,
-        credentials);
+    return with(copy -> copy.shortLived = isShort);
   }
 
   /**
@@ -256,16 +177,35 @@ public record LeaseFsConfig(
    * bypass the cache.
    */
   public LeaseFsConfig withCache(CacheOptions options) {
+    return with(copy -> copy.cache = Optional.of(options));
+  }
+
+  private LeaseFsConfig with(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
     return new LeaseFsConfig(
         masters,
-        clusterId,
-        timeout,
-        writeWindowBytes,
-        readAheadParts,
-        readMode,
-        shortLived,
-        writesOn,
-        Optional.of(options),
-        credentials);
+        copy.clusterId,
+        copy.timeout,
+        copy.writeWindowBytes,
+        copy.readAheadParts,
+        copy.readMode,
+        copy.shortLived,
+        copy.writesOn,
+        copy.cache,
+        copy.credentials);
+  }
+
+  /** The settings, in a form that can be changed. */
+  private final class Copy {
+    Optional<String> clusterId = clusterId();
+    Duration timeout = timeout();
+    long writeWindowBytes = writeWindowBytes();
+    int readAheadParts = readAheadParts();
+    ReadMode readMode = readMode();
+    boolean shortLived = shortLived();
+    boolean writesOn = writesOn();
+    Optional<CacheOptions> cache = cache();
+    Optional<Credentials> credentials = credentials();
   }
 }

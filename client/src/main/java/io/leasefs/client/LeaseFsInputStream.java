@@ -41,20 +41,12 @@ public final class LeaseFsInputStream extends InputStream {
 
   /** Reads into the buffer and returns the number of bytes read, or -1 at the end of the file. */
   public int read(ByteBuffer target) throws IOException {
-    try {
-      return reader.read(target);
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    return IoExceptions.call(() -> reader.read(target));
   }
 
   /** Like {@link #read(ByteBuffer)}, at a file offset and without moving the stream's position. */
   public int read(long position, ByteBuffer target) throws IOException {
-    try {
-      return reader.read(position, target);
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    return IoExceptions.call(() -> reader.read(position, target));
   }
 
   /**
@@ -79,30 +71,18 @@ public final class LeaseFsInputStream extends InputStream {
    */
   @Override
   public int available() throws IOException {
-    try {
-      return reader.available();
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    return IoExceptions.call(reader::available);
   }
 
   /** Skips without reading, at most to the end of the file. */
   @Override
   public long skip(long bytes) throws IOException {
-    try {
-      return reader.skip(bytes);
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    return IoExceptions.call(() -> reader.skip(bytes));
   }
 
   /** Returns the file's current length in bytes, including what open writers have flushed. */
   public long length() throws IOException {
-    try {
-      return reader.length();
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    return IoExceptions.call(reader::length);
   }
 
   /** Returns the offset of the next read. */

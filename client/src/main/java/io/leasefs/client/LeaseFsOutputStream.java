@@ -50,20 +50,12 @@ public final class LeaseFsOutputStream extends OutputStream {
   /** Waits until every replica has all bytes written so far and readers can see them. */
   @Override
   public void flush() throws IOException {
-    try {
-      writer.flush();
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    IoExceptions.run(writer::flush);
   }
 
   /** Flushes, then waits until the replicas of all the file's chunks have fsynced them. */
   public void sync() throws IOException {
-    try {
-      writer.sync();
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    IoExceptions.run(writer::sync);
   }
 
   /** Returns the number of bytes from this stream that are known to be in the file. */
@@ -74,10 +66,6 @@ public final class LeaseFsOutputStream extends OutputStream {
   /** Flushes and closes the file. The stream is closed even if this fails. */
   @Override
   public void close() throws IOException {
-    try {
-      writer.close();
-    } catch (LeaseFsException failure) {
-      throw IoExceptions.of(failure);
-    }
+    IoExceptions.run(writer::close);
   }
 }

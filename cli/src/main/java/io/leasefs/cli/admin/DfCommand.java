@@ -38,16 +38,12 @@ final class DfCommand extends BaseCommand {
               "usedBytes", used,
               "freeBytes", node.freeBytes()),
           node.server().name(),
-          node.totalBytes() == 0 ? "-" : size(node.totalBytes()),
-          node.totalBytes() == 0 ? "-" : size(used),
-          node.totalBytes() == 0 ? "-" : size(node.freeBytes()),
+          node.totalBytes() == 0 ? "-" : Quantities.size(node.totalBytes(), human),
+          node.totalBytes() == 0 ? "-" : Quantities.size(used, human),
+          node.totalBytes() == 0 ? "-" : Quantities.size(node.freeBytes(), human),
           node.totalBytes() == 0 ? "-" : 100 * used / node.totalBytes() + "%");
     }
     listing.finish();
     return ExitCode.DONE;
-  }
-
-  private String size(long bytes) {
-    return human ? Quantities.human(bytes) : Long.toString(bytes);
   }
 }

@@ -11,8 +11,8 @@ import io.leasefs.common.api.ChunkApi;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -53,7 +53,9 @@ final class FaultCommand extends CommandGroup {
     @Parameters(index = "0", paramLabel = "NODE", description = "Name of the node.")
     private String name = "";
 
-    abstract String command();
+    private String command() {
+      return Objects.requireNonNull(spec).name();
+    }
 
     List<String> arguments() {
       return List.of();
@@ -87,9 +89,7 @@ final class FaultCommand extends CommandGroup {
     if (names.isEmpty()) {
       return command.await(command.client().admin().nodes());
     }
-    List<NodeStatus> nodes = new ArrayList<>();
-    names.forEach(name -> nodes.add(NodeCommand.find(command, name)));
-    return nodes;
+    return names.stream().map(name -> NodeCommand.find(command, name)).toList();
   }
 
   /** Returns a node's reply to the action, or the reason why there is none. */
@@ -182,11 +182,6 @@ final class FaultCommand extends CommandGroup {
     private String way = "both";
 
     @Override
-    String command() {
-      return "cut";
-    }
-
-    @Override
     List<String> arguments() {
       return List.of(party, way);
     }
@@ -217,11 +212,6 @@ final class FaultCommand extends CommandGroup {
     private String way = "both";
 
     @Override
-    String command() {
-      return "delay";
-    }
-
-    @Override
     List<String> arguments() {
       return List.of(party, millis(duration), way);
     }
@@ -248,11 +238,6 @@ final class FaultCommand extends CommandGroup {
       List<String> before = await(node.fault("ls", List.of()));
       return Tolerated.get(() -> super.inject(node), ErrorCode.UNREACHABLE).orElse(before);
     }
-
-    @Override
-    String command() {
-      return "kill";
-    }
   }
 
   /** A fault with a duration. */
@@ -276,12 +261,7 @@ final class FaultCommand extends CommandGroup {
             leasefs fault freeze cs2 12s --dry-run
             leasefs fault freeze cs2 500ms --yes
           """)
-  static final class Freeze extends Timed {
-    @Override
-    String command() {
-      return "freeze";
-    }
-  }
+  static final class Freeze extends Timed {}
 
   @Command(
       name = "slow-disk",
@@ -293,12 +273,7 @@ final class FaultCommand extends CommandGroup {
             leasefs fault slow-disk cs2 200ms --yes
             leasefs fault heal cs2
           """)
-  static final class SlowDisk extends Timed {
-    @Override
-    String command() {
-      return "slow-disk";
-    }
-  }
+  static final class SlowDisk extends Timed {}
 
   @Command(
       name = "full-disk",
@@ -310,10 +285,5 @@ final class FaultCommand extends CommandGroup {
             leasefs fault full-disk cs2 --yes
             leasefs fault heal cs2
           """)
-  static final class FullDisk extends Injection {
-    @Override
-    String command() {
-      return "full-disk";
-    }
-  }
+  static final class FullDisk extends Injection {}
 }

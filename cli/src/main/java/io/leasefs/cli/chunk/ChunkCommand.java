@@ -126,7 +126,7 @@ final class ChunkCommand extends CommandGroup {
             Integer.toString(layout.index()),
             layout.handle().toString(),
             Long.toString(status.layout().configuration().version()),
-            status.layout().seal().map(s -> size(s.lengthBytes())).orElse("open"),
+            status.layout().seal().map(s -> Quantities.size(s.lengthBytes(), human)).orElse("open"),
             primary,
             status.lease().map(LeaseStatus::grantorLeftNanos).map(Quantities::duration).orElse("-"),
             status.layout().configuration().members().stream()
@@ -166,10 +166,6 @@ final class ChunkCommand extends CommandGroup {
               && status.layout().configuration().members().stream()
                   .anyMatch(member -> member.server().equals(lease.holder()));
       return leads ? lease.holder().name() : "- (" + lease.holder() + " running out)";
-    }
-
-    private String size(long bytes) {
-      return human ? Quantities.human(bytes) : Long.toString(bytes);
     }
   }
 

@@ -2,6 +2,7 @@ package io.leasefs.cli.chunk;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
+import io.leasefs.cli.command.EventPages;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.EventRows;
 import io.leasefs.cli.output.Json;
@@ -16,12 +17,9 @@ import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.ServerId;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -198,12 +196,8 @@ final class LeaseCommand extends CommandGroup {
     protected int run() {
       List<ChunkHandle> wanted =
           chunk == null || all ? List.of() : ChunkNames.allOrUpload(client(), chunk);
-      long after = 0;
-      List<ClusterEvent> past = page(after, 0);
-      while (!past.isEmpty()) {
-        after = past.get(past.size() - 1).number();
-        past = page(after, 0);
-      }
+      long after =
+          EventPages.all(from -> page(from, 0)).mapToLong(ClusterEvent::number).max().orElse(0);
       while (true) {
         for (ClusterEvent event : page(after, FOLLOW_NANOS)) {
           after = Math.max(after, event.number());
@@ -260,36 +254,23 @@ final class LeaseCommand extends CommandGroup {
     @Override
     protected int run() {
       List<ChunkHandle> handles = ChunkNames.beingWritten(client(), chunk);
-      Set<ChunkHandle> wanted = new HashSet<>(handles);
-      List<ClusterEvent> events = new ArrayList<>();
-      long after = 0;
-      List<ClusterEvent> page = page(after);
+
+      List<ClusterEvent> all =
+          EventPages.all(after -> await(client().admin().events(after, 1000, 0))).toList();
       long sinceMillis = Quantities.parseDuration(since) / 1_000_000;
-      if (!page.isEmpty()
-          && page.getFirst().number() > 1
-          && page.getFirst().wallMillis() > System.currentTimeMillis() - sinceMillis) {
+      if (!all.isEmpty()
+          && all.getFirst().number() > 1
+          && all.getFirst().wallMillis() > System.currentTimeMillis() - sinceMillis) {
         note(
             "the master's history begins at "
-                + Quantities.instant(page.getFirst().wallMillis())
+                + Quantities.instant(all.getFirst().wallMillis())
                 + "; earlier events are in events.jsonl in its data directory");
       }
-      while (!page.isEmpty()) {
-        after = page.get(page.size() - 1).number();
-        for (ClusterEvent event : page) {
-          if (event.chunk().isEmpty() || wanted.contains(event.chunk().get())) {
-            events.add(event);
-          }
-        }
-        page = page(after);
-      }
+
       LeaseTimeline timeline =
-          LeaseTimeline.of(handles, events, System.currentTimeMillis(), sinceMillis);
+          LeaseTimeline.of(handles, all, System.currentTimeMillis(), sinceMillis);
       out().answer(timeline.json(), timeline.draw(Math.max(20, width)));
       return ExitCode.DONE;
-    }
-
-    private List<ClusterEvent> page(long after) {
-      return await(client().admin().events(after, 1000, 0));
     }
   }
 }

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -158,7 +159,12 @@ public abstract class BaseCommand implements Callable<Integer> {
       throw new LeaseFsException(
           ErrorCode.IS_A_DIRECTORY, typed + ": is a local directory", "name a file");
     }
-    return new InterruptibleInput(Files.newInputStream(path));
+    try {
+      return new InterruptibleInput(Files.newInputStream(path));
+    } catch (NoSuchFileException e) {
+      throw new LeaseFsException(
+          ErrorCode.NOT_FOUND, typed + ": no such local file", "check the name", e);
+    }
   }
 
   private Invocation root() {

@@ -51,32 +51,22 @@ final class MasterWait implements Patience {
                 failure));
       }
     }
-    if (MasterRouter.isNoQuorum(failure)
+    answered |= failure.code() == ErrorCode.NOT_LEADER;
+    boolean noQuorum = MasterRouter.isNoQuorum(failure);
+    boolean silent =
+        !answered
+            && (failure.code() == ErrorCode.UNREACHABLE || failure.code() == ErrorCode.TIMED_OUT);
+    if ((noQuorum || silent)
         && !told
         && waitedNanos >= SILENCE_NANOS
         && leftNanos >= SILENCE_NANOS) {
       told = true;
+      String problem =
+          noQuorum
+              ? failure.getMessage()
+              : "no answer from " + asked + " yet (" + why(asked, failure) + ")";
       note.accept(
-          "leasefs: "
-              + failure.getMessage()
-              + "; trying for "
-              + Quantities.duration(leftNanos)
-              + " more");
-    }
-    answered |= failure.code() == ErrorCode.NOT_LEADER;
-    boolean silent =
-        !answered
-            && (failure.code() == ErrorCode.UNREACHABLE || failure.code() == ErrorCode.TIMED_OUT);
-    if (silent && !told && waitedNanos >= SILENCE_NANOS && leftNanos >= SILENCE_NANOS) {
-      told = true;
-      note.accept(
-          "leasefs: no answer from "
-              + asked
-              + " yet ("
-              + why(asked, failure)
-              + "); trying for "
-              + Quantities.duration(leftNanos)
-              + " more");
+          "leasefs: " + problem + "; trying for " + Quantities.duration(leftNanos) + " more");
     }
     return Optional.empty();
   }

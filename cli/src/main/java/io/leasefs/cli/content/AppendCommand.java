@@ -3,7 +3,6 @@ package io.leasefs.cli.content;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FencingToken;
-import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.content.Fates.Fate;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Progress;
@@ -15,7 +14,6 @@ import io.leasefs.common.error.LeaseFsException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,7 +52,7 @@ final class AppendCommand extends BaseCommand {
   private @Nullable FileWriter opened;
 
   @Override
-  protected int run() {
+  protected int run() throws IOException {
     boolean piped = source.equals("-");
     try (InputStream in = openInput(source);
         Progress progress =
@@ -68,11 +66,6 @@ final class AppendCommand extends BaseCommand {
       if (out().isJson()) {
         out().answer(Json.object("path", target, "appendedBytes", written), "");
       }
-    } catch (NoSuchFileException e) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, source + ": no such local file", "check the name", e);
-    } catch (IOException e) {
-      throw LocalFailure.of(e);
     }
     return ExitCode.DONE;
   }

@@ -50,7 +50,13 @@ abstract class ExcerptCommand extends BaseCommand {
   abstract void print(FilePath path, FileReader reader, Count count) throws IOException;
 
   /** Prints the excerpt of each file and returns the exit code. */
-  final int printAll() throws Exception {
+  @Override
+  protected boolean toleratesStaleLookups() {
+    return true;
+  }
+
+  @Override
+  protected int run() throws Exception {
     Count count = count();
     List<String> files = glob.expand(this, paths);
     headers = verbose() || (files.size() > 1 && !quiet());

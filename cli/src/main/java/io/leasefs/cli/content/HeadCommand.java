@@ -21,15 +21,6 @@ import picocli.CommandLine.Command;
           leasefs head -c 4KiB /numbers
         """)
 final class HeadCommand extends ExcerptCommand {
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
-
-  @Override
-  protected int run() throws Exception {
-    return printAll();
-  }
 
   @Override
   void print(FilePath path, FileReader reader, Count count) throws IOException {

@@ -3,7 +3,6 @@ package io.leasefs.cli.content;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.FencingToken;
-import io.leasefs.cli.command.LocalFailure;
 import io.leasefs.cli.content.Fates.Fate;
 import io.leasefs.cli.output.Json;
 import io.leasefs.client.CreateOptions;
@@ -19,7 +18,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -75,7 +73,7 @@ final class RecordCommand extends BaseCommand {
   private @Nullable LeaseFsException failure;
 
   @Override
-  protected int run() {
+  protected int run() throws IOException {
     try (InputStream in = openInput(source);
         RecordAppender appender = open()) {
       try {
@@ -84,11 +82,6 @@ final class RecordCommand extends BaseCommand {
         tellAll();
       }
       throwFailure();
-    } catch (NoSuchFileException e) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, source + ": no such local file", "check the name", e);
-    } catch (IOException e) {
-      throw LocalFailure.of(e);
     }
     return ExitCode.DONE;
   }

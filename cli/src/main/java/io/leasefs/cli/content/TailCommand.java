@@ -56,13 +56,8 @@ final class TailCommand extends ExcerptCommand {
   }
 
   @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
-
-  @Override
   protected int run() throws Exception {
-    int exit = printAll();
+    int exit = super.run();
     while (follow && !positions.isEmpty()) {
       out().flush();
       Thread.sleep(LOOK_MILLIS);

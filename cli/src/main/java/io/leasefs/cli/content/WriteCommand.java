@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -66,9 +65,6 @@ final class WriteCommand extends BaseCommand {
         copy(in, channel.position(start), progress);
       }
       progress.finish("");
-    } catch (NoSuchFileException e) {
-      throw new LeaseFsException(
-          ErrorCode.NOT_FOUND, source + ": no such local file", "check the name", e);
     } catch (IOException e) {
       throw e.getCause() instanceof LeaseFsException failure ? failure : LocalFailure.of(e);
     }

@@ -194,8 +194,8 @@ final class DuCommand extends WalkingCommand {
     listing.add(
         "total",
         Json.object("path", "total", "lengthBytes", length, "storedBytes", stored, "files", files),
-        size(length),
-        size(stored),
+        Quantities.size(length, human),
+        Quantities.size(stored, human),
         Long.toString(files),
         "total");
   }
@@ -223,13 +223,9 @@ final class DuCommand extends WalkingCommand {
     listing.add(
         path.text(),
         object,
-        size(usage.lengthBytes()),
-        size(usage.storedBytes()),
+        Quantities.size(usage.lengthBytes(), human),
+        Quantities.size(usage.storedBytes(), human),
         Long.toString(usage.files()),
         path.text());
-  }
-
-  private String size(long bytes) {
-    return human ? Quantities.human(bytes) : Long.toString(bytes);
   }
 }

@@ -5,178 +5,72 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.Stack;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.IParameterConsumer;
 import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /**
- * The words of a {@code find} expression. The fields only declare them for the parser and the help
- * page; order and repetition matter, so each occurrence is added to a list instead.
+ * The words of a {@code find} expression. Order and repetition matter, so each occurrence is added
+ * to a list.
  */
-@SuppressWarnings("UnusedVariable")
 final class FindTerms {
   /** One occurrence, under the first of its option's names. */
   record Term(String name, String value) {}
 
   final List<Term> terms = new ArrayList<>();
 
-  @Option(
-      names = {"-name", "--name"},
-      paramLabel = "GLOB",
-      parameterConsumer = Collector.class,
-      description = "The name matches this pattern of *, ?, [a-z] and {a,b}.")
-  private @Nullable String name;
+  /** Declares the words as options, for the parser and the help page. */
+  @Spec
+  void declare(CommandSpec spec) {
+    add(spec, "-name --name", "GLOB", "The name matches this pattern of *, ?, [a-z] and {a,b}.");
+    add(spec, "-iname --iname", "GLOB", "Like --name, ignoring case.");
+    add(spec, "-path", "GLOB", "The whole path matches; * also matches '/'.");
+    add(spec, "-type --type", "f|d|l", "Only files, directories or symbolic links.");
+    add(
+        spec,
+        "-size",
+        "[+-]N[ckMG]",
+        "Files of more than, less than or exactly N units, rounded up. Default unit: 512 bytes.");
+    add(spec, "--min-size", "SIZE", "Only files of at least this size.");
+    add(spec, "--max-size", "SIZE", "Only files of at most this size.");
+    add(spec, "-empty", "", "Empty files and directories.");
+    add(spec, "-mtime", "[+-]N", "Modified more than, less than or exactly N whole days ago.");
+    add(spec, "-mmin", "[+-]N", "The same in minutes.");
+    add(spec, "-newer", "PATH", "Modified later than this file.");
+    add(spec, "--min-age", "DURATION", "Modified at least this long ago.");
+    add(spec, "--max-age", "DURATION", "Modified at most this long ago.");
+    add(spec, "-prune", "", "Do not descend into the directory.");
+    add(spec, "-print", "", "Print the path. This is the default.");
+    add(spec, "-print0 --print0", "", "End each path with NUL, for xargs -0.");
+    add(spec, "-delete", "", "Move files and empty directories to the trash. It must come last.");
+    add(spec, "-not !", "", "Negate the next condition.");
+    add(spec, "-and -a", "", "Both conditions hold. This is the default.");
+    add(spec, "-or", "", "Either condition holds; also -o.");
+    add(spec, "(", "", "Begin a group.");
+    add(spec, ")", "", "End a group.");
+  }
 
-  @Option(
-      names = {"-iname", "--iname"},
-      paramLabel = "GLOB",
-      parameterConsumer = Collector.class,
-      description = "Like --name, ignoring case.")
-  private @Nullable String iname;
+  /** Adds an option with these space-separated names. It takes a value if it has a label. */
+  private void add(CommandSpec spec, String names, String label, String description) {
+    OptionSpec.Builder option =
+        OptionSpec.builder(names.split(" ", -1))
+            .description(description)
+            .parameterConsumer(this::collect);
+    spec.addOption(
+        (label.isEmpty() ? option.type(boolean.class) : option.type(String.class).paramLabel(label))
+            .build());
+  }
 
-  @Option(
-      names = "-path",
-      paramLabel = "GLOB",
-      parameterConsumer = Collector.class,
-      description = "The whole path matches; * also matches '/'.")
-  private @Nullable String path;
-
-  @Option(
-      names = {"-type", "--type"},
-      paramLabel = "f|d|l",
-      parameterConsumer = Collector.class,
-      description = "Only files, directories or symbolic links.")
-  private @Nullable String type;
-
-  @Option(
-      names = "-size",
-      paramLabel = "[+-]N[ckMG]",
-      parameterConsumer = Collector.class,
-      description =
-          "Files of more than, less than or exactly N units, rounded up. Default unit: 512 bytes.")
-  private @Nullable String size;
-
-  @Option(
-      names = "--min-size",
-      paramLabel = "SIZE",
-      parameterConsumer = Collector.class,
-      description = "Only files of at least this size.")
-  private @Nullable String minSize;
-
-  @Option(
-      names = "--max-size",
-      paramLabel = "SIZE",
-      parameterConsumer = Collector.class,
-      description = "Only files of at most this size.")
-  private @Nullable String maxSize;
-
-  @Option(
-      names = "-empty",
-      parameterConsumer = Collector.class,
-      description = "Empty files and directories.")
-  private boolean empty;
-
-  @Option(
-      names = "-mtime",
-      paramLabel = "[+-]N",
-      parameterConsumer = Collector.class,
-      description = "Modified more than, less than or exactly N whole days ago.")
-  private @Nullable String mtime;
-
-  @Option(
-      names = "-mmin",
-      paramLabel = "[+-]N",
-      parameterConsumer = Collector.class,
-      description = "The same in minutes.")
-  private @Nullable String mmin;
-
-  @Option(
-      names = "-newer",
-      paramLabel = "PATH",
-      parameterConsumer = Collector.class,
-      description = "Modified later than this file.")
-  private @Nullable String newer;
-
-  @Option(
-      names = "--min-age",
-      paramLabel = "DURATION",
-      parameterConsumer = Collector.class,
-      description = "Modified at least this long ago.")
-  private @Nullable String minAge;
-
-  @Option(
-      names = "--max-age",
-      paramLabel = "DURATION",
-      parameterConsumer = Collector.class,
-      description = "Modified at most this long ago.")
-  private @Nullable String maxAge;
-
-  @Option(
-      names = "-prune",
-      parameterConsumer = Collector.class,
-      description = "Do not descend into the directory.")
-  private boolean prune;
-
-  @Option(
-      names = "-print",
-      parameterConsumer = Collector.class,
-      description = "Print the path. This is the default.")
-  private boolean print;
-
-  @Option(
-      names = {"-print0", "--print0"},
-      parameterConsumer = Collector.class,
-      description = "End each path with NUL, for xargs -0.")
-  private boolean print0;
-
-  @Option(
-      names = "-delete",
-      parameterConsumer = Collector.class,
-      description = "Move files and empty directories to the trash. It must come last.")
-  private boolean delete;
-
-  @Option(
-      names = {"-not", "!"},
-      parameterConsumer = Collector.class,
-      description = "Negate the next condition.")
-  private boolean not;
-
-  @Option(
-      names = {"-and", "-a"},
-      parameterConsumer = Collector.class,
-      description = "Both conditions hold. This is the default.")
-  private boolean and;
-
-  @Option(
-      names = "-or",
-      parameterConsumer = Collector.class,
-      description = "Either condition holds; also -o.")
-  private boolean or;
-
-  @Option(names = "(", parameterConsumer = Collector.class, description = "Begin a group.")
-  private boolean open;
-
-  @Option(names = ")", parameterConsumer = Collector.class, description = "End a group.")
-  private boolean close;
-
-  /** Adds an occurrence to the list. */
-  static final class Collector implements IParameterConsumer {
-    @Override
-    public void consumeParameters(Stack<String> arguments, ArgSpec option, CommandSpec command) {
-      boolean takesValue = option.type() == String.class;
-      if (takesValue && arguments.isEmpty()) {
-        throw new MissingParameterException(command.commandLine(), option, "missing value");
-      }
-      ((FindCommand) command.userObject())
-          .expression.terms.add(
-              new Term(((OptionSpec) option).names()[0], takesValue ? arguments.pop() : ""));
+  private void collect(Stack<String> arguments, ArgSpec option, CommandSpec command) {
+    boolean takesValue = option.type() == String.class;
+    if (takesValue && arguments.isEmpty()) {
+      throw new MissingParameterException(command.commandLine(), option, "missing value");
     }
+    terms.add(new Term(((OptionSpec) option).names()[0], takesValue ? arguments.pop() : ""));
   }
 
   /** Keeps GNU's words from being read as the global options {@code -m} and {@code -o}. */

@@ -256,10 +256,7 @@ final class QuotaCommand extends CommandGroup {
   }
 
   private static String cell(long value, boolean withUnit) {
-    if (value == Quota.UNLIMITED) {
-      return NO_LIMIT;
-    }
-    return withUnit ? Quantities.human(value) : Long.toString(value);
+    return value == Quota.UNLIMITED ? NO_LIMIT : Quantities.size(value, withUnit);
   }
 
   private static Map<String, Object> json(FilePath path, QuotaUsage usage) {

@@ -147,13 +147,9 @@ final class SnapshotCommand extends CommandGroup {
           object,
           Quantities.minute(snapshot.createdMillis()),
           Long.toString(snapshot.files()),
-          size(snapshot.lengthBytes()),
-          size(snapshot.storedBytes()),
+          Quantities.size(snapshot.lengthBytes(), human),
+          Quantities.size(snapshot.storedBytes(), human),
           snapshot.path().text());
-    }
-
-    private String size(long bytes) {
-      return human ? Quantities.human(bytes) : Long.toString(bytes);
     }
   }
 

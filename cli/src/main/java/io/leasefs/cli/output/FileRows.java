@@ -71,9 +71,6 @@ public final class FileRows {
   }
 
   public static String size(FileStatus status, boolean human) {
-    if (!isRegular(status)) {
-      return "-";
-    }
-    return human ? Quantities.human(status.lengthBytes()) : Long.toString(status.lengthBytes());
+    return isRegular(status) ? Quantities.size(status.lengthBytes(), human) : "-";
   }
 }

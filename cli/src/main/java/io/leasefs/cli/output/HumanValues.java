@@ -26,9 +26,9 @@ public final class HumanValues {
   }
 
   /** Formats the entries as space-separated {@code key=value} pairs. */
-  public static String inline(Map<String, ?> object) {
+  public static String inline(Map<?, ?> object) {
     return object.entrySet().stream()
-        .map(e -> key(e.getKey(), e.getValue()) + "=" + oneWord(e.getKey(), e.getValue()))
+        .map(e -> pair(String.valueOf(e.getKey()), e.getValue()))
         .collect(Collectors.joining(" "));
   }
 
@@ -58,13 +58,7 @@ public final class HumanValues {
 
   private static String value(String key, Object value) {
     if (value instanceof Map<?, ?> map) {
-      return map.entrySet().stream()
-          .map(
-              e -> {
-                String inner = String.valueOf(e.getKey());
-                return key(inner, e.getValue()) + "=" + oneWord(inner, e.getValue());
-              })
-          .collect(Collectors.joining(" "));
+      return inline(map);
     }
     if (value instanceof List<?> list) {
       return list.stream().map(String::valueOf).collect(Collectors.joining(" "));
@@ -82,5 +76,9 @@ public final class HumanValues {
       return "-";
     }
     return Quantities.duration(key.endsWith("Nanos") ? number : number * 1_000_000);
+  }
+
+  private static String pair(String key, Object value) {
+    return key(key, value) + "=" + oneWord(key, value);
   }
 }

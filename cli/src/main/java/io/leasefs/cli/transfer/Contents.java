@@ -7,6 +7,8 @@ import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 
 /** Copies ranges of files to a stream, in large pieces and with one buffer. */
 public final class Contents {
@@ -98,5 +100,12 @@ public final class Contents {
       end -= size;
     }
     return 0;
+  }
+
+  /** Returns the CRC32C of the rest of the stream. */
+  static int checksum(InputStream in) throws IOException {
+    CRC32C crc = new CRC32C();
+    copy(new CheckedInputStream(in, crc), OutputStream.nullOutputStream(), _ -> {});
+    return (int) crc.getValue();
   }
 }

@@ -1,5 +1,6 @@
 package io.leasefs.cli.transfer;
 
+import io.leasefs.common.model.NameOrder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Iterator;
@@ -23,7 +24,7 @@ interface FileTree<P> {
 
   P child(P directory, String name);
 
-  /** The entries of a directory, ordered by {@link TreeEntry#compareNames}. */
+  /** The entries of a directory, ordered by {@link NameOrder#compare}. */
   Iterator<TreeEntry<P>> list(P directory) throws IOException;
 
   InputStream open(TreeEntry<P> file) throws IOException;

@@ -1,9 +1,9 @@
 package io.leasefs.cli.transfer;
 
+import com.google.common.io.ByteStreams;
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.GlobOption;
 import io.leasefs.cli.output.Json;
-import io.leasefs.common.checksum.Crc32c;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.ChunkLayout;
@@ -11,8 +11,6 @@ import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -193,8 +191,7 @@ final class GetCommand extends TransferCommand {
   }
 
   private void verify(TreeEntry<?> source, Path written) throws IOException {
-    try (FileChannel file = FileChannel.open(written, StandardOpenOption.READ)) {
-      long offset = 0;
+    try (InputStream file = Files.newInputStream(written)) {
       for (ChunkLayout chunk : client().layout(String.valueOf(source.path())).chunks()) {
         if (chunk.seal().isEmpty()) {
           throw new LeaseFsException(
@@ -202,21 +199,8 @@ final class GetCommand extends TransferCommand {
               source.path() + ": is being written, so it has no checksum yet",
               "get it without --verify, or when it is closed");
         }
-        long length = chunk.seal().get().lengthBytes();
-        int crc = 0;
-        ByteBuffer piece = ByteBuffer.allocate((int) Math.min(length, 1 << 20));
-        for (long at = 0; at < length; at += piece.limit()) {
-          piece.clear().limit((int) Math.min(piece.capacity(), length - at));
-          while (piece.hasRemaining() && file.read(piece, offset + at + piece.position()) >= 0) {
-            // until the piece is full
-          }
-          piece.flip();
-          crc = Crc32c.combine(crc, Crc32c.of(piece), piece.remaining());
-          if (piece.remaining() == 0) {
-            break;
-          }
-        }
-        if (crc != chunk.seal().get().checksum()) {
+        InputStream part = ByteStreams.limit(file, chunk.seal().get().lengthBytes());
+        if (Contents.checksum(part) != chunk.seal().get().checksum()) {
           throw new LeaseFsException(
               ErrorCode.CORRUPT,
               source.path()
@@ -224,7 +208,6 @@ final class GetCommand extends TransferCommand {
                   + chunk.index()
                   + " does not match its checksum on the local disk");
         }
-        offset += length;
       }
     }
   }

@@ -12,6 +12,7 @@ import io.leasefs.client.nio.Modes;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
+import io.leasefs.common.model.NameOrder;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,8 +45,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongConsumer;
-import java.util.zip.CRC32C;
-import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.Nullable;
 
 /** The local side of a copy. It never writes through a symbolic link that it finds in a tree. */
@@ -118,7 +117,7 @@ final class LocalTree implements FileTree<Path> {
     } catch (DirectoryIteratorException e) {
       throw Objects.requireNonNull(e.getCause());
     }
-    names.sort(Comparator.comparing(Name::stored, TreeEntry::compareNames));
+    names.sort(Comparator.comparing(Name::stored, NameOrder::compare));
     return Iterators.transform(
         names.iterator(), name -> inspect(directory.resolve(name.local()), name.stored()));
   }
@@ -368,11 +367,9 @@ final class LocalTree implements FileTree<Path> {
 
   @Override
   public int checksum(TreeEntry<Path> file) throws IOException {
-    CRC32C crc = new CRC32C();
-    try (InputStream in = new CheckedInputStream(open(file), crc)) {
-      Contents.copy(in, OutputStream.nullOutputStream(), _ -> {});
+    try (InputStream in = open(file)) {
+      return Contents.checksum(in);
     }
-    return (int) crc.getValue();
   }
 
   @Override

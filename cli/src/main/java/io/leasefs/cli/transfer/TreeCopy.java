@@ -4,6 +4,7 @@ import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.model.NameOrder;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -259,7 +260,7 @@ final class TreeCopy<S, T> {
   /** Advances a sorted listing to a name, and returns the entry of that name if there is one. */
   private static <P> @Nullable TreeEntry<P> seek(
       PeekingIterator<TreeEntry<P>> entries, String name) {
-    while (entries.hasNext() && TreeEntry.compareNames(entries.peek().name(), name) < 0) {
+    while (entries.hasNext() && NameOrder.compare(entries.peek().name(), name) < 0) {
       entries.next();
     }
     return entries.hasNext() && entries.peek().name().equals(name) ? entries.peek() : null;

@@ -70,17 +70,4 @@ record TreeEntry<P>(
       throw problem;
     }
   }
-
-  /** The order of the master's listings: by UTF-8 bytes, which is the order of code points. */
-  static int compareNames(String a, String b) {
-    int at = 0;
-    while (at < a.length() && at < b.length()) {
-      int codePoint = a.codePointAt(at);
-      if (codePoint != b.codePointAt(at)) {
-        return Integer.compare(codePoint, b.codePointAt(at));
-      }
-      at += Character.charCount(codePoint);
-    }
-    return Integer.compare(a.length(), b.length());
-  }
 }

@@ -44,4 +44,13 @@ public final class IoExceptions {
     return failure != null
         && (failure instanceof InterruptedException || wasInterrupted(failure.getCause()));
   }
+
+  /** Runs the action and translates its failure. */
+  public static void run(Runnable action) throws IOException {
+    try {
+      action.run();
+    } catch (LeaseFsException failure) {
+      throw of(failure);
+    }
+  }
 }

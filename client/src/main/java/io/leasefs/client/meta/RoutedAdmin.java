@@ -30,7 +30,7 @@ public final class RoutedAdmin implements AdminApi {
     this.callbacks = callbacks;
   }
 
-  private <T> CompletableFuture<T> ask(
+  <T> CompletableFuture<T> ask(
       String what, long waitNanos, Function<AdminApi, CompletableFuture<T>> request) {
     return Futures.completeOn(callbacks, router.askAdmin(what, waitNanos, request));
   }
@@ -47,12 +47,12 @@ public final class RoutedAdmin implements AdminApi {
 
   @Override
   public MastersApi masters() {
-    return new RoutedMasters(router, callbacks);
+    return new RoutedMasters(this);
   }
 
   @Override
   public IdentityApi identities() {
-    return new RoutedIdentities(router, callbacks);
+    return new RoutedIdentities(this);
   }
 
   @Override

@@ -1,22 +1,18 @@
 package io.leasefs.client.meta;
 
-import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.IdentityApi;
 import io.leasefs.common.security.Identity;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /** Sends requests about identities to the leader, with retries. */
 final class RoutedIdentities implements IdentityApi {
-  private final MasterRouter router;
-  private final Executor callbacks;
+  private final RoutedAdmin leader;
 
-  RoutedIdentities(MasterRouter router, Executor callbacks) {
-    this.router = router;
-    this.callbacks = callbacks;
+  RoutedIdentities(RoutedAdmin leader) {
+    this.leader = leader;
   }
 
   @Override
@@ -39,6 +35,6 @@ final class RoutedIdentities implements IdentityApi {
 
   private <T> CompletableFuture<T> ask(
       String what, Function<AdminApi, CompletableFuture<T>> request) {
-    return Futures.completeOn(callbacks, router.askAdmin(what, 0, request));
+    return leader.ask(what, 0, request);
   }
 }

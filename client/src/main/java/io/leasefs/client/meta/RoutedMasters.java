@@ -1,6 +1,5 @@
 package io.leasefs.client.meta;
 
-import io.leasefs.client.edge.Futures;
 import io.leasefs.common.api.AdminApi;
 import io.leasefs.common.api.MastersApi;
 import io.leasefs.common.api.MastersApi.Backup;
@@ -10,17 +9,14 @@ import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /** Sends group administration to the leader, with retries. */
 final class RoutedMasters implements MastersApi {
-  private final MasterRouter router;
-  private final Executor callbacks;
+  private final RoutedAdmin leader;
 
-  RoutedMasters(MasterRouter router, Executor callbacks) {
-    this.router = router;
-    this.callbacks = callbacks;
+  RoutedMasters(RoutedAdmin leader) {
+    this.leader = leader;
   }
 
   @Override
@@ -56,13 +52,13 @@ final class RoutedMasters implements MastersApi {
   /** Finds the leader first, so that a cluster without one fails within the usual timeout. */
   private <T> CompletableFuture<T> askSlow(
       String what, Function<MastersApi, CompletableFuture<T>> request) {
-    return Futures.completeOn(callbacks, router.askAdmin(what, 0, AdminApi::status))
+    return leader
+        .ask(what, 0, AdminApi::status)
         .thenCompose(status -> ask(what, COPY_WAIT_NANOS, request));
   }
 
   private <T> CompletableFuture<T> ask(
       String what, long waitNanos, Function<MastersApi, CompletableFuture<T>> request) {
-    return Futures.completeOn(
-        callbacks, router.askAdmin(what, waitNanos, admin -> request.apply(admin.masters())));
+    return leader.ask(what, waitNanos, admin -> request.apply(admin.masters()));
   }
 }

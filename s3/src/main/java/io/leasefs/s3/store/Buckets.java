@@ -5,6 +5,7 @@ import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.NameOrder;
 import io.leasefs.s3.protocol.S3Error;
 import io.leasefs.s3.protocol.S3Exception;
 import java.util.ArrayList;
@@ -109,7 +110,7 @@ public final class Buckets {
           && Bucket.isValid(name)
           && name.startsWith(prefix)
           && regions.test(region(entry))
-          && KeyOrder.compare(name, after) > 0) {
+          && NameOrder.compare(name, after) > 0) {
         found.add(entry);
       }
     }

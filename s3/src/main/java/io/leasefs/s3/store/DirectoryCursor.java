@@ -4,6 +4,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.SnapshotApi;
 import io.leasefs.common.model.FilePath;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.NameOrder;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -79,7 +80,7 @@ final class DirectoryCursor {
       FileStatus entry = fetched.peek();
       if (entry == null
           || (!held.isEmpty()
-              && KeyOrder.compare(sortKey(held.getFirst()), entry.path().name()) < 0)) {
+              && NameOrder.compare(sortKey(held.getFirst()), entry.path().name()) < 0)) {
         return Optional.ofNullable(held.poll());
       }
       if (!entry.isDirectory()) {
@@ -97,7 +98,7 @@ final class DirectoryCursor {
     for (FileStatus entry : page) {
       String name = entry.path().name();
       boolean staging = StagingName.isStaging(entry);
-      after = staging && KeyOrder.compare(name, StagingName.END) < 0 ? StagingName.END : name;
+      after = staging && NameOrder.compare(name, StagingName.END) < 0 ? StagingName.END : name;
       // Listing a file returns the file itself.
       if (!staging && !entry.path().text().equals(path)) {
         fetched.add(entry);

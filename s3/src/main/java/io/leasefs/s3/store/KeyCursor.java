@@ -4,6 +4,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.FileStatus;
+import io.leasefs.common.model.NameOrder;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -68,7 +69,7 @@ final class KeyCursor {
       if (recursive && status.isDirectory() && status.chunkCount() > 0) {
         pending = key;
       }
-      if (KeyOrder.compare(key, after) > 0
+      if (NameOrder.compare(key, after) > 0
           && (StoredObject.isObject(status) || (!recursive && hasKeysBelow(key, status)))) {
         expected = Math.max(1, expected - 1);
         return Optional.of(new Entry(key, status));

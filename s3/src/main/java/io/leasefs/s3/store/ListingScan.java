@@ -1,6 +1,7 @@
 package io.leasefs.s3.store;
 
 import io.leasefs.client.LeaseFs;
+import io.leasefs.common.model.NameOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,7 +30,7 @@ final class ListingScan {
 
   ObjectListing run() {
     if (query.maxKeys() > 0 && (directory.isEmpty() || isPath(directory))) {
-      if (KeyOrder.compare(last, query.prefix()) < 0) {
+      if (NameOrder.compare(last, query.prefix()) < 0) {
         addPrefixItself();
         scanAfter(query.prefix());
       } else if (last.startsWith(query.prefix())) {
@@ -62,7 +63,7 @@ final class ListingScan {
     for (var entry = cursor.next(); entry.isPresent(); entry = cursor.next()) {
       String key = entry.get().key();
       String item = query.commonPrefix(key).orElse(key);
-      if (KeyOrder.compare(item, last) <= 0) {
+      if (NameOrder.compare(item, last) <= 0) {
         if (++skipped == MAX_SKIPPED) {
           cursor = cursorAfter(item + Character.toString(Character.MAX_CODE_POINT));
         }

@@ -1,5 +1,6 @@
 package io.leasefs.s3.store;
 
+import io.leasefs.common.model.NameOrder;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -17,7 +18,7 @@ public record UploadListing(
     List<Upload> sorted =
         all.filter(upload -> upload.key().text().startsWith(query.prefix()))
             .sorted(
-                Comparator.comparing((Upload upload) -> upload.key().text(), KeyOrder::compare)
+                Comparator.comparing((Upload upload) -> upload.key().text(), NameOrder::compare)
                     .thenComparing(Upload::id))
             .toList();
     List<Upload> uploads = new ArrayList<>();
@@ -27,7 +28,7 @@ public record UploadListing(
     for (Upload upload : sorted) {
       Optional<String> common = query.commonPrefix(upload.key().text());
       String item = common.orElse(upload.key().text());
-      int order = KeyOrder.compare(item, lastKey);
+      int order = NameOrder.compare(item, lastKey);
       if (order < 0
           || (order == 0
               && (lastId.isEmpty() || common.isPresent() || upload.id().compareTo(lastId) <= 0))) {

@@ -7,13 +7,12 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.client.Locks;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.testkit.FreePorts;
 import io.leasefs.testkit.MiniCluster;
 import io.leasefs.testkit.MiniConfig;
 import io.leasefs.tools.bench.rpc.EtcdLock;
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,15 +21,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
-import java.util.function.IntFunction;
-import java.util.stream.IntStream;
 
 /** Measures lock hand-overs and the cost of held locks, on a master of its own. */
 public final class LockBench {
@@ -54,8 +46,7 @@ public final class LockBench {
   }
 
   /** All clients compete for one lock. With etcd, the two systems take turns on the same disk. */
-  public void handOvers(Optional<Path> etcd)
-      throws IOException, InterruptedException, ExecutionException {
+  public void handOvers(Optional<Path> etcd) throws IOException, InterruptedException {
     try (MiniCluster cluster = startMaster();
         Closer closer = Closer.create()) {
       Map<String, List<Contender>> systems = new LinkedHashMap<>();
@@ -103,12 +94,12 @@ public final class LockBench {
   }
 
   /** Measures the whole master process while the clients hold and renew this many locks. */
-  public void held(int count) throws IOException, InterruptedException, ExecutionException {
+  public void held(int count) throws IOException, InterruptedException {
     try (MiniCluster cluster = startMaster();
         Closer closer = Closer.create()) {
       List<Locks> holders = connect(cluster, closer);
       List<FencedLock> locks =
-          runAll(64, count, i -> holders.get(i % clients).acquire(NAME + "-" + i));
+          Parallel.run(64, count, i -> holders.get(i % clients).acquire(NAME + "-" + i));
       Thread.sleep(duration);
       Duration before = ProcessMeters.cpuTime(cluster.master());
       long start = System.nanoTime();
@@ -137,11 +128,11 @@ public final class LockBench {
 
   /** Returns hand-overs per second, not counting a client that reacquires the lock it released. */
   private long contend(List<Contender> contenders, Duration time)
-      throws InterruptedException, ExecutionException {
+      throws IOException, InterruptedException {
     AtomicInteger lastHolder = new AtomicInteger(-1);
     long start = System.nanoTime();
     List<Long> counts =
-        runAll(
+        Parallel.run(
             clients,
             clients,
             i -> {
@@ -157,19 +148,6 @@ public final class LockBench {
             });
     return Math.round(
         counts.stream().mapToLong(Long::longValue).sum() * 1e9 / (System.nanoTime() - start));
-  }
-
-  private static <T> List<T> runAll(int threads, int count, IntFunction<T> task)
-      throws InterruptedException, ExecutionException {
-    try (ExecutorService pool = Executors.newFixedThreadPool(threads)) {
-      List<T> results = new ArrayList<>();
-      for (Future<T> result :
-          pool.invokeAll(
-              IntStream.range(0, count).<Callable<T>>mapToObj(i -> () -> task.apply(i)).toList())) {
-        results.add(result.get());
-      }
-      return results;
-    }
   }
 
   private static MiniCluster startMaster() throws IOException {
@@ -189,9 +167,9 @@ public final class LockBench {
 
   private List<Contender> startEtcd(Path program, Path directory, Closer closer)
       throws IOException {
-    int port = freePort();
+    int port = FreePorts.next().port();
     String clientUrl = "http://127.0.0.1:" + port;
-    String peerUrl = "http://127.0.0.1:" + freePort();
+    String peerUrl = "http://127.0.0.1:" + FreePorts.next().port();
     Process etcd =
         new ProcessBuilder(
                 program.toAbsolutePath().toString(),
@@ -213,11 +191,5 @@ public final class LockBench {
       contenders.add(lock::acquire);
     }
     return contenders;
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 }

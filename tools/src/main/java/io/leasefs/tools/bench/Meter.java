@@ -1,6 +1,5 @@
 package io.leasefs.tools.bench;
 
-import com.google.common.base.Throwables;
 import com.google.common.primitives.ImmutableLongArray;
 import com.sun.management.ThreadMXBean;
 import io.leasefs.testkit.MiniCluster;
@@ -8,14 +7,7 @@ import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,28 +51,20 @@ public final class Meter {
   BenchResult measure(String what, int threads, int each, long bytes, int copies, Work work)
       throws IOException, InterruptedException {
     long[][] latencies = new long[threads][each];
-    List<Callable<Boolean>> shares = new ArrayList<>();
-    for (int thread : IntStream.range(0, threads).toArray()) {
-      shares.add(
-          () -> {
-            work.run(thread, step -> repeat(step, latencies[thread]));
-            return true;
-          });
-    }
+
     ThreadMXBean jvm = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long serversBefore = serverHeapBytes();
     long heapBefore = jvm.getTotalThreadAllocatedBytes();
     double cpuBefore = busySeconds();
     long start = System.nanoTime();
-    try (ExecutorService executor = Executors.newFixedThreadPool(threads)) {
-      for (Future<Boolean> share : executor.invokeAll(shares)) {
-        share.get();
-      }
-    } catch (ExecutionException e) {
-      Throwable cause = e.getCause() == null ? e : e.getCause();
-      Throwables.throwIfUnchecked(cause);
-      throw cause instanceof IOException failure ? failure : new IOException(what, cause);
-    }
+    var _ =
+        Parallel.run(
+            threads,
+            threads,
+            thread -> {
+              work.run(thread, step -> repeat(step, latencies[thread]));
+              return true;
+            });
     long nanos = System.nanoTime() - start;
     return new BenchResult(
         what,

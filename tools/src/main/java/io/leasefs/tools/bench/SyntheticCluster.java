@@ -27,8 +27,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -112,7 +110,14 @@ public final class SyntheticCluster {
 
     counters.slowestHeartbeatNanos.set(0);
     long start = System.nanoTime();
-    fill(master);
+    var _ =
+        Parallel.run(
+            WRITERS,
+            WRITERS,
+            i -> {
+              write(master, new ClientId(1, i + 1));
+              return true;
+            });
     report("filesPerSecond", chunks / secondsSince(start), "files created per second");
     awaitHealthy(master, chunks);
     report(
@@ -146,17 +151,6 @@ public final class SyntheticCluster {
         "heapBytesPerFile",
         (ProcessMeters.liveHeapBytes(process) - emptyHeap) / chunks,
         "B of master heap per file, with its chunk and locations");
-  }
-
-  private void fill(RemoteMaster master) {
-    try (ExecutorService pool = Executors.newFixedThreadPool(WRITERS)) {
-      List<CompletableFuture<Void>> writers = new ArrayList<>();
-      for (int i = 1; i <= WRITERS; i++) {
-        ClientId client = new ClientId(1, i);
-        writers.add(CompletableFuture.runAsync(() -> write(master, client), pool));
-      }
-      writers.forEach(LeaseFs::join);
-    }
   }
 
   /** Writes one directory per batch until all files exist. */

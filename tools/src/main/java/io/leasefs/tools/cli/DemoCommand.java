@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -240,9 +239,9 @@ public final class DemoCommand extends CommandGroup {
 
     @Override
     protected int run() throws Exception {
-      Optional<Demos.Judged> judged = Optional.of(Demos.judge(directory));
-      print(this, judged.get().demo(), judged.get().verdict());
-      return judged.get().verdict().passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
+      Demos.Judged judged = Demos.judge(directory);
+      print(this, judged.demo(), judged.verdict());
+      return judged.verdict().passed() ? ExitCode.DONE : ExitCode.CHECK_FAILED;
     }
   }
 }

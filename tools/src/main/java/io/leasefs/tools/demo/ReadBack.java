@@ -1,5 +1,7 @@
 package io.leasefs.tools.demo;
 
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import io.leasefs.client.FileReader;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.common.api.ChunkApi;
@@ -11,10 +13,7 @@ import io.leasefs.common.model.ChunkLayout;
 import io.leasefs.common.model.Location;
 import io.leasefs.tools.demo.Evidence.Copy;
 import io.leasefs.tools.demo.Evidence.Found;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
@@ -70,7 +69,7 @@ final class ReadBack {
   }
 
   private Optional<Copy> copy(ChunkLayout chunk, Location location) {
-    MessageDigest digest = sha256();
+    Hasher digest = Hashing.sha256().newHasher();
     ChunkApi server = client.chunkServer(location.address());
     try {
       ChunkApi.ReadEnd end =
@@ -83,26 +82,18 @@ final class ReadBack {
                       0,
                       Long.MAX_VALUE,
                       ReadMode.STALE_OK),
-                  part -> digest.update(part.payload().duplicate())));
+                  part -> digest.putBytes(part.payload().duplicate())));
       return Optional.of(
           new Copy(
               chunk.handle().toString(),
               location.member().server().name(),
               end.committedLength(),
-              HexFormat.of().formatHex(digest.digest())));
+              digest.hash().toString()));
     } catch (LeaseFsException e) {
       if (e.code() == ErrorCode.UNREACHABLE || e.code() == ErrorCode.TIMED_OUT) {
         return Optional.empty(); // it was killed
       }
       throw e;
-    }
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
     }
   }
 }

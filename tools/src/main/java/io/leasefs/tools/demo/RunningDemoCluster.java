@@ -1,5 +1,6 @@
 package io.leasefs.tools.demo;
 
+import io.leasefs.cli.command.EventPages;
 import io.leasefs.client.LeaseFs;
 import io.leasefs.client.LeaseFsConfig;
 import io.leasefs.common.api.AdminApi.NodeStatus;
@@ -121,12 +122,8 @@ final class RunningDemoCluster implements DemoCluster {
 
   private void fetch(String server) {
     ChunkApi from = server(server);
-    List<ClusterEvent> all = new ArrayList<>();
-    List<ClusterEvent> page = LeaseFs.join(from.events(0, EVENTS_PAGE));
-    while (!page.isEmpty()) {
-      all.addAll(page);
-      page = LeaseFs.join(from.events(page.get(page.size() - 1).number(), EVENTS_PAGE));
-    }
+    List<ClusterEvent> all =
+        EventPages.all(after -> LeaseFs.join(from.events(after, EVENTS_PAGE))).toList();
     fetched.merge(server, all, RunningDemoCluster::joined);
   }
 
@@ -151,13 +148,8 @@ final class RunningDemoCluster implements DemoCluster {
     }
     List<ClusterEvent> events = new ArrayList<>();
     fetched.values().forEach(events::addAll);
-    long after = 0;
-    List<ClusterEvent> page = LeaseFs.join(client.admin().events(after, 1000, 0));
-    while (!page.isEmpty()) {
-      events.addAll(page);
-      after = page.get(page.size() - 1).number();
-      page = LeaseFs.join(client.admin().events(after, 1000, 0));
-    }
+    EventPages.all(after -> LeaseFs.join(client.admin().events(after, 1000, 0)))
+        .forEach(events::add);
     return events;
   }
 

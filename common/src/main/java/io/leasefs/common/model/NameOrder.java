@@ -1,10 +1,10 @@
-package io.leasefs.s3.store;
+package io.leasefs.common.model;
 
-/** The order of S3 keys and of file names: by UTF-8 bytes, which is by code points. */
-final class KeyOrder {
-  private KeyOrder() {}
+/** The order of file names and of S3 keys: by UTF-8 bytes, which is by code points. */
+public final class NameOrder {
+  private NameOrder() {}
 
-  static int compare(String left, String right) {
+  public static int compare(String left, String right) {
     int common = Math.min(left.length(), right.length());
     for (int i = 0; i < common; i++) {
       if (left.charAt(i) != right.charAt(i)) {
