@@ -12,8 +12,6 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -144,11 +142,7 @@ public final class Cli {
   }
 
   private int failed(Exception thrown, String qualifiedName, CommandLine.ParseResult parsed) {
-    Throwable error = thrown;
-    while ((error instanceof ExecutionException || error instanceof CompletionException)
-        && error.getCause() != null) {
-      error = error.getCause();
-    }
+    Throwable error = ErrorReport.unwrap(thrown);
     if (error instanceof StandardOutput.ClosedPipeException) {
       return ExitCode.CLOSED_PIPE;
     }

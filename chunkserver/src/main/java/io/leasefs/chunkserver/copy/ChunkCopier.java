@@ -298,19 +298,7 @@ public final class ChunkCopier {
         target.abandon();
       }
       serial = 0;
-      var _ =
-          scheduler.after(
-              RETRY_NANOS,
-              () ->
-                  executor.execute(
-                      () -> {
-                        try {
-                          install = targets.begin(command);
-                          pull();
-                        } catch (IOException | LeaseFsException e) {
-                          giveUp(e);
-                        }
-                      }));
+      var _ = scheduler.after(RETRY_NANOS, this::begin);
     }
 
     private void giveUp(@Nullable Throwable cause) {

@@ -9,6 +9,7 @@ import io.leasefs.common.api.Frame;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -61,11 +62,7 @@ public final class FaultyClients {
     }
 
     private FrameStream stream() {
-      FrameStream opened = stream;
-      if (opened == null) {
-        throw new IllegalStateException("used before it was opened");
-      }
-      return opened;
+      return Objects.requireNonNull(stream, "used before it was opened");
     }
 
     void answer(NamedAnswer answer) {

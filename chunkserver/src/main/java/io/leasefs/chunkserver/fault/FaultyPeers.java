@@ -22,6 +22,7 @@ import io.leasefs.common.model.ServerId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -86,11 +87,7 @@ public final class FaultyPeers implements PeerConnector {
     }
 
     private PeerStream stream() {
-      PeerStream accepted = stream;
-      if (accepted == null) {
-        throw new IllegalStateException("used before it was accepted");
-      }
-      return accepted;
+      return Objects.requireNonNull(stream, "used before it was accepted");
     }
 
     @Override

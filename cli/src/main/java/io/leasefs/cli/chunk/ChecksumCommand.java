@@ -3,6 +3,7 @@ package io.leasefs.cli.chunk;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.OutputFormat;
@@ -36,7 +37,7 @@ import picocli.CommandLine.Parameters;
           leasefs checksum /hello.txt
           leasefs checksum --replicas /hello.txt
         """)
-final class ChecksumCommand extends BaseCommand {
+final class ChecksumCommand extends BaseCommand implements ReadOnlyCommand {
   @Option(names = "--replicas", description = "Also read and verify every replica.")
   private boolean replicas;
 
@@ -46,11 +47,6 @@ final class ChecksumCommand extends BaseCommand {
   private List<String> paths = new ArrayList<>();
 
   private boolean damaged;
-
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
 
   @Override
   protected int run() throws Exception {

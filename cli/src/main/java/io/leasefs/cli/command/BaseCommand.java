@@ -235,12 +235,7 @@ public abstract class BaseCommand implements Callable<Integer> {
 
   /** Whether a master other than the leader may answer lookups. */
   protected boolean acceptsStaleLookups() {
-    return options().staleOk && toleratesStaleLookups();
-  }
-
-  /** Whether {@code --stale-ok} applies. It must not if a lookup can decide a change. */
-  protected boolean toleratesStaleLookups() {
-    return false;
+    return options().staleOk && this instanceof ReadOnlyCommand;
   }
 
   /** A client of the chosen cluster, closed when the command ends. */

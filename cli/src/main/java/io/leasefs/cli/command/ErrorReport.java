@@ -24,11 +24,8 @@ public final class ErrorReport {
   }
 
   /** Converts any failure of a command to one with a message and an exit code. */
-  public static LeaseFsException explain(Throwable error) {
-    if ((error instanceof ExecutionException || error instanceof CompletionException)
-        && error.getCause() != null) {
-      return explain(error.getCause());
-    }
+  public static LeaseFsException explain(Throwable thrown) {
+    Throwable error = unwrap(thrown);
     if (error instanceof LeaseFsException known) {
       return known;
     }
@@ -143,5 +140,13 @@ public final class ErrorReport {
           INTERNAL ->
           null;
     };
+  }
+
+  /** Removes the wrappers that futures add. */
+  public static Throwable unwrap(Throwable error) {
+    return (error instanceof ExecutionException || error instanceof CompletionException)
+            && error.getCause() != null
+        ? unwrap(error.getCause())
+        : error;
   }
 }

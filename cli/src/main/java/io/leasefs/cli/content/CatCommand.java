@@ -2,6 +2,7 @@ package io.leasefs.cli.content;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.transfer.Contents;
 import io.leasefs.client.FileReader;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Parameters;
           leasefs cat /hello.txt
           leasefs cat --offset 1 --length 3 /hello.txt
         """)
-final class CatCommand extends BaseCommand {
+final class CatCommand extends BaseCommand implements ReadOnlyCommand {
   @Option(
       names = "--offset",
       paramLabel = "N",
@@ -49,8 +50,8 @@ final class CatCommand extends BaseCommand {
   private List<String> paths = new ArrayList<>();
 
   @Override
-  protected boolean toleratesStaleLookups() {
-    return mode != ReadMode.STRICT;
+  protected boolean acceptsStaleLookups() {
+    return super.acceptsStaleLookups() && mode != ReadMode.STRICT;
   }
 
   @Override

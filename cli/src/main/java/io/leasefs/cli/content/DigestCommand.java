@@ -2,6 +2,7 @@ package io.leasefs.cli.content;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.transfer.Contents;
 import java.io.InputStream;
@@ -15,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Prints digests of files in the format that coreutils' {@code md5sum -c} reads. */
-abstract class DigestCommand extends BaseCommand {
+abstract class DigestCommand extends BaseCommand implements ReadOnlyCommand {
   private final String algorithm;
 
   @Mixin private GlobOption glob = new GlobOption();
@@ -25,11 +26,6 @@ abstract class DigestCommand extends BaseCommand {
 
   DigestCommand(String algorithm) {
     this.algorithm = algorithm;
-  }
-
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.leasefs.cli.content;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.transfer.Contents;
 import io.leasefs.client.FileReader;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** What head and tail share: their arguments, and the headers between several files. */
-abstract class ExcerptCommand extends BaseCommand {
+abstract class ExcerptCommand extends BaseCommand implements ReadOnlyCommand {
   /** A number of lines or bytes, with the sign that was typed before it. */
   record Count(String sign, long value, boolean bytes) {}
 
@@ -50,11 +51,6 @@ abstract class ExcerptCommand extends BaseCommand {
   abstract void print(FilePath path, FileReader reader, Count count) throws IOException;
 
   /** Prints the excerpt of each file and returns the exit code. */
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
-
   @Override
   protected int run() throws Exception {
     Count count = count();

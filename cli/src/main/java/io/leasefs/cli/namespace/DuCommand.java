@@ -1,6 +1,7 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Printable;
@@ -40,7 +41,7 @@ import picocli.CommandLine.Parameters;
           leasefs du -h /
           leasefs du -s -h /
         """)
-final class DuCommand extends WalkingCommand {
+final class DuCommand extends WalkingCommand implements ReadOnlyCommand {
   /** The snapshots in and below a directory. */
   private record Held(long count, long storedBytes) {
     Held plus(Held other) {
@@ -86,11 +87,6 @@ final class DuCommand extends WalkingCommand {
 
   @Parameters(paramLabel = "PATH", description = "Default: /", defaultValue = "/")
   private List<String> paths = new ArrayList<>();
-
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
 
   @Override
   int walk() throws Exception {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.namespace.FindTerms.Term;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
@@ -40,7 +41,7 @@ import picocli.CommandLine.Parameters;
           leasefs find / --name '*.txt'
           leasefs find / --type f --min-size 100MiB --min-age 7d
         """)
-final class FindCommand extends WalkingCommand {
+final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
   private static final Set<String> PRINTS = Set.of("-print", "-print0");
 
   @Mixin FindTerms expression = new FindTerms();
@@ -67,11 +68,6 @@ final class FindCommand extends WalkingCommand {
 
   /** The last file whose size decided nothing. No action runs on it, even after a negation. */
   private @Nullable FilePath undecided;
-
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
 
   @Override
   int walk() throws Exception {

@@ -1,6 +1,7 @@
 package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
@@ -31,7 +32,7 @@ import picocli.CommandLine.Parameters;
           leasefs ls -h -t /logs     # newest first, with readable sizes
           leasefs ls -R -1 /         # every path, one per line
         """)
-final class LsCommand extends WalkingCommand {
+final class LsCommand extends WalkingCommand implements ReadOnlyCommand {
   @Option(
       names = {"-d", "--directory"},
       description = "List directories themselves, not their contents.")
@@ -76,11 +77,6 @@ final class LsCommand extends WalkingCommand {
 
   @Parameters(paramLabel = "PATH", description = "Default: /", defaultValue = "/")
   private List<String> paths = new ArrayList<>();
-
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
 
   @Override
   int walk() throws Exception {

@@ -3,6 +3,7 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
@@ -52,17 +53,12 @@ final class QuotaCommand extends CommandGroup {
             leasefs quota get -h /
             leasefs quota get --json /
           """)
-  static final class Get extends BaseCommand {
+  static final class Get extends BaseCommand implements ReadOnlyCommand {
     @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
     private boolean human;
 
     @Parameters(paramLabel = "PATH", arity = "1..*", description = "Directories.")
     private List<String> paths = new ArrayList<>();
-
-    @Override
-    protected boolean toleratesStaleLookups() {
-      return true;
-    }
 
     @Override
     protected int run() throws Exception {
@@ -83,17 +79,12 @@ final class QuotaCommand extends CommandGroup {
             leasefs quota ls -h
             leasefs quota ls --json /
           """)
-  static final class Ls extends WalkingCommand {
+  static final class Ls extends WalkingCommand implements ReadOnlyCommand {
     @Option(names = "-h", description = "Sizes in KiB, MiB, GiB.")
     private boolean human;
 
     @Parameters(paramLabel = "PATH", arity = "0..1", description = "Default: /")
     private String path = "/";
-
-    @Override
-    protected boolean toleratesStaleLookups() {
-      return true;
-    }
 
     @Override
     int walk() {

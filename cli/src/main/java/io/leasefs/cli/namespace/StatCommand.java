@@ -2,6 +2,7 @@ package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.HumanValues;
 import io.leasefs.common.model.FileStatus;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Parameters;
           leasefs stat /hello.txt
           leasefs stat --format '{path} {lengthBytes}' /hello.txt
         """)
-final class StatCommand extends BaseCommand {
+final class StatCommand extends BaseCommand implements ReadOnlyCommand {
   @Option(
       names = {"-c", "--format"},
       paramLabel = "FMT",
@@ -36,11 +37,6 @@ final class StatCommand extends BaseCommand {
 
   @Parameters(paramLabel = "PATH", arity = "1..*", description = "Files and directories.")
   private List<String> paths = new ArrayList<>();
-
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
 
   @Override
   protected int run() throws Exception {

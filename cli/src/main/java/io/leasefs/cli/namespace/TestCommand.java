@@ -2,6 +2,7 @@ package io.leasefs.cli.namespace;
 
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.Tolerated;
@@ -21,7 +22,7 @@ import picocli.CommandLine.Parameters;
           leasefs test -e /hello.txt && echo exists
           leasefs test -s /hello.txt
         """)
-final class TestCommand extends BaseCommand {
+final class TestCommand extends BaseCommand implements ReadOnlyCommand {
   /** The condition to test. */
   static final class Question {
     @Option(names = "-e", description = "It exists.")
@@ -48,11 +49,6 @@ final class TestCommand extends BaseCommand {
 
   @Parameters(paramLabel = "PATH", description = "File or directory.")
   private String path = "";
-
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
 
   @Override
   protected int run() {

@@ -3,6 +3,7 @@ package io.leasefs.cli.namespace;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.CommandGroup;
 import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Quantities;
@@ -26,11 +27,7 @@ final class TrashCommand extends CommandGroup {
       name = "ls",
       description = "List the trash, newest first.",
       footer = {"", "Examples:", "  leasefs trash ls", "  leasefs trash ls --json"})
-  static final class Ls extends BaseCommand {
-    @Override
-    protected boolean toleratesStaleLookups() {
-      return true;
-    }
+  static final class Ls extends BaseCommand implements ReadOnlyCommand {
 
     @Override
     protected int run() {

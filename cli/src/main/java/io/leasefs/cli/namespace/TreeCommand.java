@@ -3,6 +3,7 @@ package io.leasefs.cli.namespace;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.leasefs.cli.command.ExitCode;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Json;
 import io.leasefs.cli.output.OutputFormat;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Parameters;
           leasefs tree /
           leasefs tree -L 1 -h /logs
         """)
-final class TreeCommand extends WalkingCommand {
+final class TreeCommand extends WalkingCommand implements ReadOnlyCommand {
   @Option(names = "-L", paramLabel = "DEPTH", description = "Descend at most this many levels.")
   private int depth = Integer.MAX_VALUE;
 
@@ -38,11 +39,6 @@ final class TreeCommand extends WalkingCommand {
   private long directories;
   private int openDirectories;
   private boolean firstChild = true;
-
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
 
   @Override
   int walk() {

@@ -3,6 +3,7 @@ package io.leasefs.cli.transfer;
 import com.google.common.io.ByteStreams;
 import io.leasefs.cli.command.Destination;
 import io.leasefs.cli.command.GlobOption;
+import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Json;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
@@ -40,7 +41,7 @@ import picocli.CommandLine.Parameters;
           leasefs get -r /docs docs-copy
           leasefs get /docs/hello.txt - | wc -c
         """)
-final class GetCommand extends TransferCommand {
+final class GetCommand extends TransferCommand implements ReadOnlyCommand {
   @Option(names = "-f", description = "Replace existing local files.")
   private boolean force;
 
@@ -64,11 +65,6 @@ final class GetCommand extends TransferCommand {
       description =
           "Paths in the cluster, then the local destination, or '-' for standard output. Default: the current directory.")
   private List<String> paths = new ArrayList<>();
-
-  @Override
-  protected boolean toleratesStaleLookups() {
-    return true;
-  }
 
   @Override
   protected int run() throws Exception {

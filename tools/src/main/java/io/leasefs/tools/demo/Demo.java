@@ -339,13 +339,8 @@ public final class Demo {
   }
 
   private List<String> secondaries(String path, String primary) {
-    List<ChunkLayout> chunks = client.layout(path).chunks();
     List<String> names = new ArrayList<>();
-    chunks
-        .get(chunks.size() - 1)
-        .configuration()
-        .members()
-        .forEach(m -> names.add(m.server().name()));
+    lastChunk(path).configuration().members().forEach(m -> names.add(m.server().name()));
     names.remove(primary);
     return names;
   }

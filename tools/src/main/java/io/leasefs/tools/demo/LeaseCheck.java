@@ -2,7 +2,6 @@ package io.leasefs.tools.demo;
 
 import io.leasefs.common.model.ClusterEvent;
 import io.leasefs.common.model.EventKind;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -56,14 +55,9 @@ record LeaseCheck(long tenures, long earlyGrants, long overlapNanos, long closes
 
   private static List<ClusterEvent> ofKind(
       EventKind kind, String chunk, List<ClusterEvent> events) {
-    List<ClusterEvent> found = new ArrayList<>();
-    for (ClusterEvent event : events) {
-      if (event.kind() == kind
-          && event.chunk().filter(c -> c.toString().equals(chunk)).isPresent()) {
-        found.add(event);
-      }
-    }
-    return found;
+    return events.stream()
+        .filter(event -> event.kind() == kind && Tenure.isOf(event, chunk))
+        .toList();
   }
 
   private static long at(ClusterEvent event) {

@@ -1,10 +1,10 @@
 package io.leasefs.tools.demo;
 
+import com.google.common.collect.Maps;
 import io.leasefs.tools.demo.Evidence.Acknowledged;
 import io.leasefs.tools.demo.Evidence.Copy;
 import io.leasefs.tools.demo.Evidence.Found;
 import io.leasefs.tools.demo.Evidence.Refused;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -96,13 +96,6 @@ record RecordCheck(long lost, long doubled, long outOfOrder, long strange) {
           .computeIfAbsent(copy.chunk(), c -> new TreeSet<>())
           .add(copy.lengthBytes() + " " + copy.checksum());
     }
-    List<String> differing = new ArrayList<>();
-    contents.forEach(
-        (chunk, different) -> {
-          if (different.size() > 1) {
-            differing.add(chunk);
-          }
-        });
-    return differing;
+    return List.copyOf(Maps.filterValues(contents, different -> different.size() > 1).keySet());
   }
 }

@@ -91,7 +91,7 @@ public record Tenure(
         held);
   }
 
-  private static boolean isOf(ClusterEvent event, String chunk) {
+  static boolean isOf(ClusterEvent event, String chunk) {
     return event.chunk().filter(c -> c.toString().equals(chunk)).isPresent();
   }
 

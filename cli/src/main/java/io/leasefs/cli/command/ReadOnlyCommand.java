@@ -1,0 +1,4 @@
+package io.leasefs.cli.command;
+
+/** Marks a command that only reads, so that {@code --stale-ok} applies to it. */
+public interface ReadOnlyCommand {}
