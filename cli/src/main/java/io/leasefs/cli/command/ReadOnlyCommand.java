@@ -1,4 +1,4 @@
 package io.leasefs.cli.command;
 
-/** Marks a command that only reads, so that {@code --stale-ok} applies to it. */
+/** A command to which {@code --stale-ok} applies. It must not if a lookup can decide a change. */
 public interface ReadOnlyCommand {}
