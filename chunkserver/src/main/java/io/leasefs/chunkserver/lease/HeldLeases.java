@@ -8,14 +8,12 @@ import io.leasefs.common.lease.LeaseDigest;
 import io.leasefs.common.lease.LeaseTerms;
 import io.leasefs.common.model.ChunkHandle;
 import io.leasefs.common.model.LeaseGrant;
-import io.leasefs.common.model.SessionId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The chunk leases that this server holds in one session with the master (protocol, sections 1 and
@@ -33,7 +31,6 @@ public final class HeldLeases {
   private final LeaseTerms terms;
   private final ToLongFunction<ChunkHandle> promised;
 
-  private SessionId session;
   private volatile long end = Long.MIN_VALUE;
   private long highestTerm;
   private long answeredTerm;
@@ -116,13 +113,10 @@ public final class HeldLeases {
    * @param promised returns the promised version of a chunk's local replica, or 0 if there is none
    */
   public HeldLeases(
-      String clusterId,
-      SessionId session,
-      LeaseTerms terms,
-      long highestTerm,
-      ToLongFunction<ChunkHandle> promised) {
+      String clusterId, LeaseTerms terms, long highestTerm, ToLongFunction<ChunkHandle> promised) {
+
     this.clusterId = clusterId;
-    this.session = session;
+
     this.terms = terms;
     this.highestTerm = highestTerm;
     this.promised = promised;
@@ -276,9 +270,9 @@ public final class HeldLeases {
   }
 
   /** Starts a new session in the same process, which ends all leases of the old one. */
-  public void newSession(SessionId newSession) {
+  public void newSession() {
     lose();
-    session = newSession;
+
     sentAt.clear();
     sentBeforeGrant = 0;
     answeredSequence = 0;
@@ -287,10 +281,6 @@ public final class HeldLeases {
   }
 
   // ---- queries -----------------------------------------------------------------------------
-
-  public SessionId session() {
-    return session;
-  }
 
   /** The highest term in which a master has answered. */
   public long highestTerm() {
@@ -306,12 +296,6 @@ public final class HeldLeases {
   public boolean valid(ChunkHandle chunk, long version, long now) {
     Holding holding = held.get(chunk);
     return holding != null && holding.grant.version() == version && holding.validAt(now);
-  }
-
-  /** Returns the held lease of a chunk, for a replica that was loaded after the grant arrived. */
-  public @Nullable Granted granted(ChunkHandle chunk) {
-    Holding holding = held.get(chunk);
-    return holding == null ? null : new Granted(holding.grant, holding);
   }
 
   /**

@@ -207,9 +207,9 @@ public final class SessionCore {
     if (known == null) {
       // No promised versions are passed here, because each replica itself refuses a grant below the
       // version it has promised.
-      leases = new HeldLeases(self.clusterId(), session, terms, log.term(), chunk -> 0);
+      leases = new HeldLeases(self.clusterId(), terms, log.term(), chunk -> 0);
     } else {
-      known.newSession(session);
+      known.newSession();
     }
     actions.add(new SessionAction.Joined(self.clusterId(), session, terms));
     exchange.sessionStarted();

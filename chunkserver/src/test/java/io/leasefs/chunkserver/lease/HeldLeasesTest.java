@@ -17,7 +17,6 @@ import io.leasefs.common.model.Durability;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.LeaseGrant;
 import io.leasefs.common.model.ServerId;
-import io.leasefs.common.model.SessionId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +34,7 @@ class HeldLeasesTest {
 
   private final Map<ChunkHandle, Long> promised = new HashMap<>();
   private final HeldLeases leases =
-      new HeldLeases(
-          "cluster", new SessionId(9), TERMS, 3, chunk -> promised.getOrDefault(chunk, 0L));
+      new HeldLeases("cluster", TERMS, 3, chunk -> promised.getOrDefault(chunk, 0L));
   private long number;
 
   @AfterEach
@@ -240,7 +238,7 @@ class HeldLeasesTest {
     assertThat(outcome.sessionLost()).isTrue();
     assertThat(outcome.over()).containsExactly(new LeaseName(CHUNK, 1));
     assertThat(validity.validAt(51 * SECOND)).isFalse();
-    leases.newSession(new SessionId(10));
+    leases.newSession();
     leases.sending(2, 52 * SECOND);
     number = 0;
     assertThat(answer(2, grant(CHUNK, 2)).granted()).hasSize(1);
@@ -259,7 +257,7 @@ class HeldLeasesTest {
   void holderNeverActsPastTheEndOfTheNewestAnswerItCouldHaveSeen() {
     for (int seed = 0; seed < 200; seed++) {
       Random random = new Random(seed);
-      HeldLeases some = new HeldLeases("cluster", new SessionId(9), TERMS, 3, chunk -> 0);
+      HeldLeases some = new HeldLeases("cluster", TERMS, 3, chunk -> 0);
       long now = SECOND;
       long bound = Long.MIN_VALUE;
       long responses = 0;

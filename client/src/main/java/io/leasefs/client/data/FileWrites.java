@@ -28,8 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Performs the actions of one file's {@link WriteCore}, for all of this client's writers of that
  * file. Thread-safe; the core runs in the mailbox.
  */
-final class FileWrites
-    implements WriteAction.Carrier<CompletableFuture<Written>>, ChunkWrites.Listener {
+final class FileWrites implements ChunkWrites.Listener {
   final OpenFile opened;
 
   /** The number of the exclusive opening; 0 if the openings are shared. */
@@ -204,7 +203,7 @@ final class FileWrites
 
   private void carryOut(List<WriteAction<CompletableFuture<Written>>> actions) {
     for (WriteAction<CompletableFuture<Written>> action : actions) {
-      action.carryOut(this);
+      perform(action);
     }
     wakeUpInTime();
   }
@@ -243,15 +242,29 @@ final class FileWrites
     mailbox.execute(() -> carryOut(core.broken(server, reset, now())));
   }
 
-  // WriteAction.Carrier
+  // Actions
 
-  @Override
-  public void send(WriteAction.Send<CompletableFuture<Written>> action) {
-    streams.send(action.target(), action.frame(), this);
+  private void perform(WriteAction<CompletableFuture<Written>> action) {
+    if (action instanceof WriteAction.Send<?> send) {
+      streams.send(send.target(), send.frame(), this);
+    } else if (action instanceof WriteAction.Completed<CompletableFuture<Written>> done) {
+      done.tag().complete(new Written(done.result(), done.seal(), done.sentOnce()));
+    } else if (action instanceof WriteAction.Failed<CompletableFuture<Written>> failed) {
+      failed.tag().completeExceptionally(FileErrors.about(path(), failed.failure()));
+    } else if (action instanceof WriteAction.FetchLayout<?> fetch) {
+      fetchLayout(fetch);
+    } else if (action instanceof WriteAction.AddChunk<?> add) {
+      addChunk(add);
+    } else if (action instanceof WriteAction.ReportSilent<?> report) {
+      reportSilent(report);
+    } else if (action instanceof WriteAction.Reopen<?>) {
+      reopen();
+    } else {
+      throw new IllegalArgumentException("unknown action: " + action);
+    }
   }
 
-  @Override
-  public void fetchLayout(WriteAction.FetchLayout<CompletableFuture<Written>> action) {
+  private void fetchLayout(WriteAction.FetchLayout<?> action) {
     Futures.onDone(
         confirmed(
             router.ask(
@@ -263,8 +276,7 @@ final class FileWrites
         failure -> mailbox.execute(() -> carryOut(core.layoutFailed(failure, now()))));
   }
 
-  @Override
-  public void addChunk(WriteAction.AddChunk<CompletableFuture<Written>> action) {
+  private void addChunk(WriteAction.AddChunk<?> action) {
     Optional<ChunkHandle> left = core.chunkNow();
     Futures.onDone(
         confirmed(
@@ -282,8 +294,7 @@ final class FileWrites
         failure -> mailbox.execute(() -> carryOut(core.addFailed(failure, now()))));
   }
 
-  @Override
-  public void reportSilent(WriteAction.ReportSilent<CompletableFuture<Written>> action) {
+  private void reportSilent(WriteAction.ReportSilent<?> action) {
     Futures.ignore(
         router.ask(
             path() + ": report of a silent primary",
@@ -291,8 +302,7 @@ final class FileWrites
                 master.reportSilent(action.chunk(), action.version(), action.connectionReset())));
   }
 
-  @Override
-  public void reopen(WriteAction.Reopen<CompletableFuture<Written>> action) {
+  private void reopen() {
     Futures.onDone(
         isExclusive() ? currentOpening() : Reopening.request(router, path(), token, file()),
         open ->
@@ -315,15 +325,5 @@ final class FileWrites
     Futures.ignore(
         owner.close(open.status(), open.openNumber(), Optional.empty(), Optional.empty(), false));
     carryOut(core.reopenFailed(refusal, now()));
-  }
-
-  @Override
-  public void completed(WriteAction.Completed<CompletableFuture<Written>> action) {
-    action.tag().complete(new Written(action.result(), action.seal(), action.sentOnce()));
-  }
-
-  @Override
-  public void failed(WriteAction.Failed<CompletableFuture<Written>> action) {
-    action.tag().completeExceptionally(FileErrors.about(path(), action.failure()));
   }
 }

@@ -15,42 +15,13 @@ import java.util.Optional;
  * @param <T> the caller's tag for a write
  */
 public sealed interface WriteAction<T> {
-  /** Calls the carrier's method for this action. */
-  void carryOut(Carrier<T> carrier);
-
-  /** Performs actions. */
-  interface Carrier<T> {
-    void send(Send<T> action);
-
-    void fetchLayout(FetchLayout<T> action);
-
-    void addChunk(AddChunk<T> action);
-
-    void reportSilent(ReportSilent<T> action);
-
-    void reopen(Reopen<T> action);
-
-    void completed(Completed<T> action);
-
-    void failed(Failed<T> action);
-  }
 
   /** Send the frame to the server, after all earlier frames. */
-  record Send<T>(ServerAddress target, Frame frame) implements WriteAction<T> {
-    @Override
-    public void carryOut(Carrier<T> carrier) {
-      carrier.send(this);
-    }
-  }
+  record Send<T>(ServerAddress target, Frame frame) implements WriteAction<T> {}
 
   /** Request the chunk's layout, then call {@code layoutArrived} or {@code layoutFailed}. */
   record FetchLayout<T>(ChunkHandle chunk, long knownVersion, long waitNanos)
-      implements WriteAction<T> {
-    @Override
-    public void carryOut(Carrier<T> carrier) {
-      carrier.fetchLayout(this);
-    }
-  }
+      implements WriteAction<T> {}
 
   /**
    * Request the next chunk, then call {@code chunkAdded} or {@code addFailed}.
@@ -58,29 +29,14 @@ public sealed interface WriteAction<T> {
    * @param neededBytes the length of the first waiting write; at least 1
    */
   record AddChunk<T>(int afterIndex, Optional<ChunkSeal> seal, int neededBytes)
-      implements WriteAction<T> {
-    @Override
-    public void carryOut(Carrier<T> carrier) {
-      carrier.addChunk(this);
-    }
-  }
+      implements WriteAction<T> {}
 
   /** Report an unresponsive primary to the master. No answer is needed. */
   record ReportSilent<T>(ChunkHandle chunk, long version, boolean connectionReset)
-      implements WriteAction<T> {
-    @Override
-    public void carryOut(Carrier<T> carrier) {
-      carrier.reportSilent(this);
-    }
-  }
+      implements WriteAction<T> {}
 
   /** Open the file in a new session, then call {@code reopened} or {@code reopenFailed}. */
-  record Reopen<T>() implements WriteAction<T> {
-    @Override
-    public void carryOut(Carrier<T> carrier) {
-      carrier.reopen(this);
-    }
-  }
+  record Reopen<T>() implements WriteAction<T> {}
 
   /**
    * A write has succeeded.
@@ -91,18 +47,8 @@ public sealed interface WriteAction<T> {
    */
   record Completed<T>(
       T tag, Optional<AppendResult> result, Optional<SealedChunk> seal, boolean sentOnce)
-      implements WriteAction<T> {
-    @Override
-    public void carryOut(Carrier<T> carrier) {
-      carrier.completed(this);
-    }
-  }
+      implements WriteAction<T> {}
 
   /** A write has failed. OUTCOME_UNKNOWN means that it may be in the file. */
-  record Failed<T>(T tag, LeaseFsException failure) implements WriteAction<T> {
-    @Override
-    public void carryOut(Carrier<T> carrier) {
-      carrier.failed(this);
-    }
-  }
+  record Failed<T>(T tag, LeaseFsException failure) implements WriteAction<T> {}
 }

@@ -52,21 +52,8 @@ public final class WriteCore<T> {
    * @param token the fencing token; 0 for none
    * @param last the chunk to continue in, if any
    * @param initialGrant that chunk's first lease, if it is new
+   * @param backlogs shared by all files whose frames use the same streams
    */
-  public WriteCore(
-      FileId file,
-      SessionId session,
-      long firstSequence,
-      long token,
-      WriteLimits limits,
-      Optional<ChunkLayout> last,
-      Optional<LeaseGrant> initialGrant,
-      long now) {
-    this(
-        file, session, firstSequence, token, limits, last, initialGrant, new ServerBacklogs(), now);
-  }
-
-  /** Creates the state of a file whose frames share their streams with other files. */
   WriteCore(
       FileId file,
       SessionId session,
@@ -96,15 +83,8 @@ public final class WriteCore<T> {
 
   /**
    * Appends a record of at most 1 MiB, which must not change until it completes. With {@code
-   * endsChunk} it seals the chunk.
-   */
-  public List<WriteAction<T>> append(
-      T tag, ByteBuffer payload, Checksums checksums, boolean endsChunk, long now) {
-    return append(tag, payload, checksums, endsChunk, null, now);
-  }
-
-  /**
-   * Appends as part of a stream, if one is given: after one of its writes fails, all later ones do.
+   * endsChunk} it seals the chunk. If a stream is given, then after one of its writes fails, all
+   * later ones do.
    */
   public List<WriteAction<T>> append(
       T tag,
@@ -123,11 +103,6 @@ public final class WriteCore<T> {
   }
 
   /** Seals the current chunk, if any, after all earlier appends. */
-  public List<WriteAction<T>> seal(T tag, long now) {
-    return seal(tag, null, now);
-  }
-
-  /** Seals the current chunk as part of a stream. */
   public List<WriteAction<T>> seal(T tag, @Nullable WriteStream stream, long now) {
     return submit(
         new PendingWrite<>(tag, MutationKind.SEAL, EMPTY, Checksums.NONE, true, stream, now), now);

@@ -67,7 +67,7 @@ class WriteCoreTest {
 
   private void append(String name, int bytes) {
     ByteBuffer payload = ByteBuffer.allocate(bytes);
-    take(core.append(name, payload, Checksums.of(payload, Frame.PIECE), false, now));
+    take(core.append(name, payload, Checksums.of(payload, Frame.PIECE), false, null, now));
   }
 
   private void answer(int chunkIndex, long sequence, FrameAnswer answer) {
@@ -213,11 +213,12 @@ class WriteCoreTest {
             new WriteLimits(MIB, SECOND, true, 30 * SECOND),
             Optional.of(chunk(0, 0, 1, 1)),
             Optional.empty(),
+            new ServerBacklogs(),
             now);
     ByteBuffer payload = ByteBuffer.allocate((int) MIB);
-    assertThat(small.append("a", payload, Checksums.of(payload, Frame.PIECE), false, now))
+    assertThat(small.append("a", payload, Checksums.of(payload, Frame.PIECE), false, null, now))
         .hasSize(1);
-    assertThat(small.append("b", payload, Checksums.of(payload, Frame.PIECE), false, now))
+    assertThat(small.append("b", payload, Checksums.of(payload, Frame.PIECE), false, null, now))
         .isEmpty();
   }
 
@@ -494,7 +495,7 @@ class WriteCoreTest {
   void aWriteThatWasNeverSentTimesOutWithACertainOutcome() {
     WriteCore<String> empty = core(Optional.empty());
     List<WriteAction<String>> actions =
-        empty.append("a", ByteBuffer.allocate(1), Checksums.NONE, false, now);
+        empty.append("a", ByteBuffer.allocate(1), Checksums.NONE, false, null, now);
     assertThat(actions).containsExactly(new WriteAction.AddChunk<>(-1, Optional.empty(), 1));
     List<WriteAction<String>> late = empty.tick(now + 30 * SECOND);
     assertThat(late).hasSize(1);
@@ -505,7 +506,8 @@ class WriteCoreTest {
   @Test
   void aWriteThatFindsNoSpaceSaysSoWhenItsTimeIsUp() {
     WriteCore<String> empty = core(Optional.empty());
-    assertThat(empty.append("a", ByteBuffer.allocate(1), Checksums.NONE, false, now)).hasSize(1);
+    assertThat(empty.append("a", ByteBuffer.allocate(1), Checksums.NONE, false, null, now))
+        .hasSize(1);
     LeaseFsException full =
         new LeaseFsException(ErrorCode.NO_SPACE, "1 of 2 servers have room for a chunk");
     assertThat(empty.addFailed(full, now)).isEmpty();
@@ -654,13 +656,13 @@ class WriteCoreTest {
   @Test
   void sealRidesOnTheLastAppendOrGoesAlone() {
     ByteBuffer payload = ByteBuffer.allocate(5);
-    take(core.append("a", payload, Checksums.of(payload, Frame.PIECE), true, now));
+    take(core.append("a", payload, Checksums.of(payload, Frame.PIECE), true, null, now));
     assertThat(sent.get(0).frame().seals()).isTrue();
     ChunkSeal seal = new ChunkSeal(2, 5, 0);
     answer(0, 1, new FrameAnswer.Applied(0, 1, 1, Optional.of(seal)));
     assertThat(completed.get(0).seal().map(SealedChunk::seal)).contains(seal);
     clear();
-    take(core.seal("s", now));
+    take(core.seal("s", null, now));
     assertThat(sent).isEmpty();
     assertThat(completed.get(0).seal().map(SealedChunk::seal)).contains(seal);
   }
@@ -668,7 +670,7 @@ class WriteCoreTest {
   @Test
   void aSealAloneIsAFrameOfItsOwnBehindTheOthers() {
     append("a", 10);
-    take(core.seal("s", now));
+    take(core.seal("s", null, now));
     assertThat(sent.get(1).frame().kind()).isEqualTo(MutationKind.SEAL);
     assertThat(sent.get(1).frame().after()).isEqualTo(1);
     ChunkSeal seal = new ChunkSeal(2, 10, 0);
