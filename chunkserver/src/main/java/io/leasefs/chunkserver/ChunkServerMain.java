@@ -51,7 +51,6 @@ import io.leasefs.server.rpc.direct.DirectReadSecurity;
 import io.leasefs.server.security.TokenVerifier;
 import io.leasefs.server.start.Advertised;
 import io.leasefs.server.start.DataDirectory;
-import io.leasefs.server.start.OwnProcess;
 import io.leasefs.server.start.ServerKeys;
 import io.leasefs.server.start.ServerProcess;
 import io.leasefs.server.threads.SecureRandomSource;
@@ -203,7 +202,8 @@ public final class ChunkServerMain {
     process.checkTls(name, List.of(config.get(LISTEN)), Advertised.hosts(config, LISTEN));
     Optional<Faults> faults =
         config.get(ServerKeys.ALLOW_FAULTS)
-            ? Optional.of(new Faults(process.own().map(ToProcess::new)))
+            ? Optional.of(
+                new Faults(process.own().map(own -> new ProcessFaults(own::kill, own::freeze))))
             : Optional.empty();
     List<Path> paths = dataPaths(config);
     KnownDisks known = readKnownDisks(paths);
@@ -594,19 +594,6 @@ public final class ChunkServerMain {
                 Thread.currentThread().interrupt();
               }
             });
-  }
-
-  /** Applies injected kill and freeze faults to this process. */
-  private record ToProcess(OwnProcess process) implements ProcessFaults {
-    @Override
-    public void kill() {
-      process.kill();
-    }
-
-    @Override
-    public void freeze(long nanos) {
-      process.freeze(nanos);
-    }
   }
 
   /** Sleeps for the delay of an injected slow-disk fault. */

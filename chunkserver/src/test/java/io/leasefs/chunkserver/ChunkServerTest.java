@@ -105,7 +105,8 @@ class ChunkServerTest {
                 random::nextLong,
                 "boot",
                 100,
-                4));
+                4,
+                time));
     diskIds.put(id, store.diskId());
     ChunkServer server =
         new ChunkServer(
@@ -1352,17 +1353,7 @@ class ChunkServerTest {
     Faults own =
         new Faults(
             Optional.of(
-                new ProcessFaults() {
-                  @Override
-                  public void kill() {
-                    harm.add("kill");
-                  }
-
-                  @Override
-                  public void freeze(long nanos) {
-                    harm.add("freeze " + nanos);
-                  }
-                }));
+                new ProcessFaults(() -> harm.add("kill"), nanos -> harm.add("freeze " + nanos))));
     own.command("kill", List.of());
     own.command("freeze", List.of("250"));
     assertThat(harm).containsExactly("kill", "freeze 250000000");

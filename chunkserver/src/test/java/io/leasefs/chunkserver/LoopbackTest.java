@@ -120,7 +120,8 @@ class LoopbackTest {
                 new SecureRandomSource(),
                 "boot",
                 100,
-                4));
+                4,
+                disk));
     ChunkServer server =
         new ChunkServer(
             ChunkServerConfig.of(

@@ -44,6 +44,7 @@ import io.leasefs.common.edge.NanoTimeClock;
 import io.leasefs.common.edge.RandomSource;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
+import io.leasefs.common.error.Tolerated;
 import io.leasefs.common.model.ClientId;
 import io.leasefs.common.model.FileId;
 import io.leasefs.common.model.FileLayout;
@@ -379,15 +380,10 @@ public final class LeaseFs implements AutoCloseable {
 
   /** Creates an empty file, or sets the time of an existing one to {@code modifiedMillis}. */
   public FileStatus touch(String path, CreateOptions options, long modifiedMillis) {
-    try {
-      return writers.createEmpty(options.request(path));
-    } catch (LeaseFsException failure) {
-      if (failure.code() != ErrorCode.ALREADY_EXISTS) {
-        throw failure;
-      }
-      return setAttributes(
-          path, new Attributes(Optional.empty(), Optional.empty(), Optional.of(modifiedMillis)));
-    }
+    Attributes time =
+        new Attributes(Optional.empty(), Optional.empty(), Optional.of(modifiedMillis));
+    return Tolerated.get(() -> writers.createEmpty(options.request(path)), ErrorCode.ALREADY_EXISTS)
+        .orElseGet(() -> setAttributes(path, time));
   }
 
   /**

@@ -91,7 +91,10 @@ public final class StartupRehearsalMain {
       Path file = Files.createTempFile("leasefs-rehearsal", ".yaml");
       file.toFile().deleteOnExit();
       ContextFile.read(file)
-          .with("rehearsal", new ContextFile.Context(List.of(master), "", Optional.empty()), true)
+          .with(
+              "rehearsal",
+              new ContextFile.Context(List.of(master), "", Optional.empty(), Optional.empty()),
+              true)
           .write();
       return new Commands(master, file);
     }

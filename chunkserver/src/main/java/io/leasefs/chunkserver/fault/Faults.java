@@ -82,10 +82,10 @@ public final class Faults {
       case "heal" -> heal(arguments);
       case "slow-disk" -> diskDelayNanos = nanos(arguments);
       case "full-disk" -> diskFull = true;
-      case "kill" -> processFaults().kill();
+      case "kill" -> processFaults().kill().run();
       case "freeze" -> {
         long forNanos = nanos(arguments);
-        processFaults().freeze(forNanos);
+        processFaults().freeze().accept(forNanos);
       }
       case "ls" -> {}
       default -> throw invalid("unknown fault '" + command + "'");

@@ -1,13 +1,12 @@
 package io.leasefs.chunkserver.fault;
 
-/**
- * Faults that affect the whole process. Thread-safe; both methods return immediately and take
- * effect shortly afterwards.
- */
-public interface ProcessFaults {
-  /** Ends the process as SIGKILL does. */
-  void kill();
+import java.util.function.LongConsumer;
 
-  /** Pauses the whole process for this long. */
-  void freeze(long nanos);
-}
+/**
+ * Faults that affect the whole process. Thread-safe; both return immediately and take effect
+ * shortly afterwards.
+ *
+ * @param kill ends the process as SIGKILL does
+ * @param freeze pauses the whole process for this many nanoseconds
+ */
+public record ProcessFaults(Runnable kill, LongConsumer freeze) {}

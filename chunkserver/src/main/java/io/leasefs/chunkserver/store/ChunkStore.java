@@ -89,33 +89,7 @@ public final class ChunkStore {
       String bootId,
       int openFiles,
       int parallelForces,
-      Executor queues) {
-    /** Runs the action queues on {@code executor} too. */
-    public Dependencies(
-        Disk disk,
-        ServerId server,
-        Executor executor,
-        Consumer<List<Runnable>> scan,
-        Scheduler scheduler,
-        Clock clock,
-        RandomSource random,
-        String bootId,
-        int openFiles,
-        int parallelForces) {
-      this(
-          disk,
-          server,
-          executor,
-          scan,
-          scheduler,
-          clock,
-          random,
-          bootId,
-          openFiles,
-          parallelForces,
-          executor);
-    }
-  }
+      Executor queues) {}
 
   /** A replica that cannot be read at all. */
   public record Unreadable(ChunkHandle handle, String why) {}

@@ -57,7 +57,8 @@ class ConcurrentReadTest {
                   new Random(1)::nextLong,
                   "boot",
                   64,
-                  2));
+                  2,
+                  executor));
       StoredChunk chunk =
           store.create(
               new ChunkSpec(new ChunkHandle(0x51c), new FileId(7), 64 << 20, Durability.REPLICATED),

@@ -79,7 +79,8 @@ public final class StoreFixture {
             random::nextLong,
             bootId,
             16,
-            2));
+            2,
+            tasks::add));
   }
 
   /** The chunk, whose events are collected here. */

@@ -387,4 +387,10 @@ public abstract class BaseCommand implements Callable<Integer> {
     }
     return failed == 0 ? ExitCode.DONE : ExitCode.FAILED;
   }
+
+  /** Returns the failure for invalid usage, with a hint that points to this command's help. */
+  protected final LeaseFsException usageError(String message) {
+    return new LeaseFsException(
+        ErrorCode.INVALID_ARGUMENT, message, "see 'leasefs " + commandName() + " --help'");
+  }
 }

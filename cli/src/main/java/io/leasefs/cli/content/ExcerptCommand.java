@@ -6,8 +6,6 @@ import io.leasefs.cli.command.ReadOnlyCommand;
 import io.leasefs.cli.output.Quantities;
 import io.leasefs.cli.transfer.Contents;
 import io.leasefs.client.FileReader;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FilePath;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -85,7 +83,7 @@ abstract class ExcerptCommand extends BaseCommand implements ReadOnlyCommand {
 
   private Count count() {
     if (bytes != null && lines != null) {
-      throw invalid("-n, -c: only one of these can be given");
+      throw usageError("-n, -c: only one of these can be given");
     }
     String typed = bytes != null ? bytes : lines != null ? lines : "10";
     String sign = typed.startsWith("+") || typed.startsWith("-") ? typed.substring(0, 1) : "";
@@ -94,17 +92,12 @@ abstract class ExcerptCommand extends BaseCommand implements ReadOnlyCommand {
       return new Count(sign, Quantities.parseSize(number), true);
     }
     if (!number.matches("\\d{1,18}")) {
-      throw invalid(
+      throw usageError(
           "-n: '"
               + typed
               + (number.matches("\\d+") ? "' is too large a number" : "' is not a whole number"));
     }
     return new Count(sign, Long.parseLong(number), false);
-  }
-
-  private LeaseFsException invalid(String message) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT, message, "see 'leasefs " + commandName() + " --help'");
   }
 
   /** Reads a first argument such as {@code -5} as {@code -n 5}. */

@@ -56,7 +56,7 @@ final class TruncateCommand extends BaseCommand {
     String operator = size.matches("[-+<>/%].*") ? size.substring(0, 1) : "";
     long bytes = Quantities.parseSize(size.substring(operator.length()));
     if (bytes == 0 && operator.matches("[/%]")) {
-      throw invalid("--size: cannot round to a multiple of 0");
+      throw usageError("--size: cannot round to a multiple of 0");
     }
     return each(glob.expand(this, paths), path -> resize(path, operator, bytes));
   }
@@ -94,12 +94,7 @@ final class TruncateCommand extends BaseCommand {
         default -> bytes;
       };
     } catch (ArithmeticException e) {
-      throw invalid("--size: '" + size + "' makes the file too large");
+      throw usageError("--size: '" + size + "' makes the file too large");
     }
-  }
-
-  private static LeaseFsException invalid(String message) {
-    return new LeaseFsException(
-        ErrorCode.INVALID_ARGUMENT, message, "see 'leasefs truncate --help'");
   }
 }

@@ -44,11 +44,7 @@ public record ContextFile(
       List<String> masters,
       String folder,
       Optional<String> cluster,
-      Optional<Credentials> credentials) {
-    public Context(List<String> masters, String folder, Optional<String> cluster) {
-      this(masters, folder, cluster, Optional.empty());
-    }
-  }
+      Optional<Credentials> credentials) {}
 
   public ContextFile {
     contexts = Collections.unmodifiableMap(new TreeMap<>(contexts));

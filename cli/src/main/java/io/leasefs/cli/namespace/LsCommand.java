@@ -6,8 +6,6 @@ import io.leasefs.cli.output.FileRows;
 import io.leasefs.cli.output.Listing;
 import io.leasefs.cli.output.Output;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.model.FileStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -83,10 +81,7 @@ final class LsCommand extends WalkingCommand implements ReadOnlyCommand {
     Output out = names ? out().names() : wide ? out().wide() : out();
     Listing listing = out.listing("", ">", "+", "+", "", ">", "", "+>", "+", "").withoutHeader();
     if (byTime && bySize) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT,
-          "-t, -S: only one of these can be given",
-          "see 'leasefs ls --help'");
+      throw usageError("-t, -S: only one of these can be given");
     }
     List<FileStatus> named = new ArrayList<>();
     int exit = each(glob.expand(this, paths), path -> named.add(client().stat(path.text())));

@@ -56,8 +56,7 @@ final class RmCommand extends BaseCommand {
   @Override
   protected int run() throws Exception {
     if (paths.isEmpty() && !force) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, "PATH is missing", "see 'leasefs rm --help'");
+      throw usageError("PATH is missing");
     }
     return each(
         glob.expand(this, paths),

@@ -39,19 +39,7 @@ public final class AsyncReader {
       RetryPolicy policy,
       long cachedNanos,
       long timeoutNanos,
-      @Nullable MetadataCache metadata) {
-    /** A source without cache leases. */
-    public Source(
-        ClientEdges edges,
-        MasterRouter router,
-        LocationCache cache,
-        ChunkReads reads,
-        RetryPolicy policy,
-        long cachedNanos,
-        long timeoutNanos) {
-      this(edges, router, cache, reads, policy, cachedNanos, timeoutNanos, null);
-    }
-  }
+      @Nullable MetadataCache metadata) {}
 
   /** Creates a reader of a file whose id is already known. */
   public AsyncReader(FileId file, FilePath path, Source source, ReadMode mode) {

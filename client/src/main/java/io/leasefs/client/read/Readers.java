@@ -86,7 +86,8 @@ public final class Readers {
         chunkReads,
         RetryPolicy.DEFAULT,
         0,
-        timeoutNanos);
+        timeoutNanos,
+        /* metadata= */ null);
   }
 
   private AsyncReader.Source source(ReadMode mode, long timeoutNanos) {

@@ -67,7 +67,8 @@ class AsyncReaderTest {
             new ChunkReads(edges, router),
             RetryPolicy.DEFAULT,
             10 * SECOND,
-            SECOND);
+            SECOND,
+            /* metadata= */ null);
     AsyncReader before = AsyncReader.open(Layouts.PATH, source, ReadMode.DEFAULT).join();
     assertThat(before.length()).isCompletedWithValue((long) master.length);
 

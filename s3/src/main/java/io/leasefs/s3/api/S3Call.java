@@ -47,8 +47,7 @@ public record S3Call(S3Request request, Payload payload, ObjectStore store, Stri
           DefaultSettings.empty(this, "NotificationConfiguration");
       case GET_BUCKET_OWNERSHIP_CONTROLS ->
           throw DefaultSettings.absent(this, S3Error.OWNERSHIP_CONTROLS_NOT_FOUND_ERROR);
-      case GET_BUCKET_POLICY -> throw DefaultSettings.absent(this, S3Error.NO_SUCH_BUCKET_POLICY);
-      case GET_BUCKET_POLICY_STATUS ->
+      case GET_BUCKET_POLICY, GET_BUCKET_POLICY_STATUS ->
           throw DefaultSettings.absent(this, S3Error.NO_SUCH_BUCKET_POLICY);
       case GET_BUCKET_REPLICATION ->
           throw DefaultSettings.absent(this, S3Error.REPLICATION_CONFIGURATION_NOT_FOUND_ERROR);

@@ -4,6 +4,7 @@ import io.leasefs.client.LeaseFs;
 import io.leasefs.common.error.ErrorCode;
 import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.common.error.Tolerated;
+import io.leasefs.common.model.FileMode;
 import io.leasefs.common.model.FileStatus;
 import java.util.Optional;
 import java.util.function.Supplier;

@@ -249,7 +249,8 @@ public final class CrashCheck {
             random::nextLong,
             boot,
             100,
-            4));
+            4,
+            tasks::add));
   }
 
   /** Checks that a replica's learner and uncertain flags survive the restart. */

@@ -78,7 +78,8 @@ public final class ClientStack {
             new ChunkReads(edges, router),
             RetryPolicy.DEFAULT,
             swarm.ttlNanos(),
-            TIMEOUT_NANOS);
+            TIMEOUT_NANOS,
+            /* metadata= */ null);
   }
 
   SmallFileClient newSmallFileClient() {

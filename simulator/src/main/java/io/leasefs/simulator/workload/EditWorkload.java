@@ -124,7 +124,8 @@ public final class EditWorkload {
             source.reads(),
             source.policy(),
             0,
-            source.timeoutNanos());
+            source.timeoutNanos(),
+            /* metadata= */ null);
     this.openFiles = openFiles;
     this.client = client;
     this.random = random;

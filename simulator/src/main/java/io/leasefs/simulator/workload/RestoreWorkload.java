@@ -316,7 +316,8 @@ public final class RestoreWorkload {
             client.source.reads(),
             client.source.policy(),
             swarm.ttlNanos(),
-            READ_TIMEOUT_NANOS);
+            READ_TIMEOUT_NANOS,
+            /* metadata= */ null);
     ReadMode mode = random.nextBoolean() ? client.safeReadMode() : ReadMode.STRICT;
     // Only the last chunk can have grown.
     ByteBuffer content =

@@ -149,7 +149,8 @@ public final class SimulatedChunkServers {
                   process,
                   boot,
                   100,
-                  4));
+                  4,
+                  diskPool));
       ChunkServer server =
           new ChunkServer(
               config(node, boot),

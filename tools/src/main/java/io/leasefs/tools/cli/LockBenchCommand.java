@@ -3,8 +3,6 @@ package io.leasefs.tools.cli;
 import io.leasefs.cli.command.BaseCommand;
 import io.leasefs.cli.command.ExitCode;
 import io.leasefs.cli.output.Quantities;
-import io.leasefs.common.error.ErrorCode;
-import io.leasefs.common.error.LeaseFsException;
 import io.leasefs.tools.bench.LockBench;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,10 +66,9 @@ final class LockBenchCommand extends BaseCommand {
     return ExitCode.DONE;
   }
 
-  private static void require(boolean valid, String message) {
+  private void require(boolean valid, String message) {
     if (!valid) {
-      throw new LeaseFsException(
-          ErrorCode.INVALID_ARGUMENT, message, "see 'leasefs bench locks --help'");
+      throw usageError(message);
     }
   }
 }

@@ -54,8 +54,7 @@ public final class MasterDemo {
     }
     writers.reportTo(checks);
     List<Long> directories = created.join();
-    List<Evidence.Found> found = new ArrayList<>();
-    new ReadBack(client).records(FILE, found);
+    List<Evidence.Found> found = new ReadBack(client).records(FILE);
     return result(RecordCheck.of(records, writers.refused(), found), records, directories, killed);
   }
 

@@ -167,11 +167,6 @@ public final class ActionQueue {
     state.recoveryRanOutOfSpace();
   }
 
-  /** Returns the chunk's committed content, for readers. */
-  ChunkContent content() {
-    return file.content();
-  }
-
   /** Whether nothing is running and no action has been submitted for this long. */
   public synchronized boolean isQuiet(long nanos) {
     return !scheduled && clock.nanos() - lastUsed >= nanos;

@@ -148,10 +148,6 @@ public final class ChunkFile {
     return lastSerial;
   }
 
-  Standing standing() {
-    return new Standing(certainty, learner);
-  }
-
   /** Whether the journal is worth compacting although the chunk is in use. */
   boolean journalIsLarge() {
     return journal.end() > Math.max(tailLength, 16 * SMALL_JOURNAL);
