@@ -49,6 +49,7 @@
     <test.jvm.args>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:+UseParallelGC -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
 
     <gson.version>2.14.0</gson.version>
+    <hadoop.version>3.5.0</hadoop.version>
     <grpc.version>1.85.1</grpc.version>
     <!-- The linux-x86_64 file of 1.84.x and 1.85.x is not served; older generated code on a newer run time is the supported direction. -->
     <grpc.codegen.version>1.83.1</grpc.codegen.version>

@@ -10,7 +10,6 @@
     <java.release>17</java.release>
     <!-- The testkit needs Java 25. -->
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
-    <hadoop.version>3.5.0</hadoop.version>
     <!-- Hadoop's suites are compiled against this version; later ones are not binary compatible. -->
     <assertj.version>3.12.2</assertj.version>
   </properties>
