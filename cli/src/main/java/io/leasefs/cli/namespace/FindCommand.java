@@ -70,6 +70,11 @@ final class FindCommand extends WalkingCommand implements ReadOnlyCommand {
   private @Nullable FilePath undecided;
 
   @Override
+  protected boolean acceptsStaleLookups() {
+    return super.acceptsStaleLookups() && !has("-delete");
+  }
+
+  @Override
   int walk() throws Exception {
     if (Math.min(minDepth, maxDepth) < 0) {
       throw invalid(

@@ -138,6 +138,9 @@ class ThreeMastersTest {
     run(old, "stat", "/isolated", "--stale-ok").mustBe(0);
     run(old, "cat", "/isolated", "--stale-ok", "--read", "STRICT", "--timeout", "1s").mustBe(6);
     run(old, "put", "-", "/isolated", "--stale-ok", "--timeout", "1s").mustBe(6);
+    run(old, "find", "/isolated", "--stale-ok", "-name", "x").mustBe(0);
+    run(old, "find", "/isolated", "--stale-ok", "--timeout", "1s", "-name", "x", "-delete")
+        .mustBe(6);
     assertThat(run(old, "masters", "ls").mustBe(0).out()).contains("unreachable");
     ServerChild leader = cluster.leader();
     assertThat(run(leader, "status", "--check").mustBe(10).out()).contains("masters down");
