@@ -74,7 +74,9 @@ class MiniEndTest {
 
       Process restart = restart(server);
 
-      assertThat(restart.inputReader().readLine()).isEqualTo(server + " was restarted");
+      assertThat(restart.inputReader().readLine())
+          .as(() -> restart.errorReader().lines().toList().toString())
+          .isEqualTo(server + " was restarted");
       assertThat(restart.waitFor()).isZero();
       assertThat(pid(folder)).isNotEqualTo(pid);
     }
